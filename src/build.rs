@@ -16,7 +16,7 @@ fn main() {
     let commit = git(&["rev-parse", "--short=10", "HEAD"]).unwrap_or_else(|| "unknown".to_owned());
     let profile = env::var("PROFILE").unwrap_or_default();
     println!("cargo:rustc-env=BUILD_COMMIT={commit}");
-    // Seconds since 1970. Without git: 2026-01-01.
+    // The commit time in seconds since 1970, or 2026-01-01 if git is not available.
     let time = git(&["log", "-1", "--format=%ct"]).unwrap_or_else(|| "1767225600".to_owned());
     println!("cargo:rustc-env=BUILD_COMMIT_TIME={time}");
     let suffix = |feature, suffix| if env::var_os(feature).is_some() { suffix } else { "" };

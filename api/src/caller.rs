@@ -20,7 +20,8 @@ pub(crate) struct Caller {
     pub(crate) key: Option<KeyGrant>,
     /// The identity claim in an external user's token, if it has one.
     pub(crate) claim: Option<IdentityClaim>,
-    /// Whether this is an external user whose name at the issuer is not stored yet.
+    /// Whether this user comes from an external token issuer, and their name at that issuer is not
+    /// stored yet.
     pub(crate) is_new: bool,
     /// Whether this is a member of staff who must still set up a second factor, and has only the
     /// customer role until then.
@@ -54,7 +55,7 @@ impl Caller {
         permission.allows(self.role) && self.key.is_none_or(in_scope)
     }
 
-    /// Returns the actor for a command, with its role capped at `most`.
+    /// Returns the caller as the actor of a command, with a role no higher than `most`.
     pub(crate) fn actor(self, most: Role) -> Actor {
         let role = self.role.min(most);
         match (self.key, self.session) {

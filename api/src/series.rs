@@ -22,7 +22,8 @@ pub(crate) enum Decided {
     Refused(Problem),
 }
 
-/// Proposes a command at most once per key. An error ends the series.
+/// Proposes one command of a series under the idempotency key `key`, so that it takes effect at most
+/// once. An `Err` ends the series, whereas a refusal does not.
 pub(crate) async fn decide(
     call: &Call,
     key: [u8; 32],

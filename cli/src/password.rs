@@ -17,7 +17,7 @@ use firstcome_terminal::output;
 /// The read limit, which is above the longest password that a node accepts.
 const BYTES_MAX: usize = 4096;
 
-/// The password that an account has.
+/// An account's current password, as read from a file or a prompt.
 pub(crate) struct Current {
     password: Password,
     /// The whole content of the password file without its last line end, if that differs from

@@ -33,8 +33,8 @@ const SOURCES: &[&str] = &[
     "docs/sell",
 ];
 
-/// What is taken from the folders. Everything embedded is public, so this leaves out the keys, data and
-/// packages that somebody may have left there by running an example.
+/// The file endings that are embedded from the manual's folders. Everything embedded is public, so this
+/// list keeps out any keys, data and packages that somebody left there by running an example.
 const ENDINGS: &[&str] =
     &[".md", ".png", ".py", ".mjs", ".sh", ".rs", ".jmx", ".postman_collection.json"];
 const SUBFOLDERS: &[&str] = &["scenarios", "tokens"];

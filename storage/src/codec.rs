@@ -44,7 +44,7 @@ pub enum DecodeError {
     /// A later release wrote them.
     #[error("{what} was written by a later release; this is release {RELEASE}")]
     Newer {
-        /// What has an unknown version or number.
+        /// A description of the item whose format version or type number is unknown.
         what: String,
     },
 }
@@ -118,7 +118,8 @@ impl Encoder for AppendEncoder<'_> {
     }
 }
 
-/// Unlike bincode's adapter for `io::Write`, this has no count of bytes and no error to pass on.
+/// A custom writer, because unlike bincode's adapter for `io::Write`, it need not count bytes or handle
+/// errors.
 impl bincode::enc::write::Writer for AppendEncoder<'_> {
     #[inline]
     fn write(&mut self, bytes: &[u8]) -> Result<(), bincode::error::EncodeError> {
@@ -191,7 +192,7 @@ fn unknown_version(what: &str, version: u8) -> DecodeError {
     DecodeError::Newer { what: format!("{what}, version {version},") }
 }
 
-/// Bytes before the actor of an encoded command: tag and version.
+/// The size of an encoded command's header, which holds its tag and its version.
 const COMMAND_HEAD_BYTES: usize = 3;
 
 /// The bit of a command's version byte that says that `if_version` follows the envelope. Releases before

@@ -7,8 +7,9 @@ use rustix::io::Errno;
 
 use crate::codec;
 
-/// Called once, with the error that poisoned a file, by whichever thread met it. It may run under
-/// storage's own locks: it signals, and does not call back.
+/// A hook that is called once when the log or the state fails permanently, on the thread that hit the
+/// error. It may run under storage's own locks, so it must only signal another thread, and never call
+/// back into storage.
 pub type FailureHook = Box<dyn Fn(&Error) + Send + Sync>;
 
 /// A fatal storage error. Every variant stops the node, and none is returned to a client.
@@ -101,7 +102,8 @@ impl Error {
         matches!(Errno::from_io_error(source), Some(Errno::IO | Errno::BADMSG))
     }
 
-    /// Returns a copy of the error, which a poisoned store returns from every later call.
+    /// Returns a copy of the error. A store that has failed permanently returns such a copy from every
+    /// later call.
     pub(crate) fn duplicate(&self) -> Self {
         match self {
             Self::Io { path, source } => {

@@ -6,8 +6,8 @@ use std::sync::{Arc, Weak};
 use firstcome_domain::receipt::ReceiptScope;
 use tokio::sync::{Mutex, OwnedMutexGuard};
 
-/// Lets a retry wait for the request that it repeats. The map stays small, because each route limits its
-/// concurrent requests.
+/// One lock per idempotency key, so that a retry waits for the original request to finish. The map stays
+/// small, because each route limits its concurrent requests.
 #[derive(Default)]
 pub(crate) struct KeyLocks(parking_lot::Mutex<HashMap<ReceiptScope, Weak<Mutex<()>>>>);
 

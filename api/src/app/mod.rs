@@ -55,7 +55,7 @@ pub(crate) struct App {
     pub(crate) reopening_turn: tokio::sync::Mutex<()>,
     /// When a slow request was last logged.
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
-    /// Asks every member for its replication progress.
+    /// Lets concurrent status requests share one query of every member's replication progress.
     pub(crate) cluster_status: SharedRound<Result<ClusterStatus, Failure>>,
     /// The spec of every route, in the same order as the per-route metrics counters.
     pub(crate) specs: Vec<&'static Spec>,

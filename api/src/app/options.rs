@@ -39,7 +39,8 @@ pub struct ApiOptions {
     pub settings: Vec<String>,
     /// Requests that take longer are logged.
     pub slow_request: Duration,
-    /// Default consistency of reads, except the catalogue lists, which are local.
+    /// The default consistency of reads. Catalogue lists ignore it and default to this node's local
+    /// state.
     pub default_consistency: Consistency,
     /// Offers the routes under `/v1/bench/`. Never in production.
     pub bench_routes: bool,
@@ -70,7 +71,7 @@ pub struct ApiOptions {
     pub passwords: Arc<PasswordPool>,
     /// Maximum number of in-flight purchases; further ones wait up to 500 ms, then get 503.
     pub purchase_slots: usize,
-    /// With a certificate for the API, clients have to use TLS.
+    /// The node's TLS certificates. If there is one for the API, clients must use TLS.
     pub certificates: Arc<Certificates>,
     /// How many requests a client may send.
     pub limits: RateLimits,
@@ -82,7 +83,8 @@ pub struct ApiOptions {
     pub payments: Arc<Providers>,
     /// The cluster's connections to payment providers and the mail relay.
     pub outside: Option<Arc<connection::Connections>>,
-    /// Whether new hosts can use an invitation at this node's peer port.
+    /// Whether a new host can join the cluster by presenting an invitation token at this node's peer
+    /// port.
     pub admits_hosts: bool,
     /// Whether browsers reach this node without a proxy.
     pub serves_browsers: bool,

@@ -1,8 +1,8 @@
-//! The token of the link that creates the first admin: an expiry time and its MAC.
+//! The token in the link that creates the first admin: an expiry time and its MAC.
 //!
-//! Nothing is stored. The key comes from the master key and the MAC covers the cluster's UUID, so
-//! every node of the cluster accepts the token, and no other does. It works once because the rule
-//! refuses a second first admin.
+//! Nothing is stored. The key comes from the master key and the MAC covers the cluster's UUID, so every
+//! node of this cluster accepts the token, and no other cluster does. The token works only once, because
+//! the domain rules refuse it as soon as an admin exists.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

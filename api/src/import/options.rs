@@ -37,7 +37,8 @@ pub(super) fn read(cell: &str) -> Option<Vec<(String, String)>> {
             Some(c) if WITHIN.contains(&c) && name.is_none() => {
                 name = Some(std::mem::take(&mut text));
             }
-            // `Size: 42 / Colour: Red` has two options, and `Time: 10:30` has one.
+            // A second separator may start another option, as in `Size: 42 / Colour: Red`, so the cell
+            // is ambiguous. A colon after a digit, as in `Time: 10:30`, is part of the value.
             Some(c) if c == '=' || (c == ':' && !text.ends_with(|c: char| c.is_ascii_digit())) => {
                 return None;
             }

@@ -91,7 +91,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let today = today(&call)?;
     let checked = step::check(&call, move |rows| {
         let mut report = Report::new(file);
-        // A shipment cannot be undone, so report unread columns whose values vary even outside a dry run.
+        // Report the values of columns that the import ignores. Marking an order as shipped cannot be
+        // undone, so a real import reports them too, if they differ between lines.
         let unread = unread::columns(&table).filter(|it| !evidence::is_exported(&table, &it.title));
         unread.filter(|it| is_dry_run || it.values.len() > 1).for_each(|it| report.note_values(it));
         let references =
@@ -151,8 +152,9 @@ impl Check<'_> {
         let order_at = format!("{at}/order_id");
         let order = self.order_named(line.cell("order_id"));
         let order = order.inspect_err(|(code, why)| self.fields.wrong(&order_at, code, why)).ok();
-        // Our export has the stored number, which is accepted in any format. A spreadsheet that
-        // saved the export again has dropped its leading zeros.
+        // Accept the order's stored tracking number without validating it, because our own export
+        // contains it. Also accept it without leading zeros, which a spreadsheet drops when it saves
+        // that export.
         let stored = order.as_ref().and_then(|order| order.tracking_no.clone());
         let tracking_no = stored
             .filter(|it| it == written || it.trim_start_matches('0') == written)

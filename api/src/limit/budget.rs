@@ -33,7 +33,8 @@ pub(crate) const PURCHASE_WAIT: Duration = Duration::from_mins(1);
 /// The number of concurrently handled buy forms at which the node counts as overloaded. A node that
 /// keeps up stays below it.
 const MANY_BUY_FORMS: usize = 100;
-/// How long a part of a download waits for memory: as long as a client may go without reading.
+/// How long the next chunk of a download waits for memory. This equals the time that a client may go
+/// without reading.
 const DOWNLOAD_WAIT: Duration = Duration::from_secs(30);
 
 /// A body that counts against a memory budget until it is sent.
@@ -115,7 +116,7 @@ impl Budgets {
             connections,
             cluster_status: Slots::new(256),
             state_hash: Slots::new(8),
-            // These requests hardly ever wait, so more slots would only delay everybody else.
+            // Public reads hardly ever block, so more slots for them would only delay other requests.
             public_read: Slots::new(64),
             image: Slots::new(64),
             purchase: Slots::new(purchase_slots),

@@ -9,7 +9,7 @@ use crate::limit::kind::Budget;
 use crate::limit::local_proxy::X_FORWARDED_FOR;
 use crate::limit::rate::RateLimits;
 
-/// The address under which limits count a request.
+/// The client IP address that a request's rate limits apply to.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClientAddress {
     pub(crate) ip: IpAddr,

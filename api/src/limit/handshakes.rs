@@ -16,7 +16,8 @@ use tokio::sync::Semaphore;
 const PER_ROUND: usize = 8;
 /// How long a client may take to begin its handshake, and how long to finish it.
 const STEP_TIME: Duration = Duration::from_secs(5);
-/// How many times `STEP_TIME` a client gets while new connections have to queue.
+/// The multiple of `STEP_TIME` that a client gets for each handshake step while new connections are
+/// queueing.
 const CROWDED_STEP_TIMES: usize = 12;
 
 /// Lets handshakes begin in order of arrival, a few in each round of the scheduler. A handshake that has
@@ -56,10 +57,11 @@ impl Handshakes {
         }
     }
 
-    /// Waits for a client's next step of its handshake, and fails if that takes too long.
+    /// Waits for the client's next step in a TLS handshake, and fails on a timeout.
     ///
-    /// The client gets longer in a crowd. The kernel drops packets while its queue of new connections is full,
-    /// and a client resends them after ever longer pauses, so the delay may be the node's own doing.
+    /// The timeout is extended while new connections are queueing, because the node itself may be
+    /// causing the delay: the kernel drops packets while its accept queue is full, and the client
+    /// resends them with growing backoff.
     pub(crate) async fn wait_for_client<T>(
         &self,
         step: impl Future<Output = io::Result<T>>,

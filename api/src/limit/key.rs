@@ -12,7 +12,7 @@ use crate::limit::kind::Budget;
 /// The key that a limit counts requests under.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug)]
 pub(crate) enum Client {
-    /// The address of a [`network`].
+    /// An IPv4 address, or the /64 of an IPv6 address, as [`network`] returns it.
     Address(IpAddr),
     /// The first 48 bits of IPv6 addresses.
     Network([u16; 3]),
@@ -21,10 +21,11 @@ pub(crate) enum Client {
     /// A session, and whether the request is a logout. Logouts are counted separately, so that renewals
     /// cannot use up their limit.
     Session(SessionId, bool),
-    /// A hash of an e-mail address, the network that asks about it, and the kind of request.
+    /// A combined hash of an e-mail address, the client's network and the kind of request, for limiting
+    /// repeated requests.
     Repeat(u128),
-    /// The first half of the hash of an e-mail address (which need not have an account), and
-    /// whether the device is known.
+    /// The first half of an e-mail address's hash, and whether the client's device has signed in with
+    /// that address before. The address need not have an account.
     Email(u128, bool),
 }
 

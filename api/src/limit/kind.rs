@@ -29,7 +29,8 @@ pub(crate) enum Budget {
     /// Requests that submit a mailed code. They are counted separately from requests for a code, so that
     /// typing errors do not use up the limit on mails.
     CodeUse,
-    /// Renewing or ending a session. The handler counts the request once it knows whose session it is.
+    /// Renewing or ending a session. The rate limit is applied by the handler, once it has identified
+    /// the session.
     Session,
     /// All staff requests.
     Admin,

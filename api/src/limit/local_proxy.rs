@@ -29,7 +29,7 @@ pub(crate) const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwar
 /// Only proxies send these.
 const PROXY_HEADERS: [&str; 5] =
     ["forwarded", "via", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"];
-/// Load balancers check these with HTTP/1.0 and without forwarding headers.
+/// The paths that load balancers probe, using HTTP/1.0 and no forwarding headers.
 const HEALTH_CHECKS: [&str; 3] = ["/livez", "/readyz", "/alarmz"];
 /// How long evidence of a local proxy is remembered. It expires so that a single `curl --http1.0` is not
 /// mistaken for a proxy forever.
@@ -51,14 +51,14 @@ pub struct LocalProxies {
     /// When a bare proxy (one that hides client addresses) last sent a request whose `Host` was not this
     /// machine.
     bare_named: [LastSeen; STYLES],
-    /// For each request [`style`], whether a proxy was detected that shows only in the headers of
-    /// browsers. This never expires, because a whole night may pass without a browser request.
+    /// For each request [`style`], whether a proxy was detected that only the headers of browser
+    /// requests reveal. This never expires, because a whole night may pass without a browser request.
     silent: [AtomicBool; STYLES],
     /// When a local proxy last sent a request with `X-Forwarded-For`.
     forwarding: LastSeen,
 }
 
-/// When an observation expires, in seconds since `born`.
+/// The time at which evidence of a local proxy expires, in seconds since `born`.
 #[derive(Default, Debug)]
 struct LastSeen(AtomicU64);
 

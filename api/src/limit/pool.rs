@@ -14,7 +14,8 @@ use tokio::sync::{OwnedSemaphorePermit, Semaphore};
 
 use crate::limit::key::Client;
 
-/// One semaphore for each client that holds or waits for some of its units.
+/// Per-client semaphores that cap each client's share of a pool. A semaphore exists only while its
+/// client holds or waits for permits.
 #[derive(Clone, Debug)]
 pub(super) struct Shares {
     size: usize,
@@ -24,7 +25,7 @@ pub(super) struct Shares {
 /// A semaphore, and how many [`Share`] values refer to it.
 type Counted = (Arc<Semaphore>, usize);
 
-/// Units of one client's semaphore, which go back when this is dropped.
+/// Permits from one client's semaphore, which are released on drop.
 pub(super) struct Share {
     shares: Shares,
     client: Client,
@@ -72,7 +73,7 @@ pub(super) struct Pool {
     shares: Shares,
 }
 
-/// Units of a pool, which go back when this is dropped.
+/// Request slots or memory taken from a pool, which are released on drop.
 pub(crate) struct Lease {
     _units: OwnedSemaphorePermit,
     _share: Option<Share>,

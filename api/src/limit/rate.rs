@@ -115,7 +115,8 @@ pub struct RateLimits {
     pub access_code_account: Option<Rate>,
     /// Whether clients on this machine are limited too.
     pub loopback: bool,
-    /// Whether local requests that seem to come through a bare proxy are treated as remote.
+    /// Whether requests from this machine are rate-limited as remote ones if they seem to come through a
+    /// proxy that hides client addresses.
     pub detect_proxies: bool,
     /// Proxies whose `X-Forwarded-For` header is trusted.
     pub trusted_proxies: Vec<IpNet>,
@@ -129,7 +130,7 @@ impl Default for RateLimits {
             // A campus or a mobile carrier has hundreds of buyers at one address.
             purchase_ip: Some(Rate::new(1000, TEN_SECONDS)),
             purchase_account: Some(Rate::new(5, TEN_SECONDS)),
-            // Twice as many as orders: paying takes two requests.
+            // Twice the limit on orders, because paying for one order takes two requests.
             payment_ip: Some(Rate::new(2000, TEN_SECONDS)),
             payment_account: Some(Rate::new(10, TEN_SECONDS)),
             customer_account: Some(Rate::new(60, Duration::from_mins(1))),
@@ -253,10 +254,11 @@ impl StateStore for Buckets {
     }
 }
 
-/// One limit.
+/// A rate limit, with a separate bucket for each client.
 pub(super) struct Limit {
     limiter: RateLimiter<Client, Buckets, DefaultClock, StateInformationMiddleware>,
-    /// The limiter's buckets, shared because the limiter has no way to refund a request.
+    /// A shared handle to the limiter's buckets, kept because the limiter itself cannot undo the count
+    /// of a request.
     buckets: Buckets,
     rate: Rate,
     name: &'static str,
@@ -437,8 +439,8 @@ impl Limits {
         Some(self.of_address(budget)?.check_address(address))
     }
 
-    /// Counts a purchase or payment without a valid token against its address, apart from the
-    /// signed-in buyers there. Returns `None` if there is no such limit.
+    /// Counts a purchase or payment without a valid token against a per-IP rate limit, which is separate
+    /// from that of signed-in buyers at the same address. Returns `None` if there is no such limit.
     pub(crate) fn check_stranger(&self, budget: Budget, address: IpAddr) -> Option<Checked<'_>> {
         let limit = if budget == Budget::Purchase {
             &self.purchase_stranger
@@ -448,9 +450,9 @@ impl Limits {
         Some(limit.as_ref()?.check_address(address))
     }
 
-    /// Counts a user's public read or picture in a bucket of their own, at the rate of an address.
-    /// Other visitors on the same network thus cannot use it up. Returns `None` if that limit is
-    /// disabled.
+    /// Counts a signed-in user's public read or picture request in a per-user bucket, which has the same
+    /// rate as the per-IP limit. Other visitors on the same network thus cannot use up the user's
+    /// allowance. Returns `None` if that limit is disabled.
     pub(crate) fn check_own_reads(&self, budget: Budget, user: UserId) -> Option<Checked<'_>> {
         Some(self.of_address(budget)?.check(Client::Account(user)))
     }
@@ -460,8 +462,8 @@ impl Limits {
         Some(self.session.as_ref()?.check(session))
     }
 
-    /// Counts a renewal or logout without a valid token against its address, apart from logins.
-    /// Returns `None` if the limit is disabled.
+    /// Counts a session renewal or logout without a valid token against a per-IP rate limit, which is
+    /// separate from the one for logins. Returns `None` if the limit is disabled.
     pub(crate) fn check_invalid_token(&self, address: IpAddr) -> Option<Checked<'_>> {
         Some(self.invalid_token_ip.as_ref()?.check_address(address))
     }
@@ -532,7 +534,8 @@ impl Limits {
         limit.as_ref()
     }
 
-    /// Takes back what [`Self::check_address`] and [`Self::check_account`] counted.
+    /// Undoes the count of one request against the per-address and per-account rate limits, as made by
+    /// [`Self::check_address`] and [`Self::check_account`].
     pub(crate) fn refund(&self, budget: Budget, address: Option<IpAddr>, caller: Option<Caller>) {
         if let (Some(limit), Some(address)) = (self.of_address(budget), address) {
             limit.refund_address(address);
@@ -542,21 +545,24 @@ impl Limits {
         }
     }
 
-    /// Takes back what [`Self::check_session`] counted.
+    /// Undoes the count of one request against a session's rate limit, as made by
+    /// [`Self::check_session`].
     pub(crate) fn refund_session(&self, session: Client) {
         if let Some(limit) = &self.session {
             limit.refund(session);
         }
     }
 
-    /// Takes back what [`Self::check_mail`] counted.
+    /// Undoes the count of one request against an IP address's limit on mails, as made by
+    /// [`Self::check_mail`].
     pub(crate) fn refund_mail(&self, address: IpAddr) {
         if let Some(limit) = &self.verification_ip {
             limit.refund_address(address);
         }
     }
 
-    /// Takes back what [`Self::check_email`] counted.
+    /// Undoes the count of one request against an e-mail address's rate limit, as made by
+    /// [`Self::check_email`].
     pub(crate) fn refund_email(&self, email: EmailIndex, device: Device) {
         if let Some(limit) = &self.auth_account {
             limit.refund(Client::email(email, device));

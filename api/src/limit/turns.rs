@@ -16,7 +16,7 @@ use crate::limit::rate::{Limit, Rate};
 /// The rate of requests and new connections that a client may start without queueing. It covers
 /// several uncached page loads.
 const SHARE: Rate = Rate::new(100, Duration::from_secs(1));
-/// The share of an IPv6 /48, as a multiple of that of a /64.
+/// The request rate that an IPv6 /48 may have without queueing, as a multiple of that of a /64.
 const NETWORK_FACTOR: u32 = 4;
 /// The maximum rate at which one client's requests count towards load shedding. It is too low to look
 /// like a crowd, so no single client can get other visitors refused.

@@ -27,7 +27,8 @@ pub(super) fn code_schema() -> Value {
     json!({ "type": "string", "enum": codes })
 }
 
-/// Returns the schema of `Problem`, with every member that some code adds.
+/// Returns the JSON schema of an error response (`Problem`), including all extra fields that only some
+/// error codes have.
 pub(super) fn schema() -> Value {
     let mut schema = common_schema();
     for (name, shape, description) in MEMBERS {

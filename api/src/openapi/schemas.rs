@@ -125,7 +125,7 @@ impl Schemas {
             }
         };
         event_data::schemas().for_each(|(_, of)| derive(of));
-        // Only a stream sends this type.
+        // Add this schema explicitly, because the type is only sent in an event stream.
         derive(schema_of::<SaleUpdate>());
         responses.push(SALE_NEWS.to_owned());
         for spec in specs {

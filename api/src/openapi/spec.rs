@@ -50,7 +50,7 @@ pub(crate) enum Reads {
     None,
     /// Reads what this node has applied.
     Local,
-    /// As `ApiOptions::default_consistency` says.
+    /// Uses the node's configured `ApiOptions::default_consistency`.
     Default,
 }
 
@@ -109,7 +109,7 @@ const CONSISTENCY: Parameter = parameter(
     "`linearizable` sees every acknowledged write; `local` may be behind.",
 );
 
-/// What a route does with a token of the master key, such as `firstcome token` prints. Outside
+/// Whether a route accepts a token signed with the master key, such as `firstcome token` prints. Outside
 /// production, every route accepts one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum MasterKey {
@@ -150,7 +150,7 @@ pub(crate) struct Spec {
     pub(crate) is_cacheable: bool,
     /// Whether its response has `X-Poll-Interval`.
     pub(crate) is_polled: bool,
-    /// Whether it is a hot route, which is matched without the router.
+    /// Whether the route is matched directly, bypassing the router, because it is on a hot path.
     pub(crate) is_direct: bool,
     pub(crate) master_key: MasterKey,
     /// Left out of the OpenAPI document.
@@ -162,7 +162,7 @@ pub(crate) struct Spec {
 impl Spec {
     /// A linearizable read of one object.
     pub(crate) const GET: Self = Self {
-        // Each route sets its own operation; a test checks that no two share one.
+        // A placeholder that each route overrides. A test checks that no two routes share an operation.
         operation: op::live::OPERATION,
         tag: "",
         summary: "",

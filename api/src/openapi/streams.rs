@@ -20,7 +20,7 @@ pub(super) fn message_of(spec: &Spec) -> Option<&'static str> {
     }
 }
 
-/// Returns the schemas by name.
+/// Returns the named schemas of all server-sent events.
 pub(super) fn schemas() -> [(&'static str, Value); 5] {
     let changes =
         json!({ "anyOf": growth::or_other(json!({ "type": "string", "enum": EVENT_NAMES })) });

@@ -19,9 +19,10 @@ use crate::openapi::spec::Spec;
 /// All endpoints of a node.
 #[derive(Clone)]
 pub struct Endpoints {
-    /// Has every route.
+    /// The router with all routes, including those that are also matched directly.
     pub router: Router,
-    /// `None` for a router that is not the API, such as that of the port for ACME challenges.
+    /// The API's shared state. `None` if the router does not serve the API, as on the port for ACME
+    /// challenges.
     pub(crate) app: Option<Arc<App>>,
     pub(crate) direct: Vec<DirectRoute>,
     pub(crate) specs: Vec<&'static Spec>,
@@ -33,7 +34,7 @@ impl From<Router> for Endpoints {
     }
 }
 
-/// The paths of a route with at most one id.
+/// The path pattern of a route that has at most one id in its path.
 #[derive(Clone, Copy)]
 pub(crate) struct Pattern {
     before_id: &'static str,

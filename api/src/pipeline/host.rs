@@ -78,7 +78,8 @@ impl Host for NodeHost {
             let app = &self.app;
             let caller = self.caller(token).await?;
             Some(match app.node.read(|rows| rows.default_address(caller.id)).ok()? {
-                // At feature level 1, the country is encrypted with the rest.
+                // The country may be missing: at feature level 1, it is encrypted with the rest of the
+                // address.
                 Some(address) => DefaultAddress::Saved(address.id, address.country?),
                 None => DefaultAddress::Missing,
             })
@@ -201,8 +202,8 @@ impl Host for NodeHost {
     fn defaults(&self) -> ShopDefaults {
         let options = &self.app.options;
         let PaymentOptions { toss, stripe, external, .. } = options.payments.options();
-        // A payment takes one request at Toss, one per endpoint at Stripe, and two at an external
-        // shop.
+        // The last number in each row is how many requests one payment counts against that rate limit:
+        // one at Toss, one per endpoint at Stripe, and two at an external shop.
         let rates = [
             (Provider::Toss, "Toss Payments", "payments.toss.rate", toss.limits.rate, 1),
             (Provider::Stripe, "Stripe", "payments.stripe.rate", stripe.limits.rate, 1),

@@ -1,5 +1,5 @@
-//! Detects that a click on Buy is for a sold-out item without calling the API, as most clicks in a rush
-//! are.
+//! Refuses a click on Buy for a sold-out item without calling the API. In a rush, most clicks are for
+//! sold-out items.
 //!
 //! The domain rules evaluate the click as if it were an order. A retry of a successful click, a buyer at
 //! their purchase limit and a closed session are all left to the API. The click is rate-limited and

@@ -1,7 +1,8 @@
-//! Decides when a node accepts or requires a token of the master key, such as `firstcome token` prints.
+//! Decides when a node accepts or requires a token signed with the master key, such as `firstcome token`
+//! prints.
 //!
 //! Without a leader nobody can log in, and a node cannot tell whether a session or an API key was
-//! revoked. The master key is the one credential that it can check alone.
+//! revoked. The master key is the only credential that a node can verify on its own.
 
 use std::time::Duration;
 

@@ -163,7 +163,7 @@ struct ResponseContext<'a> {
     /// Whether the request is a poll from a waiting client that is connected directly to this node,
     /// without a proxy.
     is_direct_poll: bool,
-    /// The body was not read to its end.
+    /// Whether part of the request body was left unread.
     leaves_body: bool,
 }
 
@@ -233,7 +233,8 @@ fn request_id_of(headers: &HeaderMap) -> Option<HeaderValue> {
     }
 }
 
-/// Returns the `traceparent` header if it is well formed. Anything else may be personal data.
+/// Returns the `traceparent` header only if it is well formed, because an arbitrary value could contain
+/// personal data.
 fn traceparent_of(headers: &HeaderMap) -> Option<HeaderValue> {
     let sent = headers.get(TRACEPARENT)?;
     let mut parts = sent.as_bytes().split(|byte| *byte == b'-');
@@ -275,7 +276,8 @@ async fn admit<'a>(
     known.limits.check_caller(app, route, known.caller)?;
     // A bad token is reported only now, so that its request has been counted against the limits.
     let caller = caller?;
-    // The API calls of a page have the priority of that page, and are not shed a second time.
+    // An API call made to render a page inherits the page's priority. It skips load shedding, which the
+    // page has already passed.
     let priority = match visit {
         Some(priority) => priority,
         None => shed(app, route, caller, &parts).await?,
@@ -604,7 +606,8 @@ fn success(
         }
         stream
     } else {
-        // The response to a write must be sent, however large it is. A static file takes no memory.
+        // Reserve memory only for responses to reads, because the response to a write must be sent
+        // however large it is. Static files need no reservation.
         let is_read = sent.method == Method::GET || sent.method == Method::HEAD;
         let takes_memory = is_read && !answer.body.is_static();
         let body = sent.accept.grant(&mut response, answer.body);

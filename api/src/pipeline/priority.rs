@@ -26,8 +26,8 @@ const AFTER_ENTRY_MS: i64 = 60_000;
 /// How many of a buyer's newest orders are checked to decide their priority.
 const ORDERS_MAX: usize = 3;
 
-/// Waits until it is the turn of a purchase or waitlist entry. An existing order gives no advantage here, so
-/// this hot path only needs a valid token signature.
+/// Waits in the queues that admit a purchase or waitlist entry under load. Having an order gives no
+/// priority here, so this hot path only needs to verify the token's signature.
 pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Turn {
     let has_session = verified(app, tokens).is_some() || caller_of(app, tokens).await.is_some();
     let mut permit = None;
@@ -97,7 +97,8 @@ pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     if !shedder.slows_watchers() {
         return;
     }
-    // Rate-limit the priority, so that having one order does not let a buyer flood the node with page loads.
+    // Grant top priority only within the user's rate limit, so that having one order does not let a
+    // buyer flood the node with page loads.
     let is_first = matches!(priority_of(app, tokens).await, Priority::First(user)
         if app.limits.check_own_reads(Budget::PublicRead, user).is_none_or(|it| it.refusal().is_none()));
     if !is_first {

@@ -14,7 +14,7 @@ use crate::limit::rate::{Checked, is_refunded, tighter};
 use crate::openapi::spec::Spec;
 use crate::problem::Problem;
 
-/// What a request was counted against so far.
+/// Tracks the rate limits that a request has been counted against so far.
 #[derive(Default)]
 pub(super) struct RateLimits<'a> {
     /// The client's address, if rate limits apply to it.

@@ -61,7 +61,8 @@ pub(crate) fn holder(caller: Option<Caller>) -> Holder {
     }
 }
 
-/// Counts the running request for load shedding, unless it is part of one client's burst or flood.
+/// Counts the current request towards the load that triggers load shedding, unless it is part of a burst
+/// or flood from a single client.
 pub(super) fn count_load(app: &App) {
     if CURRENT.try_with(|it| it.is_load).unwrap_or(true) {
         app.options.shedder.count();

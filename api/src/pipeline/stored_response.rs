@@ -63,7 +63,8 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     // leadership to a node that this one has not heard from yet.
     let expects_leader = had_leader || app.node.leader_name().is_some();
     if app.node.level().has(Feature::StoredResponses) && expects_leader {
-        // The request has succeeded, even if its response cannot be stored.
+        // Failing to store the response is not an error, because the request itself has already
+        // succeeded.
         let stored = StoredResponse {
             body: String::from_utf8_lossy(response.body.plain()).into_owned(),
             location: response.location.clone(),

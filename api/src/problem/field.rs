@@ -4,7 +4,8 @@ use firstcome_domain::field::Invalid;
 use firstcome_i18n::{Args, Locale, text};
 use serde::Serialize;
 
-/// One invalid field. Its pointer is `/query/NAME` or `/header/NAME` outside the body.
+/// One invalid field of a request. For a query parameter or a header, its JSON pointer is `/query/NAME`
+/// or `/header/NAME`.
 #[derive(Debug, Serialize)]
 pub(crate) struct FieldError {
     #[serde(flatten)]

@@ -1,6 +1,6 @@
 //! The title and detail of each error code, from `crates/i18n/locales/*/problems.ftl`.
 //!
-//! Most responses of a drop are refusals, so each text is formatted once and then borrowed.
+//! Most responses during a busy sale are errors, so each text is formatted once and then borrowed.
 
 use std::sync::LazyLock;
 

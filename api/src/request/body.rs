@@ -148,7 +148,8 @@ pub(crate) fn parse<T: DeserializeOwned>(
         Problem::new(Code::MalformedJson).detail(detail)
     })?;
     tidy::codes(&mut tree);
-    // Try with blank strings intact first, so that one in place of a number or an object is refused.
+    // Deserialize once before blank strings are treated as `null`, so that a blank string in place of a
+    // number or an object is refused.
     let value = typed(&tree)?;
     let value = if tidy::blanks(&mut tree) { typed(&tree)? } else { value };
     show(&tree);
@@ -180,7 +181,7 @@ pub(crate) fn require_media(headers: &HeaderMap, wanted: &str) -> Result<(), Pro
 }
 
 fn typed<T: DeserializeOwned>(tree: &Json<'_>) -> Result<T, Problem> {
-    // Tracking the path is slow, so it is done only after a first attempt has failed.
+    // Tracking the path to an invalid field is slow, so do it only after a plain attempt has failed.
     T::deserialize(tree).or_else(|_| {
         serde_path_to_error::deserialize(tree).map_err(|error| {
             let message = error.inner().to_string();
@@ -201,8 +202,8 @@ fn pointer(path: &serde_path_to_error::Path, message: &str) -> String {
         pointer.push('/');
         pointer.push_str(&last);
     }
-    // For a missing or repeated field, the path ends at the enclosing object. For an unknown field
-    // it sometimes does.
+    // Serde's error path stops at the enclosing object for a missing or repeated field, and sometimes
+    // for an unknown one. So take the field's name from the error message.
     let is_unknown = message.starts_with("unknown field");
     let about_a_field = is_unknown
         || message.starts_with("missing field")

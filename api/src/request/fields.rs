@@ -96,7 +96,7 @@ impl Fields {
         self.add(field::check().range(pointer, value, limits));
     }
 
-    /// Records a field as invalid unless `right`.
+    /// Records the field at `pointer` as invalid if the condition `right` is false.
     pub(crate) fn check(&mut self, right: bool, pointer: &str, code: &'static str, detail: &str) {
         if !right {
             self.wrong(pointer, code, detail);

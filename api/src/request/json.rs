@@ -27,7 +27,7 @@ pub(crate) enum Json<'de> {
     /// Has a decimal point or an exponent, or does not fit into 64 bits.
     Fraction(f64),
     Text(Cow<'de, str>),
-    /// A text that an optional field reads as `null`.
+    /// A blank string, which an optional field deserializes as `null`.
     Blank(Cow<'de, str>),
     List(Vec<Self>),
     /// Members in the order in which they were sent.

@@ -101,7 +101,8 @@ impl Position for LedgerKey {
     }
 }
 
-/// A list with its filters and direction, as one text.
+/// A string that identifies a list together with its filters and sort direction. Paging cursors are
+/// signed for it.
 #[derive(Clone, Debug)]
 pub(crate) struct ListName(String);
 

@@ -125,7 +125,8 @@ impl SearchText {
         let text = &self.compact;
         let runs = (0..text.len())
             .flat_map(|at| NUMBER_CHARS.filter_map(move |chars| text.get(at..at + chars)));
-        // A run within a longer number is more likely part of a tracking number than an order number.
+        // A substring that is followed by another digit is more likely part of a tracking number than an
+        // order number.
         let is_inside_digits = |run: &str| {
             text.split_once(run).is_some_and(|it| it.1.starts_with(|c: char| c.is_ascii_digit()))
         };

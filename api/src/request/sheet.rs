@@ -123,7 +123,8 @@ pub(crate) fn pointer(line: usize) -> String {
     format!("/lines/{line}")
 }
 
-/// Records faults as invalid fields.
+/// Records each error found in an uploaded table as an invalid field, with a JSON pointer to its line
+/// and column.
 pub(crate) fn report(faults: Vec<Fault>, fields: &mut Fields) {
     for Fault { line, column, cause } in faults {
         let (code, hint) = match cause {

@@ -14,7 +14,7 @@ use parking_lot::Mutex;
 use crate::request::query::Query;
 use crate::response::success::{ApiResponse, SharedResponse};
 
-/// Each request maps to one slot, and evicts whatever was there.
+/// The number of cache slots. Each request maps to one slot, and its response evicts whatever was there.
 const SLOTS: usize = 256;
 /// The largest response body that is cached, which fits a default page of long descriptions. Together
 /// with `SLOTS`, it bounds the cache's memory. A body that is cached as a Rust value has no length to

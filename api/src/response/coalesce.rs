@@ -4,11 +4,11 @@ use std::sync::atomic::{AtomicU64, Ordering};
 
 use tokio::sync::Mutex;
 
-/// Lets requests that arrive while a round is running share the next one. Nobody gets a result of a
-/// round that began before the request arrived.
+/// Coalesces concurrent requests: all that arrive while the work is running share the result of its next
+/// run. No request gets the result of a run that began before it arrived.
 pub(crate) struct SharedRound<T> {
     begun: AtomicU64,
-    /// The last finished round, and its number.
+    /// The sequence number and the result of the last finished run.
     last: Mutex<Option<(u64, T)>>,
 }
 

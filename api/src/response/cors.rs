@@ -11,11 +11,12 @@ use super::origin::{InvalidOrigin, OriginPattern};
 
 /// How long a browser may cache a preflight response.
 const PREFLIGHT_SECONDS: &str = "600";
-/// The request headers of the API. A listed site may also send any other, as tracing libraries do.
+/// The request headers that the API uses. An allowed origin may also send any other header, as tracing
+/// libraries do.
 const REQUEST_HEADERS: &str = "authorization, content-type, idempotency-key, if-match, \
                                if-none-match, last-event-id, min-revision, request-id, traceparent, \
                                x-draw-interventions";
-/// The headers that such a script may read, besides the CORS-safelisted ones.
+/// The response headers that a script from an allowed origin may read, besides the CORS-safelisted ones.
 const RESPONSE_HEADERS: &str = "etag, idempotency-replayed, location, ratelimit, \
                                 ratelimit-policy, request-id, retry-after, x-poll-interval, \
                                 x-revision";

@@ -62,7 +62,8 @@ impl FromStr for OriginPattern {
     }
 }
 
-/// Returns why no browser sends an origin that fits `text`, which has this scheme and host.
+/// Returns the reason why no browser's `Origin` header can ever match the pattern `text`, or `None` if
+/// one can. `scheme` and `host` are those of `text`.
 fn find_defect(text: &str, scheme: &str, host: &str) -> Option<&'static str> {
     let after_host = text.strip_prefix(&format!("{scheme}://{host}")).unwrap_or(text);
     if !after_host.is_empty() {

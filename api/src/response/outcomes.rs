@@ -1,8 +1,8 @@
-//! The signed outcomes of draws. Computing one reads all of the draw's places, so a node does it at
-//! most once a second, however many clients ask.
+//! Computes and caches the signed outcomes of draws. Computing one reads all of the draw's places, so a
+//! node does it at most once a second, however many clients ask.
 //!
-//! The first reader of a newer revision waits for the rest of that second. So a lone reader never
-//! gets a stale outcome, and a crowd is served from memory meanwhile.
+//! The first request that needs a newer revision waits until that second is over, and concurrent
+//! requests get the cached outcome meanwhile. A single client therefore never sees a stale outcome.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -23,10 +23,10 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// The maximum number of cached draw outcomes, which is more than one sale has variants. Each place in a
 /// draw takes only two bytes.
 const DRAWS_MAX: usize = 256;
-/// Places that are read at a time.
+/// The number of a draw's places that are read from storage at a time.
 const PAGE_ROWS: u32 = 1_000;
 
-/// An outcome with its places, all of one revision.
+/// A draw's signed outcome and the results of its places, all read at the same revision.
 pub(crate) struct SignedOutcome {
     pub(crate) body: OutcomeBody,
     /// The quantity and the status of each place.
@@ -66,14 +66,15 @@ impl SignedOutcome {
     }
 }
 
-/// The outcomes that a node has computed last.
+/// A node's cache of the most recently computed outcome of each draw.
 #[derive(Default)]
 pub(crate) struct Outcomes(Mutex<BTreeMap<SaleId, Arc<Slot>>>);
 
 #[derive(Default)]
 struct Slot {
     last: Mutex<Option<Arc<SignedOutcome>>>,
-    /// When the last computation began. The reader that runs the next one holds the lock.
+    /// When the last computation of the outcome began. The request that runs the next one holds this
+    /// lock.
     began: tokio::sync::Mutex<Option<Instant>>,
 }
 

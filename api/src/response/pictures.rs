@@ -15,8 +15,8 @@ use crate::limit::budget::SMALL_BODY_BYTES;
 /// The size of the picture cache: enough for all sizes of three products with eight photos each.
 const BYTES_MAX: usize = 8 << 20;
 
-/// Returns what a chunk counts against [`BYTES_MAX`]. The minimum bounds the number of chunks, which an
-/// eviction may have to search.
+/// Returns the size that a chunk counts against the cache limit [`BYTES_MAX`], at least 8 KiB. This
+/// minimum bounds the number of cached chunks, which an eviction may have to search.
 fn cost(chunk: &[u8]) -> usize {
     chunk.len().max(8 << 10)
 }

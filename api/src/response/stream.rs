@@ -31,7 +31,7 @@ use crate::problem::{Code, Problem};
 /// The interval between heartbeats on an event stream. Proxies close connections that are silent for a
 /// minute, and some do so earlier.
 pub(crate) const HEARTBEAT: Duration = Duration::from_secs(15);
-/// The media type.
+/// The media type of server-sent events.
 pub(crate) const MEDIA: &str = "text/event-stream";
 
 /// The range of `Retry-After` values for a refused event stream. Streams are long-lived, so an earlier
@@ -51,7 +51,7 @@ enum Client {
     /// All visitors' streams from one IP address. They share that address's connection limit with the
     /// buyers there.
     Address(IpAddr),
-    /// All watchers in an IPv6 /48, which has a connection limit too.
+    /// All visitors' streams from one IPv6 /48, which has its own connection limit.
     Network(key::Client),
 }
 
@@ -95,7 +95,7 @@ impl Streams {
         let watchers = share(connections / 2);
         let staff = share(connections.div_ceil(10));
         let open = Open { watchers, staff, by_client: HashMap::new() };
-        // Watchers get half of the connections that their address or their /48 may have.
+        // Visitors' streams may use half of the connections allowed for their IP address or IPv6 /48.
         let address_max = connections_ip.div_ceil(2);
         let network_max = address_max.max(connections / 4);
         Self { open: Arc::new(Mutex::new(open)), address_max, network_max }

@@ -36,11 +36,12 @@ pub(crate) struct ApiResponse {
     pub(crate) cache_control: Option<&'static str>,
     /// The `ETag`, if it is already computed.
     pub(crate) known_tag: Option<HeaderValue>,
-    /// For a response that a waiting crowd polls: when its sale opens, and how many are in line.
+    /// Set if waiting buyers poll this response: the sale's opening time, and the length of its
+    /// waitlist.
     pub(crate) polled: Option<(Millis, u32)>,
 }
 
-/// A response to a public read, for many clients.
+/// A response to a public read, which can be reused for many clients.
 pub(crate) struct SharedResponse {
     body: Content,
     typed: Option<TypedBody>,

@@ -1,4 +1,4 @@
-//! Decrypts users into response bodies.
+//! Builds the response bodies for users, with their personal data decrypted.
 
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::user::{StaffUserBody, UserBody};

@@ -1,5 +1,5 @@
-//! Adds the pictures of variants to the products, sales and orders that are read. The response to a
-//! write is built from its stored outcome alone, which does not have them.
+//! Adds the pictures of variants to products, sales and orders in responses to reads. The response to a
+//! write lacks them, because it is built from the stored outcome alone.
 
 use std::sync::Arc;
 

@@ -4,7 +4,8 @@ use firstcome_api_types::sale::SaleWarningBody;
 use firstcome_domain::sale::Warning;
 use firstcome_i18n::Locale;
 
-/// Returns each warning with its code and its English text, which is `word-sale-warning-CODE`.
+/// Converts a sale's warnings to API objects, each with its code and the English text of the message
+/// `word-sale-warning-CODE`.
 pub(crate) fn bodies(warnings: &[Warning]) -> Vec<SaleWarningBody> {
     let body = |warning: &Warning| {
         let detail =

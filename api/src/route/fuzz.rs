@@ -18,8 +18,8 @@ use crate::request::json::Json;
 
 const CREATE: Spec = Spec::of(firstcome_api_types::op::create_order::OPERATION);
 
-/// How `POST /v1/orders` reads these `Idempotency-Key` headers: the key, or the code of the error.
-/// `None` if HTTP cannot carry such a value.
+/// Parses these `Idempotency-Key` header values as `POST /v1/orders` does, and returns the key or the
+/// error code. Returns `None` if a value is not valid in an HTTP header.
 pub fn idempotency_key(sent: &[&[u8]]) -> Option<Result<Option<String>, &'static str>> {
     let mut headers = HeaderMap::new();
     for value in sent {

@@ -15,8 +15,8 @@ use crate::pipeline;
 use crate::pipeline::direct::{DirectRoute, Endpoints, Pattern};
 use crate::problem::Code;
 
-/// Builds the router and the table of hot routes from `all`. A route's index is the slot of its
-/// counters. Unmatched requests get a problem document.
+/// Builds the router from `all`, and the table of hot routes that bypass it. A route's index in `all` is
+/// also the index of its metrics. Unmatched requests get an error response.
 pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
     let mut router = Router::new();
     let mut direct = Vec::new();
@@ -51,11 +51,12 @@ pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
     Endpoints { router, app: Some(app), direct, specs: crate::route::specs() }
 }
 
-/// Path parameters, or none if they are not UTF-8: such a path names nothing.
+/// A request's path parameters. `None` if they are not valid UTF-8, in which case the path cannot refer
+/// to any object.
 struct Path(Option<RawPathParams>);
 
 impl Path {
-    /// Returns the first two ids in the path, tidied; empty if absent.
+    /// Returns the first two ids in the path in normalised form, with an empty string for a missing one.
     fn ids(self) -> (String, String) {
         let mut ids = self.0.iter().flatten().map(|(_, id)| code::id(id).into_owned());
         (ids.next().unwrap_or_default(), ids.next().unwrap_or_default())

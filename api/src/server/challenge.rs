@@ -1,5 +1,5 @@
-//! Answers to ACME challenges. Both ports for browsers give them, because a CDN may redirect the
-//! authority from HTTP to HTTPS.
+//! Responses to ACME challenges. Both the HTTP and the HTTPS port serve them, because a CDN may redirect
+//! the certificate authority from HTTP to HTTPS.
 
 use axum::response::{IntoResponse as _, Response};
 use firstcome_services::names::{CHALLENGE_PATH, Site};

@@ -105,9 +105,9 @@ async fn accept_all(
     let (stop, stopping) = watch::channel(false);
     loop {
         let next = async {
-            // When the node is full, leave new connections in the kernel's queue in two cases. An
-            // overloaded node will soon have room again. And without a spare slot, a TLS client could
-            // not even be told that the node is full.
+            // When the node is full, leave new connections in the kernel's accept queue in two cases:
+            // the node is overloaded, and so will soon have room again, or it has no spare slot in which
+            // to tell a TLS client that it is full.
             let should_wait = || gate.is_overloaded() || (!slots.has_spare() && tls().is_some());
             slots.wait_for_room(should_wait).await;
             listener.accept().await
@@ -146,7 +146,8 @@ async fn accept_all(
                         }
                     }
                 }
-                // A client that expects TLS would not understand a refusal.
+                // Just close the connection: a client that expects TLS would not understand a plain-text
+                // refusal.
                 None if tls().is_some() => {}
                 None => drop(tokio::spawn(turn_away(stream))),
             },

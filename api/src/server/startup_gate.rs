@@ -28,10 +28,10 @@ const HEALTH: [&str; 4] = [LIVE, READY, ALARMS, "/metrics"];
 #[derive(Clone)]
 pub struct StartupGate {
     inner: Arc<Inner>,
-    /// Whether its requests come over TLS.
+    /// Whether requests on this port arrive over TLS.
     pub(crate) is_encrypted: bool,
     pub(crate) idle_timeout: Duration,
-    /// `None` if proxy detection is off.
+    /// The proxies detected on this machine, or `None` if proxy detection is off.
     pub(crate) local_proxies: Option<Arc<LocalProxies>>,
     /// If set, only these networks and this machine may connect.
     only_from: Option<Arc<[IpNet]>>,
@@ -143,8 +143,8 @@ pub(crate) fn is_probe(path: &str) -> bool {
     [LIVE, READY, ALARMS].contains(&path)
 }
 
-/// Builds the refusal of a node that is full or starting. A browser gets a self-contained page,
-/// which reloads itself unless it answers a form.
+/// Builds the error response of a node that is full or still starting. A browser gets a self-contained
+/// HTML page, which reloads itself unless the request was a form submission.
 pub(crate) fn busy<B>(problem: &Problem, request: &Request<B>) -> Response<Body> {
     let path = request.uri().path();
     let accepted = request.headers().get(header::ACCEPT);

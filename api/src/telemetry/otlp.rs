@@ -22,8 +22,8 @@ use crate::openapi::spec::Spec;
 pub struct Traces(SdkTracerProvider);
 
 impl Traces {
-    /// Starts sending the spans of this node to the collector that `OTEL_EXPORTER_OTLP_ENDPOINT` names,
-    /// by default `http://localhost:4318`. Must not be called on a runtime.
+    /// Starts sending this node's spans to the collector that `OTEL_EXPORTER_OTLP_ENDPOINT` names, by
+    /// default `http://localhost:4318`. Must not be called from within an async runtime.
     pub fn start(node: &str) -> Result<Self, ExporterBuildError> {
         let exporter = SpanExporter::builder().with_http().build()?;
         let node = KeyValue::new("service.instance.id", node.to_owned());

@@ -34,7 +34,7 @@ enum Verb {
         /// The alarm to clear. Other alarms end by themselves when their cause is gone.
         #[arg(value_parser = ["restored", "test_clock", "refunds_waiting"])]
         name: String,
-        /// Open a restored shop in spite of what `firstcome reopen --dry-run` finds in the way.
+        /// Open a restored shop despite the obstacles that `firstcome reopen --dry-run` reports.
         #[arg(long)]
         force: bool,
         #[command(flatten)]

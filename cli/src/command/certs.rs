@@ -71,8 +71,8 @@ struct Issue {
     /// One certificate for the REST API of all nodes, as `firstcome init` writes it for three hosts.
     #[arg(long, conflicts_with_all = ["node", "client"])]
     api: bool,
-    /// Name or IP address under which clients reach the node; may be repeated. Earlier ones stay:
-    /// to drop one, remove it from the .hosts file beside the certificate.
+    /// Name or IP address under which clients reach the node; may be repeated. Names given earlier are
+    /// kept: to drop one, remove it from the .hosts file beside the certificate.
     #[arg(long, value_parser = parse_host)]
     host: Vec<String>,
     /// Name of a client, for nodes that have tls.api.client_ca.

@@ -19,7 +19,7 @@ use serde_json::Value;
 
 use crate::password;
 
-/// A node may wait 90 s for the service.
+/// The request timeout. A node may wait 90 s for the external service before it responds.
 const RESPONSE_TIME: Duration = Duration::from_secs(95);
 const NAMES: [&str; 5] = ["stripe", "toss", "smtp", "external", "backup"];
 
@@ -77,7 +77,7 @@ struct Options {
     /// standard input.
     #[arg(long, value_name = "FILE", help_heading = "Provider")]
     secret_file: Option<PathBuf>,
-    /// File with the signing secret of Stripe's webhook. The previous one lasts three days.
+    /// File with the signing secret of Stripe's webhook. The previous secret stays valid for three days.
     #[arg(long, value_name = "FILE", help_heading = "Provider")]
     webhook_secret_file: Option<PathBuf>,
     /// For Stripe: offer only cards, or every method of the account that can hold money before it is
@@ -257,10 +257,10 @@ impl Options {
     }
 }
 
-/// Prompts for settings of connection `name` that `change` lacks. If the connection is not stored
-/// yet (`is_new`), asks for the required ones. If no options were given (`is_bare`), asks for those
-/// and for common optional ones. Otherwise asks only for secrets: those that go with a given user
-/// or key, and that of `external`.
+/// Prompts for the settings of connection `name` that `change` lacks. For a connection that is not
+/// stored yet (`is_new`), asks for the required settings. If no options were given (`is_bare`), also
+/// asks for common optional ones. Otherwise asks only for secrets: those that belong to a given user or
+/// key, and the secret of the `external` connection.
 fn ask(
     name: &str,
     change: &mut ConnectionChange,

@@ -23,10 +23,10 @@ With --json, it also reports latencies and each kind of response.
 With --failures or --abandon, buyers who find the sale sold out get in line, and deadlines pass on a
 test clock, in seconds.")]
 pub(crate) struct Args {
-    /// Number of buyers; each wants one unit [default: 2000, with a line 10000].
+    /// Number of buyers; each wants one unit [default: 2000, or 10000 with --failures or --abandon].
     #[arg(long, value_parser = parse::between::<u64>(1, 1_000_000))]
     buyers: Option<u64>,
-    /// Units on sale [default: 500, with a line 1000].
+    /// Units on sale [default: 500, or 1000 with --failures or --abandon].
     #[arg(long, value_parser = parse::between::<u64>(1, 1_000_000))]
     units: Option<u64>,
     /// Percentage of buyers whose card is declined.
@@ -44,7 +44,7 @@ pub(crate) struct Args {
     /// Do not kill the leader.
     #[arg(long)]
     no_kill: bool,
-    /// Afterwards, run a shop with an open drop until Ctrl-C, and print the ways into it.
+    /// Afterwards, run a shop with an open drop until Ctrl-C, and print how to access it.
     #[arg(long)]
     keep_running: bool,
 }

@@ -18,10 +18,10 @@ const GROUPS: [(&str, &str); 6] = [
     ("Integrate", "apikey token event webhook clock completions man"),
 ];
 
-/// What the description of an order command begins with, if only staff may use it.
+/// The prefix in an `order` subcommand's description that marks it as for staff only.
 const STAFF: &str = "Staff: ";
 
-/// Groups the help of the program, and that of `order`.
+/// Groups the commands under headings in the top-level help and in the help of `order`.
 pub(crate) fn apply(program: Command) -> Command {
     let find =
         |names: &str| names.split(' ').filter_map(|it| program.find_subcommand(it)).collect();

@@ -18,7 +18,8 @@ Exit codes: 0 ready, 1 not ready or no response in time, 69 no connection.")]
 pub(crate) struct Args {
     #[command(flatten)]
     endpoint: Endpoint,
-    /// Ask only whether the process works: a node without a majority does, and needs no restart.
+    /// Check only that the process is alive. A node without a majority passes, because it needs no
+    /// restart.
     #[arg(long)]
     live: bool,
 }

@@ -34,7 +34,7 @@ enum Verb {
     Log,
     /// Show rows and bytes per table.
     Tables,
-    /// Verify both files, the state hash, all indexes and the invariants of every row.
+    /// Verify the data files, the state hash, all indexes and the invariants of every row.
     Check,
 }
 

@@ -80,7 +80,7 @@ pub(super) fn local_client(paths: &InstallPaths, config: &Config) -> anyhow::Res
     Client::new(&url, Some(token), RESPONSE_TIME)
 }
 
-/// The node of this host, once it answers.
+/// A connection to this host's node after it has started and responded.
 pub(super) struct Started {
     pub(super) client: Client,
     pub(super) master: MasterKey,

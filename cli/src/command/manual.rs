@@ -39,7 +39,8 @@ pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Returns the heading that `wanted` names after `#`, or else the one to which its page has moved.
+/// Returns the heading for the `#fragment` in `wanted`. If there is none and the requested page has
+/// moved, returns the heading that it moved to.
 fn section(wanted: &str, file: &File) -> Option<Heading> {
     let find = |link: &str| {
         let (_, anchor) = link.split_once('#')?;

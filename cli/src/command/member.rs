@@ -99,8 +99,8 @@ pub(super) fn tolerates(can_lose: u64) -> String {
     }
 }
 
-/// Resolves a member's name to its id, which for a node in the middle of its repair is the id that it had.
-/// A number that is no member's name is taken as the id.
+/// Resolves a member's name to its id. A node that is rejoining after a repair resolves to its former
+/// id. A number that matches no member's name is taken as the id.
 pub(super) async fn id_of(client: &Client, member: &str) -> anyhow::Result<u64> {
     let cluster = known_cluster(client).await?;
     let members = cluster.members.iter().map(|it| (it.id, &it.name));

@@ -114,7 +114,7 @@ enum Command {
     Invitation(invitation::Args),
     /// Take this host out of its shop, and remove the service.
     Uninstall(uninstall::Args),
-    /// List the shop's names, add one, or change its address.
+    /// List the shop's domain names, add one, or change the primary one.
     Name(name::Args),
     /// Set the payment providers and the mail relay of all nodes.
     Connection(connection::Args),
@@ -181,7 +181,7 @@ enum Command {
     Settings(settings::Args),
     /// Show and change the shop's public profile.
     Shop(shop::Args),
-    /// Show log time, and move it on a test cluster.
+    /// Show the cluster's clock, and move it on a test cluster.
     Clock(clock::Args),
     /// Run a trial cluster, show a cluster's status, and change its members.
     Cluster(cluster::Args),
@@ -207,7 +207,7 @@ enum Command {
     Reopen(reopen::Args),
     /// Inspect the data directory of a stopped node.
     Inspect(inspect::Args),
-    /// Sell out on three real nodes with the leader killed, and check units and money.
+    /// Run a sale on three real nodes, kill the leader during it, and check units and money.
     Demo(demo::Args),
     /// Rehearse a drop from sign-up to paid and mailed, and find its bottleneck.
     Rehearse(rehearse::Args),

@@ -52,7 +52,7 @@ enum Verb {
         #[arg(long, short)]
         yes: bool,
     },
-    /// Remove a name other than the first. Links and callbacks that use it stop working.
+    /// Remove a name other than the primary one. Links and callbacks that use it stop working.
     Remove {
         /// The name, as shown by `firstcome name list`.
         name: String,

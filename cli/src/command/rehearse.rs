@@ -38,7 +38,8 @@ pub(crate) struct Args {
     /// Number of buyers; each wants one unit.
     #[arg(long, default_value_t = 200, value_parser = parse::between::<usize>(1, 100_000))]
     buyers: usize,
-    /// Buyers of the real drop, to work out how long its last code would wait [default: --buyers].
+    /// Number of buyers expected at the real drop, to estimate how long the last mailed code would take
+    /// [default: --buyers].
     #[arg(long, value_name = "N", conflicts_with = "skip_accounts", value_parser = parse::between::<usize>(1, 100_000_000))]
     crowd: Option<usize>,
     /// Units on sale.
@@ -69,7 +70,7 @@ pub(crate) struct Args {
     /// Start at the opening, with tokens signed by the master key: no sign-up, no login, no mail.
     #[arg(long)]
     skip_accounts: bool,
-    /// How buyers get in.
+    /// How buyers sign in.
     #[arg(long, value_enum, default_value_t = SignIn::Password, conflicts_with = "skip_accounts")]
     sign_in: SignIn,
     /// Let the winners wait for each other, and confirm their payments at the same moment.
@@ -90,7 +91,8 @@ pub(crate) struct Args {
     /// Calls a second that the provider accepts at each endpoint; 0 is no limit [default: stripe 25, toss 0].
     #[arg(long, value_name = "PER_SECOND", value_parser = rate, help_heading = STAND_INS)]
     provider_rate: Option<u32>,
-    /// The same for all endpoints together [default: 4 times --provider-rate].
+    /// Calls a second that the provider accepts over all endpoints together [default: 4 times
+    /// --provider-rate].
     #[arg(long, value_name = "PER_SECOND", value_parser = rate, help_heading = STAND_INS)]
     provider_total_rate: Option<u32>,
     /// Time that the mail server takes for a message [default: 300ms].

@@ -1,4 +1,5 @@
-//! Says which unit a bare number was given, so that `--add 10` is not mistaken for ten minutes.
+//! Tells the user that a duration without a unit was read as seconds, so that `--add 10` is not mistaken
+//! for ten minutes.
 
 use clap::{ArgMatches, Command};
 use firstcome_terminal::parse::{DURATION, bare_seconds};

@@ -28,7 +28,7 @@ It compares the shop with its payment providers and its bucket. It then claims t
 an old host that returns, and resumes the sales and products that the restore stopped. If it is
 interrupted, run it again. See `firstcome manual runbook/restore#reopen-the-shop`.")]
 pub(crate) struct Args {
-    /// Refund the payments that it shows without an order, or cancel them if they are only authorised, and
+    /// Refund the listed payments that have no order, or cancel them if they are only authorised, and
     /// tell their buyers.
     #[arg(long)]
     refund_unknown: bool,

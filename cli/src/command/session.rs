@@ -1,4 +1,4 @@
-//! `firstcome session ...`: where the user of the session is logged in.
+//! `firstcome session ...`: lists and ends the logged-in user's sessions.
 
 use clap::Subcommand;
 use firstcome_api_types::list::List;

@@ -1,4 +1,5 @@
-//! Times on the command line. Neither the clock nor the zone of this machine counts, only the shop's.
+//! Parses times on the command line. They are resolved by the shop's clock and time zone, never by this
+//! machine's.
 
 use firstcome_api_types::op;
 use firstcome_domain::Millis;

@@ -66,8 +66,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let paths = InstallPaths::new(args.dir.as_deref())?;
     let config = paths.installed()?;
     let kept = kept_paths(&paths, config.as_ref());
-    // Without settings, continue only for `--purge` and if the key file exists. With `--dir`, nothing
-    // else proves that the folders `data` and `backups` belong to firstcome.
+    // Without a settings file, continue only for `--purge` and if the master key file exists. With
+    // `--dir`, that file is the only proof that the folders `data` and `backups` belong to firstcome.
     if config.is_none() && !(args.purge && paths.key_file().exists()) {
         let why = format!(
             "there is nothing to uninstall: {} does not exist",
@@ -130,7 +130,8 @@ fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let own_data = own_data.filter(|it| !it.starts_with(&data));
     let backups = Some(PathBuf::from(paths.backup_dir()))
         .filter(|it| !is_mount_point(it) && !it.is_symlink());
-    // Earlier keys and settings, which `join` and `init --from` have moved aside, begin with these names too.
+    // Match by prefix, to include the earlier key and settings files that `join` and `init --from` have
+    // renamed.
     let is_ours = |name: &str| name.starts_with(KEY_FILE) || name.starts_with("cluster.toml.old");
     let beside = fs::read_dir(paths.dir()).into_iter().flatten().flatten();
     let keys = beside.filter(|it| it.file_name().to_str().is_some_and(is_ours)).map(|it| it.path());
@@ -260,7 +261,8 @@ fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> an
     // it.
     let is_packaged = text.as_deref().and_then(unit::program_in).is_some_and(program::is_packaged);
     if !is_packaged && unit::run("id", &[USER]).is_ok() {
-        // The next user that is created may get the same id, and must not own the master key.
+        // Give the kept files to root: a user created later may get the removed user's id, and must not
+        // own the master key.
         for path in kept.iter().map(PathBuf::as_path).chain([paths.dir()]) {
             unit::run("chown", &["-R", "--from", USER, "root:root", &path.to_string_lossy()])?;
         }

@@ -1,6 +1,6 @@
-//! Flags that a verb inherits from its command, but has no use for.
+//! Warns about flags that a subcommand inherits from its parent command but does not use.
 //!
-//! They get a warning and not an error, because scripts pass the same flags to every call.
+//! They are not errors, because scripts pass the same flags to every call.
 
 use clap::ArgMatches;
 use clap::parser::ValueSource;

@@ -56,14 +56,15 @@ enum Verb {
         /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
         #[arg(long)]
         reserve: bool,
-        /// Reserve with a short hold, as the storefront does.
+        /// Reserve with an early deadline that applies until you commit to the order, as the storefront
+        /// does.
         #[arg(long)]
         short_hold: bool,
         /// Access code, for a sale that needs one.
         #[arg(long, value_name = "CODE")]
         access_code: Option<String>,
     },
-    /// List your places, newest first.
+    /// List your waitlist entries, newest first.
     List {
         /// Only places in line (waiting), or only the others (ended).
         #[arg(long)]
@@ -71,15 +72,16 @@ enum Verb {
         #[command(flatten)]
         paging: Paging,
     },
-    /// Show a place and how many are ahead; in a draw, --json gives the receipt for `verify draw`.
+    /// Show a waitlist entry and how many are ahead of it; in a draw, --json gives the receipt for
+    /// `verify draw`.
     Show {
-        /// Place (wle_...).
+        /// Waitlist entry id (wle_...).
         #[arg(value_parser = parse::id)]
         id: String,
     },
     /// Ask for fewer units, and keep the place.
     Update {
-        /// Place (wle_...).
+        /// Waitlist entry id (wle_...).
         #[arg(value_parser = parse::id)]
         id: String,
         /// Number of units.
@@ -88,7 +90,7 @@ enum Verb {
     },
     /// Give up a place.
     Leave {
-        /// Place (wle_...).
+        /// Waitlist entry id (wle_...).
         #[arg(value_parser = parse::id)]
         id: String,
     },

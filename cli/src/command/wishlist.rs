@@ -62,7 +62,8 @@ enum Verb {
         /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
         #[arg(long)]
         reserve: bool,
-        /// Reserve with a short hold, as the storefront does.
+        /// Reserve with an early deadline that applies until you commit to the order, as the storefront
+        /// does.
         #[arg(long)]
         short_hold: bool,
         /// Access code, for a sale that needs one.

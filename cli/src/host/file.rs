@@ -72,7 +72,8 @@ pub(crate) fn replace(
     Replacement::prepare(&target, text.as_bytes(), mode, owner)?.commit()
 }
 
-/// Renames a file to the first free name of the form `FILE.old1`, and returns that.
+/// Renames a file to the first unused name out of `FILE.old1`, `FILE.old2` and so on, and returns the
+/// new path.
 pub(crate) fn move_aside(file: &Path) -> anyhow::Result<PathBuf> {
     let mut names = (1..u16::MAX).map(|at| file.with_added_extension(format!("old{at}")));
     let kept = names.find(|it| !it.exists()).unwrap_or_default();

@@ -1,7 +1,7 @@
-//! Where the files of a host go: into the directories of the system, or all into one.
+//! The locations of a host's files: either the standard system directories, or a single directory.
 //!
-//! Each file is replaced in one step, and `cluster.toml` comes last. So a host with that file is
-//! complete, and on any other the command can be run again.
+//! Each file is replaced atomically, and `cluster.toml` is written last. A host that has this file is
+//! therefore fully installed, and on any other host the setup command can be run again.
 
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _, chown};
@@ -32,7 +32,8 @@ pub(crate) struct InstallPaths {
     dir: PathBuf,
     /// The parent of the node's data directory.
     pub(crate) data: String,
-    /// Whether the host has a user and a service, as it has without `--dir`.
+    /// Whether this is a system-wide installation with its own user and systemd service, which is the
+    /// case without `--dir`.
     pub(crate) is_system: bool,
 }
 
@@ -214,11 +215,13 @@ impl InstallPaths {
         })
     }
 
-    /// Installs a host: its key, directories and settings, and on a system-wide installation the
-    /// user, program and unit. `permit` is the marker file to create, which lets the node form or
-    /// join a cluster; a restored node needs none. A removed node's data directory is moved aside.
-    /// So is a different master key. Tries to delete the package's permit for a new shop, and the
-    /// record that `uninstall` has left. The node is not started.
+    /// Installs a host's key, directories and settings, and for a system-wide installation also the
+    /// user, program and systemd unit. Does not start the node.
+    ///
+    /// `permit` is the marker file to create, which lets the node form or join a cluster; a restored
+    /// node needs none. A different existing master key and a removed node's data directory are renamed.
+    /// Tries to delete the package's marker file for forming a new shop, and the record that `uninstall`
+    /// left.
     pub(crate) fn install(
         &self,
         (text, config): (&str, &Config),
@@ -265,7 +268,7 @@ impl InstallPaths {
         if DataDir::is_removed(&data_dir) {
             move_aside(&data_dir)?;
         }
-        // Remove the permit to form a new shop that the package installs.
+        // The package installs a marker file that permits forming a new shop. Remove it.
         drop(fs::remove_file(Path::new(&self.data).join("n1.new")));
         permit.map_or(Ok(()), |permit| self.write_private(permit, ""))?;
         replace(&self.settings_file(), text, 0o644, None)?;

@@ -74,8 +74,8 @@ pub(crate) fn listening_at(address: Option<IpAddr>, port: u16) -> String {
 }
 
 impl SettingsFile {
-    /// Collects the settings that were set explicitly, with the files that they name.
-    /// `known` supplies the text of a file that is not on disk.
+    /// Collects the explicitly set settings, and the contents of the files that they name. `known`
+    /// supplies the text of a file that is not on disk.
     pub(crate) fn of(
         config: &Config,
         known: impl Fn(&str) -> Option<String>,
@@ -166,8 +166,8 @@ impl SettingsFile {
         self.over(usual)
     }
 
-    /// Turns `storage.repair` on unless it is set. A shop below feature level 6 may still go back to a
-    /// release that refuses the setting, so there it is not added.
+    /// Turns `storage.repair` on unless it is already set. Does nothing below feature level 6, because
+    /// such a shop may still be downgraded to a release that rejects the setting.
     pub(crate) fn with_repair(mut self, level: Level) -> Self {
         if level.has(Feature::SelfRepair) {
             self.values.entry("storage.repair".to_owned()).or_insert_with(|| true.to_string());

@@ -1,4 +1,5 @@
-//! Line edits to a file of `deploy/`, so that its text exists only once, and paths that are safe in it.
+//! Adapts the files in `deploy/` by editing their lines, so that their text is not duplicated in the
+//! code. Also checks that paths are safe to insert into them.
 
 use std::path::{self, Path, PathBuf};
 
@@ -18,9 +19,9 @@ impl Template {
         Self::new(include_str!("../../../deploy/firstcome@.service"))
     }
 
-    /// Replaces each line that begins with `start` by the lines of `new`, at the same indentation.
-    /// `&` in `new` is a line of its own that stands for the old one. Fails if there is no such line,
-    /// so that a change in `deploy/` cannot go unnoticed.
+    /// Replaces each line that begins with `start` by the lines of `new`, at the same indentation. A
+    /// line of `new` that is just `&` stands for the original line. Fails if no line matches, so that a
+    /// change in `deploy/` cannot go unnoticed.
     pub(crate) fn replace(&mut self, start: &str, new: &str) -> anyhow::Result<&mut Self> {
         let mut text = String::new();
         let mut is_found = false;

@@ -1,6 +1,6 @@
-//! The port for browsers, which is open only while this node can sell.
+//! The HTTPS port for browsers, which is open only while this node can sell.
 //!
-//! Browsers never read `/readyz`. They move to another address of the shop's name only if a
+//! Browsers never check `/readyz`. They fail over to another IP address of the shop's domain only if a
 //! connection is refused.
 
 use std::net::SocketAddr;

@@ -17,8 +17,8 @@ use tokio::task::JoinHandle;
 /// `net.core.somaxconn`. A client that finds the queue full waits for seconds before it tries again.
 const BACKLOG: u32 = 65_535;
 
-/// How long a start waits for its addresses: at boot or in a container, they and their names may come
-/// late. After that it ends with a code that allows a restart.
+/// How long startup waits for the listen addresses, which may not exist or resolve yet at boot or in a
+/// container. After that, the process exits with a code that allows a restart.
 const ADDRESS_WAIT: Duration = Duration::from_secs(30);
 const ADDRESS_PAUSE: Duration = Duration::from_millis(500);
 

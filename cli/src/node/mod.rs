@@ -67,7 +67,7 @@ pub(crate) struct Launch {
     pub(crate) test_clock: bool,
     /// Check every page on disk first.
     pub(crate) verify: bool,
-    /// Shift of the clock.
+    /// The offset added to this node's clock, in milliseconds.
     pub(crate) clock_offset_ms: i64,
     /// Exit when stdin is closed.
     pub(crate) stop_with_parent: bool,
@@ -145,8 +145,8 @@ async fn serve(
     let options = Options {
         join,
         peer_keys,
-        // Backups include the host's settings, for `init --from`, only if
-        // `join` could use those settings too.
+        // Attach the host's settings to backups, for `init --from`, only if a joining host could use
+        // those settings too.
         backup_attachment: admits_hosts.then(|| SavedHost::attachment(config)).flatten(),
         awaits_original_search: true,
         idle_threads: Some(runtimes.idle_threads.clone()),
@@ -157,7 +157,7 @@ async fn serve(
     check_clock(launch, &data_dir)?;
     announce(config, api_address, options.peer_listen, &data_dir);
 
-    // Health checks get answers from now on.
+    // Start answering health checks now, while the node is still starting.
     let api = ApiOptions { admits_hosts, ..setup::api_options(launch, config, &services) };
     let starting = options.starting.clone();
     let waits_for = move || starting.reason();
@@ -210,9 +210,9 @@ async fn serve(
     }
 }
 
-/// Starts the servers for health checks and for plain HTTP, if their ports are configured. The
-/// first answers from `gate`, and the second uses the options `api`. Neither has a shutdown signal.
-/// The HTTPS port for browsers is only tested here, and opens later.
+/// Starts the servers for health checks (using `gate`) and for plain HTTP (using `api`), if their ports
+/// are configured. Neither has a shutdown signal. For the HTTPS port for browsers, only tests that it
+/// can be bound; it is opened later.
 fn open_side_ports(
     addresses: &Addresses,
     gate: &StartupGate,

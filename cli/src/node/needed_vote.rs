@@ -1,6 +1,7 @@
-//! Delays the stop of a container while the shop's majority depends on its vote.
+//! Delays a container's shutdown while the cluster needs this node's vote for its quorum.
 //!
-//! A `StatefulSet` whose pods start in parallel also stops one for a rollout while another is not ready.
+//! A Kubernetes `StatefulSet` that starts its pods in parallel may stop one for a rollout while another
+//! is not ready.
 
 use std::time::Duration;
 
@@ -21,7 +22,8 @@ pub(super) async fn wait_until_spared(node: &Node) {
     let asked_at = Instant::now();
     let mut limit = Duration::ZERO;
     loop {
-        // The status is unavailable during an election, so keep the previous limit.
+        // The cluster's status is unavailable during an election, so keep the previous wait limit until
+        // there is a leader.
         if node.leader_name().is_some()
             && let Ok(status) = node.cluster(false).await
         {
@@ -43,7 +45,8 @@ fn wait_limit(status: &ClusterStatus, own: u64) -> Duration {
     let is_voter = |member: &Member| member.role == MemberRole::Voter;
     let has_vote = status.members.iter().any(|member| member.id == own && is_voter(member));
     let quorum = status.quorum();
-    // A lone voter does not wait: even with a second voter, the quorum would still need it.
+    // The only voter of a cluster does not wait: even after a second voter joined, the quorum would
+    // still need both.
     if !has_vote || quorum.voters < 2 || quorum.can_lose() != Some(0) {
         return Duration::ZERO;
     }

@@ -68,7 +68,8 @@ impl Running {
             tokio::time::timeout(settings.stop_grace(), signals.next()).await.is_ok()
         };
         tokio::select! {
-            // A failure of the node comes first, because it makes workers end too.
+            // Check for a failure of the node first. It also ends the workers, which would otherwise be
+            // reported as the cause.
             biased;
             failure = node.failed() => end_failed(&node, &mut server, failure).await,
             is_asked_twice = asked_to_stop => if is_asked_twice {

@@ -1,7 +1,7 @@
-//! Prints the link that creates the first admin, at every start while there is none.
+//! Prints the link that creates the first admin, at every start until an admin exists.
 //!
-//! The link is a credential. So it goes to stderr past the logger, whose lines are kept for debug
-//! dumps, but in the logger's format, for programs that read the log.
+//! The link is a credential, so it is written directly to stderr and bypasses the logger, whose lines
+//! are kept for debug dumps. It still uses the logger's format, for programs that read the log.
 
 use std::convert::Infallible;
 use std::future::pending;

@@ -1,5 +1,5 @@
-//! The times of a node's latest starts since it was last stopped in order, for the alarm
-//! `restart_loop`. The file is only a hint: it is not synced, and a node works without it.
+//! Records a node's recent start times since its last clean shutdown, for the alarm `restart_loop`. The
+//! file is only a hint: it is not synced, and a node works without it.
 
 use std::fs;
 use std::path::Path;

@@ -1,7 +1,7 @@
-//! The program's allocator, and when it returns memory. This is a crate of its own because that takes
-//! calls into C, and all other crates forbid unsafe code.
+//! The program's allocator, and the policy for returning memory to the kernel. This is a separate crate
+//! because it calls into C, and all other crates forbid unsafe code.
 //!
-//! `docs/internals/adr/0018-speed-what-was-kept-and-rejected.md` says what both gain.
+//! `docs/internals/adr/0018-speed-what-was-kept-and-rejected.md` describes what each of the two gains.
 
 use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
@@ -34,11 +34,11 @@ const fn is_natural(size: usize, align: usize) -> bool {
     align <= NATURAL_ALIGN && align <= size
 }
 
-/// Has a thread hand its empty pages back to mimalloc whenever it has allocated a few large blocks.
+/// Makes the current thread return its empty pages to mimalloc after every few large allocations.
 ///
-/// Each thread has pages of its own, and sees blocks that other threads have freed only when it looks for
-/// them. By itself it does so after thousands of allocations. That is too late for pictures, whose blocks
-/// are large, and pass through many threads.
+/// Each thread has its own pages, and notices blocks that other threads have freed only when it
+/// collects. By default it collects after thousands of allocations. That is too late for pictures, whose
+/// blocks are large and pass through many threads.
 #[inline]
 #[expect(unsafe_code, reason = "mimalloc has no other way to collect")]
 fn collect_if_due(size: usize) {

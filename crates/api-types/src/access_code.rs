@@ -47,7 +47,7 @@ pub struct NewRevocation {
     pub codes: Vec<String>,
 }
 
-/// Codes that let nobody in any more. Orders and places that were made with them stay.
+/// The result of revoking access codes. Existing orders and waitlist entries that used them are kept.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = AccessCodeRevocation)]
 pub struct RevocationBody {

@@ -38,7 +38,7 @@ pub struct AddressBody {
     pub line1: String,
     #[serde(skip_serializing_if = "Option::is_none")]
     pub line2: Option<String>,
-    /// Also the `ETag`.
+    /// The version of the address, which is also its `ETag`.
     pub version: u64,
     pub created_at: String,
     pub updated_at: String,

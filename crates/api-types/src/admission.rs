@@ -58,14 +58,16 @@ impl OpeningBody {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewOpening {
-    /// `draw` switches `waitlist` on.
+    /// Who is served first. `draw` also turns on the sale's `waitlist`.
     #[schema(value_type = words::OpeningMode)]
     pub mode: OpeningMode,
-    /// Of a draw: a round of the drand beacon, or a secret of the cluster; default `local`.
+    /// For a draw, the source of randomness: a round of the drand beacon, or a secret of the cluster.
+    /// The default is `local`.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::DrawRandomness>, nullable = false)]
     pub randomness: Option<RandomnessKind>,
-    /// Of a draw: from when buyers can enter, before `opens_at`; default: at once.
+    /// For a draw, the time from which buyers can enter, which must be before `opens_at`. By default
+    /// they can enter at once.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub entries_open_at: Option<String>,

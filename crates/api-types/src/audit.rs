@@ -113,7 +113,7 @@ pub struct AuditEntryBody {
     pub object: Cow<'static, str>,
     /// Counts up from 1 without gaps.
     pub seq: u64,
-    /// The log entry that decided it.
+    /// The index of the replicated log entry that carried the command.
     pub revision: u64,
     #[schema(format = DateTime)]
     pub at: String,

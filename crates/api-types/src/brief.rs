@@ -18,8 +18,8 @@ pub struct SaleBrief {
     /// The sale's `state`, or `called_off`.
     #[schema(example = "sold_out")]
     pub state: String,
-    /// Changes with the sale's times, prices and terms, its product, and the shop's profile. Read
-    /// those again when it does.
+    /// A hash that changes whenever the sale's times, prices or terms, its product, or the shop's
+    /// profile change. Fetch those again when it does.
     #[schema(example = "5f1c9a7e03b2d648")]
     pub offer_version: String,
     /// What is left of the whole sale.
@@ -33,7 +33,7 @@ pub struct SaleBrief {
     pub queued: Vec<usize>,
 }
 
-/// The available units, or their level, as far as the sale discloses them.
+/// The number of available units, or only a rough stock level, depending on what the sale discloses.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[serde(untagged)]
 #[schema(as = UnitsLeft)]

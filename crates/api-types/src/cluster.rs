@@ -38,12 +38,14 @@ pub struct ClusterBody {
     pub alarms: Vec<Alarm>,
     pub feature_level: u16,
     pub members: Vec<MemberBody>,
-    /// The nodes that have left to repair themselves, and have not joined again.
+    /// The nodes that have left the cluster because their data is damaged, and have not joined again
+    /// under a new id yet.
     #[serde(default)]
     pub rejoining: Vec<RejoiningBody>,
 }
 
-/// A node in the middle of its repair.
+/// A node that has left the cluster because its data is damaged, and has yet to join again under a new
+/// id.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = RejoiningNode)]
 pub struct RejoiningBody {
@@ -71,7 +73,7 @@ pub struct MemberBody {
     pub applied: Option<u64>,
     /// How many entries it is known to be behind the leader.
     pub lag: Option<u64>,
-    /// Whether it responded recently.
+    /// Whether the member has responded recently.
     pub reachable: bool,
     /// How long ago the leader heard from it.
     pub last_contact_ms: Option<u64>,
@@ -82,7 +84,7 @@ pub struct MemberBody {
     pub version: Option<String>,
     /// The highest feature level that its release knows.
     pub feature_level_max: Option<u16>,
-    /// Its clock minus the median of the voters.
+    /// The member's clock minus the median of the voters' clocks, in milliseconds.
     pub clock_offset_ms: Option<i64>,
     pub disk_free_bytes: Option<u64>,
     pub log_bytes: Option<u64>,
@@ -130,7 +132,7 @@ pub struct NodeHashBody {
 /// Something that needs an operator.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 pub struct Alarm {
-    /// Stable; `/manual/reference/alarms` lists all.
+    /// The alarm's name, which is stable. `/manual/reference/alarms` lists all names.
     #[schema(example = "disk_low")]
     pub name: Cow<'static, str>,
     /// The member that it is about; `null` for the whole cluster.

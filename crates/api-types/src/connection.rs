@@ -18,7 +18,7 @@ pub struct ConnectionBody {
     /// `stripe`, `toss`, `smtp`, `external` or `backup`. Later releases may add others.
     #[schema(example = "stripe")]
     pub name: Cow<'static, str>,
-    /// `unset`, `set`, or `failing` while the service refuses the shop.
+    /// `unset`, `set`, or `failing` while the external service rejects the shop's requests.
     #[schema(example = "set")]
     pub state: Cow<'static, str>,
     /// Where the settings come from: `cluster`, or `file` if this node's `cluster.toml` has a section
@@ -36,7 +36,8 @@ pub struct ConnectionBody {
     /// Why it is failing.
     #[schema(example = "the mail server refuses the shop's mail: smtp_login")]
     pub problem: Option<String>,
-    /// When the cluster's own settings for it were last changed; `null` if it has none.
+    /// When the connection's settings that are stored in the cluster were last changed; `null` if none
+    /// are stored.
     pub stored_at: Option<String>,
     /// In the response to a change with `new_account`: how many earlier payments this shop can no longer
     /// refund.
@@ -73,8 +74,8 @@ patch! {
         /// For `external`: `woocommerce` or `bridge`.
         #[schema(example = "woocommerce")]
         pub kind: String,
-        /// For a provider: switch to another account there. This accepts keys that cannot find the
-        /// shop's newest payment.
+        /// For a payment provider: confirms a switch to another account at that provider. The new keys
+        /// are then accepted even if the shop's newest payment cannot be found with them.
         pub new_account: bool,
         /// For `smtp`: the relay's host name. Changing it clears all other settings except `from`.
         #[schema(example = "smtp.example.com")]
@@ -131,7 +132,7 @@ pub struct ConnectionTestBody {
     pub name: Cow<'static, str>,
     /// The node that ran the test.
     pub node: String,
-    /// Whether the service accepts the shop.
+    /// Whether the test passed: the external service accepted the shop's connection.
     pub passed: bool,
     /// The error code, if the test failed.
     #[schema(example = "smtp_login")]
@@ -139,7 +140,7 @@ pub struct ConnectionTestBody {
     /// Why the test failed and how to fix it, in English.
     #[schema(example = "smtp.example.com:587 refuses the login: check user and password")]
     pub detail: Option<String>,
-    /// What to change although the test has passed, in English.
+    /// Recommended changes, in English, that did not make the test fail.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!([]))]
     pub warnings: Vec<String>,

@@ -66,7 +66,7 @@ const LAYOUTS: [(&str, &str); 14] = [
     ("L|R|C|1|2|N|P", "HK MO"),
     ("L|R C 1|2|N|P", "KR"),
 ];
-/// The layout of all other countries, and of an address without one.
+/// The address layout for countries that `LAYOUTS` does not list, and for an address without a country.
 pub(crate) const USUAL_LAYOUT: &str = "N|1|2|P C|R|L";
 
 /// A country, by its alpha-2 code.

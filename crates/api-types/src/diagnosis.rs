@@ -17,7 +17,8 @@ pub struct DiagnosisBody {
     pub quorum: QuorumBody,
     /// The checks that fail; empty if the cluster is healthy.
     pub alarms: Vec<Alarm>,
-    /// What works, but is unwise for a real shop. It includes the advice of the checklist.
+    /// Advice on things that work, but are unwise for a real shop. It includes the advice of the
+    /// checklist.
     pub advice: Vec<String>,
     /// The items of `GET /v1/admin/checklist`.
     #[serde(default)]
@@ -35,7 +36,7 @@ pub struct DiagnosisBody {
     pub disks: Vec<DiskBody>,
 }
 
-/// The checks of one member's files.
+/// When a member last verified its data files, and when it last repaired itself.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Disk)]
 pub struct DiskBody {
@@ -64,7 +65,7 @@ pub struct LinkBody {
     pub round_trip_us: Option<u64>,
 }
 
-/// A leader that took over.
+/// One change of the cluster's leader.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = LeaderChange)]
 pub struct LeaderChangeBody {
@@ -105,7 +106,8 @@ pub struct ChecklistItem {
 /// Something that is missing or risky.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct ChecklistFinding {
-    /// Stable, for programs. For a field of the profile or a timer, it is that field's name.
+    /// A stable code for programs. If the finding is about a field of the shop's profile or about a
+    /// timer setting, the code is that field's name.
     #[schema(example = "provider")]
     pub code: Cow<'static, str>,
     /// Why it matters and where to set it, in English.
@@ -151,7 +153,7 @@ pub struct DumpBody {
     #[schema(example = "dump")]
     pub object: Cow<'static, str>,
     pub created_at: String,
-    /// What the node was built from.
+    /// The source commit that the node was built from.
     #[schema(example = "3f2a9c41d0")]
     pub commit: Cow<'static, str>,
     pub cluster: ClusterBody,

@@ -35,7 +35,8 @@ pub struct DrawBody {
     #[serde(default)]
     #[schema(required = true)]
     pub closed_before_draw: bool,
-    /// The number of leaves, including those of entries that were given up.
+    /// The number of entries in the draw's list (the leaves of its Merkle tree), including entries that
+    /// buyers gave up.
     pub entries: u32,
     /// The RFC 9162 Merkle tree hash of the leaves.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
@@ -43,7 +44,8 @@ pub struct DrawBody {
     /// With local randomness: the SHA-256 of the cluster's secret that decides the order.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub commitment: Option<String>,
-    /// The drand chain; `null` with local randomness.
+    /// The chain of drand, a public randomness beacon, that decides the draw; `null` with local
+    /// randomness.
     pub beacon: Option<BeaconBody>,
     /// The round of the beacon that decides the order.
     pub round: Option<u64>,
@@ -70,7 +72,8 @@ impl DrawBody {
             Randomness::Beacon(chain) => Some(BeaconBody::of(chain)),
             Randomness::Local { .. } => None,
         });
-        // With local randomness, a frozen list is always drawn, even if the sale closes.
+        // With local randomness, the draw always takes place once its list of entries is frozen, even if
+        // the sale closes.
         let is_to_come = draw.randomness.is_some() || (draw.root.is_some() && beacon.is_none());
         Self {
             closed_before_draw: sale.closed && !is_to_come,
@@ -98,7 +101,7 @@ impl DrawBody {
     }
 }
 
-/// A drand chain, in the terms of its `/info`.
+/// The parameters of a drand randomness beacon, named as in drand's `/info` response.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Beacon)]
 pub struct BeaconBody {
@@ -126,7 +129,7 @@ impl BeaconBody {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawLeaf)]
 pub struct LeafBody {
-    /// From 0, in the order of the log.
+    /// The entry's position in the draw's list, from 0, in the order in which the entries were logged.
     pub index: u32,
     /// The SHA-256 of the entry's id and its salt.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
@@ -155,7 +158,7 @@ pub struct EntryDrawBody {
     /// The cluster's signature over the sale's id, `index` and `leaf`.
     #[schema(example = "9f86d081884c7d65")]
     pub signature: String,
-    /// 0 is served first; `null` until the draw.
+    /// The entry's position in the drawn order, where 0 is served first; `null` until the draw.
     pub place: Option<u32>,
     /// The RFC 9162 inclusion proof, from the leaf up; `null` until the draw.
     pub path: Option<Vec<String>>,
@@ -191,7 +194,7 @@ pub struct WaitlistsBody {
     /// The maximum number of entries that become orders per second, over all of the sale's waitlists;
     /// `null` for no limit.
     pub admit_per_second: Option<u32>,
-    /// One line for each variant, or a single line if the sale has no variants.
+    /// One waitlist for each variant, or a single waitlist if the sale has no variants.
     pub lines: Vec<WaitlistBody>,
     /// A summary of the whole sale, in the same form as in its brief event stream.
     #[serde(default)]
@@ -206,17 +209,17 @@ impl WaitlistsBody {
     }
 }
 
-/// One line of a sale.
+/// The progress of one waitlist of a sale.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = LineState)]
 pub struct WaitlistBody {
     /// The sale or variant's sale that this waitlist is for: `sal_...`.
     pub sale_id: String,
-    /// `null` without a draw.
+    /// The state of this waitlist's draw; `null` if it has no draw.
     pub draw: Option<words::DrawState>,
     /// The number of entries in this waitlist's draw; 0 without a draw.
     pub entries: u32,
-    /// The first place of the draw that has not had its turn; 0 without a draw.
+    /// The next position in the drawn order to be served; 0 without a draw.
     pub cursor: u32,
     /// The number of waiting entries, including those that joined after the draw.
     pub waiting: u32,

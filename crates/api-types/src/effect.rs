@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::words;
 
-/// A mail that is not sent, or a call to a payment provider that is not done.
+/// An entry of the outbox: an unsent mail, or an unfinished call to a payment provider.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Effect)]
 pub struct EffectBody {
@@ -26,7 +26,7 @@ pub struct EffectBody {
     pub state: words::EffectState,
     /// Attempts that failed.
     pub attempts: u32,
-    /// Why the last one failed.
+    /// The error code of the last failed attempt.
     pub last_code: Option<String>,
     /// When the next attempt is due; `null` if there is none.
     pub next_at: Option<String>,

@@ -1,4 +1,4 @@
-//! The body of a request or a response that has nothing to say.
+//! The empty body of a request or a response.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

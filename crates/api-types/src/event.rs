@@ -1,4 +1,4 @@
-//! Events: ids, words and numbers; no personal data.
+//! Published events. They contain only ids, fixed keywords and numbers, and no personal data.
 
 use std::borrow::Cow;
 
@@ -30,7 +30,7 @@ pub struct EventBody {
     pub revision: u64,
     /// Position within the revision, from 0.
     pub offset: u32,
-    /// Log time.
+    /// When the event happened, by the cluster's clock (log time).
     #[schema(format = DateTime)]
     pub at: String,
     /// `usr_...`, or `node` for timers and for orders made from a waitlist.
@@ -94,7 +94,7 @@ fn order_of(fact: &Event) -> Option<OrderId> {
     }
 }
 
-/// What to tell a client whose position cannot be read.
+/// The error message for an event position that cannot be parsed.
 pub const POSITION_FORMAT: &str =
     "must be the id of an event, or REVISION:OFFSET, such as 918273:0";
 

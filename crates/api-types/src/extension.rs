@@ -10,7 +10,7 @@ use utoipa::ToSchema;
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "add_seconds": 600 }))]
 pub struct NewExtension {
-    /// When the hold ends, in RFC 3339.
+    /// The new payment deadline, in RFC 3339.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
@@ -32,8 +32,8 @@ pub struct ExtensionBody {
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
     pub add_seconds: Option<i64>,
-    /// With `pay_by`: how many unpaid orders keep their later deadline, since no deadline moves earlier.
-    /// Counted up to 1000, and absent if there are none.
+    /// If the request had `pay_by`: how many unpaid orders already had a later deadline, which they
+    /// keep. Counted up to 1000, and absent if there are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub later_orders: Option<usize>,
     /// The log entry that granted the extension.

@@ -5,7 +5,8 @@ use utoipa::ToSchema;
 
 use crate::operation::RequestBody;
 
-/// A JPEG, PNG or WebP file of at most 2 MiB. Its bytes say which, whatever `Content-Type` says.
+/// A JPEG, PNG or WebP file of at most 2 MiB. The format is detected from the content, and
+/// `Content-Type` is ignored.
 #[derive(ToSchema)]
 #[schema(value_type = String, format = Binary, example = "the bytes of the file")]
 pub struct ImageFile(pub Bytes);

@@ -15,12 +15,13 @@ pub struct HealthBody {
     pub warnings: Vec<String>,
 }
 
-/// A node's proof that it serves the same shop, with no restore or recovery separating it from the node
-/// that asks.
+/// A node's proof that it serves the same shop as the requesting node, and that their data has not
+/// diverged through a restore or a recovery.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ServingProof)]
 pub struct ServingProofBody {
-    /// A MAC of the nonce, which only a node of the shop can check; `null` if this node does not serve.
+    /// A MAC of the request's nonce, which only another node of the shop can verify; `null` if this node
+    /// is not serving the shop.
     #[schema(example = "5f0c9a1e7b3d42c88e6a01f4d2b79c35")]
     pub proof: Option<String>,
 }

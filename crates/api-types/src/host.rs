@@ -1,4 +1,4 @@
-//! What `firstcome init` and `firstcome join` ask of a node.
+//! The request and response bodies that `firstcome init` and `firstcome join` use.
 
 use std::borrow::Cow;
 
@@ -27,7 +27,7 @@ pub struct InvitationBody {
     /// Always `invitation`.
     #[schema(example = "invitation")]
     pub object: Cow<'static, str>,
-    /// For listing and revoking it.
+    /// The invitation's ID, by which it is listed and revoked.
     #[serde(default)]
     #[schema(example = "inv_3d4017c3e843895a")]
     pub id: String,
@@ -51,12 +51,12 @@ pub struct ListedInvitation {
     pub id: String,
     #[schema(format = DateTime)]
     pub expires_at: String,
-    /// The node of the host that has used it, or `null`.
+    /// The name of the node that has joined with this invitation; `null` if it is unused.
     #[schema(example = "n2")]
     pub used_by: Option<String>,
 }
 
-/// How far the shop is set up, as the responding node has applied it.
+/// The progress of the shop's setup, according to the responding node's local data.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Installation)]
 pub struct InstallationBody {

@@ -28,9 +28,9 @@ pub struct ImageBody {
     pub content_type: Cow<'static, str>,
     /// The size of the file.
     pub bytes: u32,
-    /// In pixels, before any rotation that the file asks for.
+    /// The width in pixels, before any rotation that the file's metadata specifies.
     pub width: u32,
-    /// In pixels, before any rotation that the file asks for.
+    /// The height in pixels, before any rotation that the file's metadata specifies.
     pub height: u32,
     pub created_at: String,
 }

@@ -13,7 +13,7 @@ pub const MAPPING_HINT: &str = "; to say what a column is, in any language, choo
 /// The code of the note that shows the values of a column that is not read.
 pub const UNREAD_VALUES: &str = "unread_values";
 
-/// What became of a file.
+/// The result of importing a file.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Import)]
 pub struct ImportBody {
@@ -74,12 +74,12 @@ pub struct ImportedColumn {
     /// The column's title, cut to 60 characters. A repeated title is numbered: `Price #2`.
     #[schema(example = "Preis")]
     pub title: String,
-    /// What it was read as; `null` if it was not read.
+    /// The field that the column was imported as; `null` if the column was ignored.
     #[schema(example = "price")]
     pub field: Option<Cow<'static, str>>,
 }
 
-/// A line that changes something.
+/// A line of the imported file that changes a product or an order.
 #[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
 pub struct ImportedLine {
     pub line: usize,
@@ -103,7 +103,7 @@ pub struct ImportedLine {
     pub visibility: Option<Cow<'static, str>>,
 }
 
-/// A remark on some lines.
+/// A note about one or more lines of the imported file.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct ImportNote {
     /// See `/manual/reference/imports#notes`.

@@ -1,4 +1,4 @@
-//! The keyring, without any key.
+//! The state of the cluster's keyring. It contains no key material.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;
@@ -32,7 +32,7 @@ pub struct ClusterKeyBody {
     /// What it is for.
     #[schema(example = "access_token")]
     pub name: Cow<'static, str>,
-    /// Counted from 1 within its name.
+    /// The key's number among the keys with the same `name`, from 1.
     pub number: u32,
     pub state: words::ClusterKeyState,
     /// When it enters the next state, or is removed; `null` while it is active.
@@ -73,7 +73,7 @@ pub struct MasterVersionBody {
     pub check: String,
     /// IDs of the members whose key file has it.
     pub node_ids: Vec<u64>,
-    /// How many keys of the cluster it wraps.
+    /// How many of the cluster's keys are encrypted (wrapped) with this version of the master key.
     pub wrapped_keys: usize,
     /// How many users have a data key that is encrypted with this version. Those keys are moved to the
     /// active version automatically. `null` in responses to changes.
@@ -131,8 +131,8 @@ pub struct KeyCopyBody {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "after_seconds": 600 }))]
 pub struct RotationRequest {
-    /// How long the nodes have to learn the new key before it is used, 1 to 604800. With less than the
-    /// default, a node that lags behind may refuse what the others sign.
+    /// How long the nodes have to learn the new key before it is used: 1 to 604800 seconds. With less
+    /// than the default, a lagging node may reject what other nodes have signed with the new key.
     #[serde(default = "ten_minutes")]
     #[schema(minimum = 1, maximum = 604_800, default = 600)]
     pub after_seconds: i64,

@@ -1,4 +1,4 @@
-//! Rows of the stock ledger: ids, words and numbers; no personal data.
+//! Rows of the stock ledger. They contain only ids, fixed keywords and numbers, and no personal data.
 
 use std::borrow::Cow;
 

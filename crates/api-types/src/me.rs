@@ -66,7 +66,7 @@ pub struct EmailChangeRequest {
     pub sign_in_code: Option<String>,
 }
 
-/// What is kept of a person.
+/// All personal data that the shop keeps about one user.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Export)]
 pub struct ExportBody {
@@ -76,7 +76,7 @@ pub struct ExportBody {
     pub user: UserBody,
     pub addresses: Vec<AddressBody>,
     pub wishlist: Vec<ExportedWish>,
-    /// Places in line; the newest 100 of those that have ended.
+    /// The user's waitlist entries. Of those that have ended, only the newest 100 are included.
     pub waitlist_entries: Vec<WaitlistEntryBody>,
     /// Reminders of sales that have not opened.
     #[serde(default)]
@@ -85,14 +85,14 @@ pub struct ExportBody {
     #[serde(default)]
     pub next_drop_requests: Vec<NextDropRequestBody>,
     pub sessions: Vec<SessionBody>,
-    /// The newest 1,000, archived ones included; newest first.
+    /// The user's newest 1,000 orders, including archived ones, newest first.
     pub orders: Vec<OrderBody>,
     /// Whether there are older orders than those.
     #[serde(default)]
     pub has_more_orders: bool,
 }
 
-/// What the caller keeps for later.
+/// An item on the caller's wishlist.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct ExportedWish {
     /// `sal_...` or `prd_...`

@@ -41,7 +41,7 @@ pub struct Replacement {
     pub with: u64,
 }
 
-/// What a change of a member would do.
+/// A preview of what a membership change would do.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = MemberPlan)]
 pub struct PlanBody {
@@ -52,7 +52,7 @@ pub struct PlanBody {
     pub after: QuorumBody,
 }
 
-/// Where a member is reached from now on.
+/// The new network addresses of a member.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAddress {
@@ -62,7 +62,7 @@ pub struct NewAddress {
     pub peer: String,
 }
 
-/// The next leader.
+/// A request to transfer leadership to another member.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "to": 2 }))]

@@ -19,7 +19,7 @@ pub struct MessageBody {
     #[schema(example = "msg_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
     pub status: words::MessageStatus,
-    /// Mails that were put into the outbox so far: one for each person who has an account.
+    /// How many mails have been queued for sending so far: one for each recipient who has an account.
     #[schema(example = 4210)]
     pub queued: u64,
     /// `null` for a notice that the shop writes itself.
@@ -148,7 +148,7 @@ pub struct AudienceBody {
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub called_off: u64,
-    /// Places in line.
+    /// The number of waitlist entries.
     #[schema(example = 4210)]
     pub line: u64,
 }

@@ -19,7 +19,8 @@ pub struct MonthBody {
     /// The shop's time zone, in which the month begins and ends.
     #[schema(example = "Europe/Berlin")]
     pub time_zone: String,
-    /// Whether play money of the sandbox is in the sums. In production it is not.
+    /// Whether test payments made through the sandbox are included in the sums. In production they are
+    /// not.
     pub includes_test_orders: bool,
     /// Sorted by currency, country and rate.
     pub lines: Vec<MonthLine>,
@@ -31,14 +32,15 @@ pub struct MonthLine {
     /// The country whose tax applies; `null` if it is not known.
     #[schema(example = "DE")]
     pub country: Option<String>,
-    /// 1900 is 19 %. `null` for money that is not for goods, such as part payments, surpluses and chargebacks.
+    /// The tax rate in basis points: 1900 is 19 %. `null` for money that is not for goods, such as
+    /// partial payments, overpayments and chargebacks.
     #[schema(example = 1900)]
     pub tax_basis_points: Option<u16>,
     /// Money that came in.
     pub sales: TaxedAmount,
-    /// Money that went back or has to, as negative amounts.
+    /// Money that was refunded or is still to be refunded, as negative amounts.
     pub refunds: TaxedAmount,
-    /// The sum of both.
+    /// The sum of `sales` and `refunds`.
     pub total: TaxedAmount,
 }
 

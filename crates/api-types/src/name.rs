@@ -7,13 +7,13 @@ use utoipa::ToSchema;
 
 use crate::certificate::AcmeBody;
 
-/// A name to add.
+/// A domain name to add to the shop.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewName {
     #[schema(example = "www.shop.example")]
     pub name: String,
-    /// Add it even if the node cannot reach the shop under it.
+    /// Adds the domain name even if the node cannot reach the shop under that name.
     #[serde(default)]
     pub force: bool,
 }
@@ -30,7 +30,8 @@ pub struct NameBody {
     /// The shop's home page under this name, without a slash at the end.
     #[schema(example = "https://shop.example")]
     pub url: String,
-    /// Whether it is the first name, to which the others redirect pages.
+    /// Whether this is the shop's first domain name. Page requests to the other names are redirected to
+    /// it.
     pub primary: bool,
     /// The IP addresses that the name resolves to, as the responding node has just probed them.
     pub addresses: Vec<NameAddress>,
@@ -40,7 +41,7 @@ pub struct NameBody {
     pub certificate: AcmeBody,
 }
 
-/// One address of a name.
+/// One IP address that a domain name of the shop resolves to.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct NameAddress {
     #[schema(example = "203.0.113.1")]

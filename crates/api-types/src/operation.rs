@@ -48,7 +48,7 @@ impl Verb {
     }
 }
 
-/// What the server and its clients agree on about one route.
+/// The definition of one API route, shared by the server and its clients.
 #[derive(Clone, Copy)]
 pub struct Operation {
     /// Unique: the `operationId` of OpenAPI, and the scope of idempotency keys.
@@ -56,7 +56,7 @@ pub struct Operation {
     pub verb: Verb,
     /// The path template, with placeholders such as `{id}`.
     pub path: &'static str,
-    /// The media type and the schema of its request.
+    /// The media type and the schema of the request body, if there is one.
     pub body: Option<(&'static str, SchemaOf)>,
     pub success: Success,
     /// The features that this operation requires, each with the request fields that need it. An empty
@@ -135,9 +135,9 @@ pub struct Call {
     pub ids: Vec<String>,
     pub query: Vec<(&'static str, String)>,
     pub body: Option<Bytes>,
-    /// For `Idempotency-Key`.
+    /// The value of the `Idempotency-Key` header.
     pub key: Option<String>,
-    /// For `If-Match`.
+    /// The value of the `If-Match` header.
     pub version: Option<String>,
     /// Whether to send the [`INTERVENTIONS`] header, so that a write that would intervene in a draw is
     /// refused.

@@ -31,8 +31,8 @@ pub struct OrderBody {
     pub object: Cow<'static, str>,
     /// `ord_...`
     pub id: String,
-    /// The short name that mails and pages use. Staff can use it in place of `id`. `null` for orders
-    /// of feature level 1.
+    /// The order's short number, which mails and pages use. Staff can use it in place of `id`. `null`
+    /// for orders that were placed at feature level 1.
     #[schema(example = "K0F3QZ")]
     pub number: Option<String>,
     /// Whether it was paid through the sandbox, so that no money moved.
@@ -73,10 +73,11 @@ pub struct OrderBody {
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub refunded_tax: MoneyBody,
-    /// `subtotal` and `shipping`.
+    /// The sum of `subtotal` and `shipping`.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub total: MoneyBody,
-    /// When the unpaid order stops holding its units, in log time.
+    /// The payment deadline, at which an unpaid order expires and releases its units. It is measured by
+    /// the cluster's clock (log time).
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
     /// Present while the reservation has a short initial deadline (a short hold): the value that
@@ -99,7 +100,7 @@ pub struct OrderBody {
     /// When its address was last replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub readdressed_at: Option<String>,
-    /// Since when it is being packed. Present when such an order is read or listed.
+    /// When packing of the order began. Present when an order that is being packed is read or listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub packed_at: Option<String>,
     /// The buyer's request to cancel it while it was being packed.
@@ -110,13 +111,14 @@ pub struct OrderBody {
     pub actions: Option<Vec<words::OrderAction>>,
     /// When the order entered its status.
     pub entered_at: String,
-    /// Present if a timer set the status `shipping` or `delivered`, and nobody reported it.
+    /// Present if the status `shipping` or `delivered` was set automatically by a timer, rather than
+    /// reported by somebody.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub status_assumed: bool,
     /// When it was paid, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub paid_at: Option<String>,
-    /// Present while the address is still to follow. Until then, the order cannot be paid.
+    /// Present while the buyer has yet to give a delivery address. Until then, the order cannot be paid.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_required: bool,
     /// When the return window of a delivered order ends.
@@ -194,13 +196,13 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub reinstates: Option<String>,
-    /// The order that took the place of this expired one.
+    /// The new order that has replaced this expired one.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub reinstated_as: Option<String>,
     pub payment: PaymentBody,
-    /// `direct`: the customer named the lines. `wishlist`: they are all that was on the wishlist.
-    /// `waitlist`: the customer was in line for the units.
+    /// How the order was placed. `direct`: the customer listed the items. `wishlist`: the customer
+    /// ordered their whole wishlist. `waitlist`: a waitlist entry became the order.
     pub source: words::OrderSource,
     /// The tracking number of the carrier.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -216,7 +218,7 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[serde(default, deserialize_with = "crate::lenient::optional_address")]
     pub address: Option<DeliveryAddress>,
-    /// Also the `ETag`.
+    /// The order's version, which is also its `ETag`.
     pub version: u64,
     /// The log entry that last wrote the order.
     pub revision: u64,
@@ -237,12 +239,12 @@ pub struct StaffNote {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = OrderTax)]
 pub struct TaxBody {
-    /// 1900 is 19 %.
+    /// The tax rate in basis points: 1900 is 19 %.
     pub basis_points: u16,
-    /// What the buyer pays for that part.
+    /// The amount that the buyer pays at this tax rate, including the tax.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub gross: MoneyBody,
-    /// The tax that this includes, rounded half up.
+    /// The tax included in `gross`, rounded half up.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
 }
@@ -294,7 +296,7 @@ pub struct LineBody {
     #[serde(default = "yes")]
     #[schema(required = true)]
     pub returnable: bool,
-    /// Of a pre-order: the first day of shipping, as it was when the order was placed.
+    /// For a pre-order: the first day of shipping, as it was when the order was placed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
@@ -312,7 +314,7 @@ pub struct LineBody {
     #[serde(default)]
     #[schema(required = true)]
     pub called_off: bool,
-    /// While a return is requested: the units that go back.
+    /// While a return is requested: the number of units that the buyer is returning.
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub returning_quantity: u32,
@@ -500,7 +502,7 @@ pub struct NewOrderFor {
     /// If none is, the issuer is `self`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
-    /// The shop's own id of the customer.
+    /// The customer's id in the shop's own login system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 255)]
     pub external_subject: Option<String>,
@@ -523,9 +525,9 @@ pub struct NewOrderFor {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]
     pub access_code: Option<String>,
-    /// For admins, from feature level 6: enters an order again that a restore has lost. The shop may be
-    /// closed and the sale paused or over, no access code is needed, the order goes before the waitlist,
-    /// and its buyer gets no mail about it.
+    /// For admins, from feature level 6: re-enters an order that was lost in a restore. This works even
+    /// if the shop is closed or the sale is paused or over, and needs no access code. The order takes
+    /// precedence over the waitlist, and its buyer gets no mail about it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lost: bool,
     /// With `lost`: the number that the order had. It keeps that number, and cannot be entered twice.
@@ -556,11 +558,12 @@ pub struct PaidOutside {
     /// When the money arrived, up to 366 days ago; by default now. Revenue counts it on that day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub received_at: Option<String>,
-    /// Accepts an `amount` that differs from what is due. A shortfall is waived, and a surplus is
-    /// owed back.
+    /// Accepts an `amount` that differs from what is due. An underpayment is waived, and an overpayment
+    /// is owed back to the buyer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub accept_difference: bool,
-    /// If the order has ended or is paid already, records the money all the same, as owed back.
+    /// Records the money even if the order has ended or is already paid. The money is then owed back to
+    /// the buyer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub late: bool,
 }
@@ -611,7 +614,7 @@ pub struct ReturnRejection {
     pub reason: String,
 }
 
-/// What came back, and in which condition.
+/// The returned units that have arrived, and whether they can be sold again.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "restock": true }))]
@@ -621,8 +624,8 @@ pub struct ReturnReceipt {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub restock: Option<bool>,
-    /// The units that came, if they are fewer or worse than announced. Only these are refunded. Name
-    /// a line twice to restock some of its units and scrap others.
+    /// The units that arrived, if they are fewer or in worse condition than the buyer announced. Only
+    /// these are refunded. List an order line twice to restock some of its units and scrap others.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<ReceivedLine>>,
@@ -654,7 +657,7 @@ impl ReceivedLine {
     }
 }
 
-/// A statement of withdrawal.
+/// A buyer's statement that they withdraw from the purchase contract.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "name": "Ann Lee" }))]
@@ -689,7 +692,7 @@ pub struct NewCancellation {
     pub restock: Option<bool>,
 }
 
-/// What goes back. Without `lines`: all units that are returnable.
+/// A request to return units of an order. Without `lines`, it covers all returnable units.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "lines": [{ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1 }] }))]
@@ -700,7 +703,7 @@ pub struct NewReturn {
     pub lines: Option<Vec<NewLine>>,
 }
 
-/// Units of an order, and the variant that takes their place at the same price.
+/// A request to exchange units of an order for another variant, at the same price.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewExchange {
@@ -763,7 +766,7 @@ pub struct NewOrder {
     pub access_code: Option<String>,
 }
 
-/// What the buyer of a reservation commits to.
+/// A request to make a reservation binding for its buyer.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "expected_total": { "amount": 12_390, "currency": "EUR" } }))]

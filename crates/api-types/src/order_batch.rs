@@ -30,7 +30,7 @@ pub struct NewOrderBatch {
     /// For `cancel`: also blocks the buyers, even those whose orders have already ended.
     #[serde(default)]
     pub block_buyers: bool,
-    /// For `print` and `export`: also takes the orders that are already being packed.
+    /// For `print` and `export`: also includes the orders that are already being packed.
     #[serde(default)]
     pub include_packed: bool,
     /// Says what would happen, and changes nothing.
@@ -45,11 +45,11 @@ pub struct NewOrderBatch {
 pub struct SeenOrder {
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
-    /// Its `version`.
+    /// The order's `version` that staff saw.
     pub version: u64,
 }
 
-/// What became of a batch.
+/// The result of a batch action on orders.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = OrderBatch)]
 pub struct OrderBatchBody {
@@ -66,7 +66,7 @@ pub struct OrderBatchBody {
     pub file: Option<String>,
 }
 
-/// What became of one order of a batch.
+/// The result of a batch action for one order.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 pub struct BatchResult {
     pub order_id: String,
@@ -75,8 +75,9 @@ pub struct BatchResult {
     pub number: Option<String>,
     /// Its `version` before the action.
     pub version: Option<u64>,
-    /// In a dry run, what staff should know first: `being_packed` for `cancel`, `label_outdated`,
-    /// `not_packed` and `has_note` for `ship`, and `exported_before` for `export`.
+    /// In a dry run: warnings that staff should see before they confirm. These are `being_packed` for
+    /// `cancel`; `label_outdated`, `not_packed` and `has_note` for `ship`; and `exported_before` for
+    /// `export`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["being_packed"]))]
     pub warnings: Vec<String>,

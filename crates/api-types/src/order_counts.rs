@@ -14,13 +14,13 @@ pub struct OrderCountsBody {
     pub object: Cow<'static, str>,
     /// Unpaid and binding.
     pub awaiting_payment: OrderCount,
-    /// Paid, with a parcel that is due and not yet being packed.
+    /// Paid orders whose parcel is due to ship, and is not being packed yet.
     pub to_pack: OrderCount,
-    /// Paid, with a parcel that is due and being packed.
+    /// Paid orders whose parcel is due to ship, and is being packed.
     pub being_packed: OrderCount,
-    /// Paid, with a parcel that may not leave yet.
+    /// Paid pre-orders, whose parcel must not be shipped yet.
     pub pre_orders: OrderCount,
-    /// Paid, without a parcel.
+    /// Paid orders that need no parcel, and have yet to be handed over.
     pub to_hand_over: OrderCount,
     /// Orders that need the attention of staff.
     pub attention: OrderCount,

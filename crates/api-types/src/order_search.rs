@@ -19,7 +19,7 @@ pub struct NewOrderSearch {
     /// as `@example.com`, a tracking number or the reference of a payment.
     #[schema(min_length = 1, max_length = 200, example = "Order K0F3QZ thanks")]
     pub text: String,
-    /// The `continue_before` of an earlier search, to search the orders before those.
+    /// To continue an earlier search with older orders, send its `continue_before` here.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub before: Option<String>,
@@ -43,7 +43,7 @@ pub struct OrderSearchBody {
     pub similar: bool,
     /// How many orders were compared with the text. It is 0 if the text contains the number of an order.
     pub searched: u32,
-    /// When the oldest of those orders was placed.
+    /// When the oldest of the searched orders was placed.
     #[schema(format = DateTime)]
     pub searched_back_to: Option<String>,
     /// Whether names and phone numbers were compared, which needs `pii:reveal`.

@@ -20,10 +20,10 @@ pub struct OutcomeBody {
     /// Always `draw_outcome`.
     #[schema(example = "draw_outcome")]
     pub object: Cow<'static, str>,
-    /// `sal_...`: the sale of the line.
+    /// The sale whose waitlist was drawn: `sal_...`.
     pub sale_id: String,
     pub state: words::OutcomeState,
-    /// The sale whose waitlist was drawn: `sal_...`.
+    /// The log entry that last changed this outcome or one of its places.
     pub revision: u64,
     pub terms: DrawTermsBody,
     /// Each change of the terms while entrants waited, up to 1,000.
@@ -37,11 +37,12 @@ pub struct OutcomeBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acts: Option<Vec<DrawActBody>>,
     pub units: UnitsBody,
-    /// The places that have had their turn.
+    /// How many places (positions in the drawn order) have had their turn.
     pub reached: u32,
     pub fates: FatesBody,
     /// How many of the places in `fates.removed_by_shop` had an unpaid order that was closed in the
-    /// seller's other shop. The buyer can close an order there too. Absent if there are none.
+    /// seller's other shop, where either staff or the buyer may have closed it. Absent if there are
+    /// none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, minimum = 1)]
     pub closed_elsewhere: Option<u32>,
@@ -155,7 +156,7 @@ pub struct DrawTermsBody {
     pub price: MoneyBody,
     /// The most units that one customer gets.
     pub per_customer_limit: u32,
-    /// The sale's own time to pay, or else the setting.
+    /// How long an order may stay unpaid: the sale's own value, or else the shop-wide setting.
     pub pay_within_seconds: i64,
 }
 
@@ -206,12 +207,13 @@ pub struct UnitsBody {
     pub withdrawn: u64,
     /// Units held or bought by the draw's entrants. They still count here if they were scrapped later.
     pub to_the_draw: u64,
-    /// Units held or bought through later entries and direct orders.
+    /// Units held or bought by buyers outside the draw: those who joined the waitlist later, or ordered
+    /// directly.
     pub to_others: u64,
     /// The remaining units, including those that were unsold when the sale closed.
     pub free: u64,
-    /// Units that bypassed the entrants: they were withdrawn, given to others or left unsold at closing,
-    /// although they would have been enough for an entry of the draw.
+    /// Units that an entrant of the draw could have had, but that were withdrawn, given to other buyers,
+    /// or left unsold when the sale closed.
     pub past_entrants: u64,
 }
 
@@ -219,7 +221,7 @@ pub struct UnitsBody {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawFates)]
 pub struct FatesBody {
-    /// With an unpaid order.
+    /// Places whose entrant has an order that is still unpaid.
     pub holding: u32,
     /// Places whose order was paid, including orders that were shipped or handed over.
     pub paid: u32,
@@ -227,7 +229,7 @@ pub struct FatesBody {
     pub unpaid: u32,
     /// The buyer gave up the place, canceled the order, or erased the account.
     pub left: u32,
-    /// The buyer had reached the limit.
+    /// Places whose entrant had already reached the limit per customer.
     pub over_limit: u32,
     /// Places that were passed over and are still waiting.
     pub waiting: u32,
@@ -254,9 +256,9 @@ pub struct PlacesBody {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawPlace)]
 pub struct PlaceBody {
-    /// 0 is served first.
+    /// The position in the drawn order. 0 is served first.
     pub place: u32,
-    /// The units that it was served, or else those that it asked for.
+    /// The number of units that the entrant got or, without an order, asked for.
     pub quantity: u32,
     pub fate: words::Fate,
 }

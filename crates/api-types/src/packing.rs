@@ -34,7 +34,7 @@ impl CancellationRequestBody {
     }
 }
 
-/// Why an order is not canceled.
+/// A staff rejection of a buyer's request to cancel an order.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CancellationRejection {

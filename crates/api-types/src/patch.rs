@@ -12,9 +12,9 @@ where
     T::deserialize(deserializer).map(Some)
 }
 
-/// Declares the body of a PATCH. Each field is wrapped in an `Option`, whose `None` keeps the value.
-/// One that is declared as an `Option` itself can be removed with `null`.
-/// `as` names the type that OpenAPI shows, if it differs from the Rust type.
+/// Declares the body of a PATCH request. Each field is wrapped in an `Option`, where `None` keeps the
+/// current value. A field that is itself declared as an `Option` can be cleared with `null`. `as` names
+/// the type that OpenAPI shows, if it differs from the Rust type.
 macro_rules! patch {
     ($(#[$outer:meta])* pub struct $name:ident { $($(#[$inner:meta])* pub $field:ident: $kind:ty $(as $shown:ty)?,)* }) => {
         patch! { [$(#[$outer])*] $name $($field [$(#[$inner])*] ($kind) ($($shown,)? $kind))* }

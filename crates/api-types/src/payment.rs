@@ -30,7 +30,7 @@ pub struct PaymentBody {
     /// What the order costs.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
-    /// Who takes the money; `null` until the customer has chosen.
+    /// The payment provider; `null` until the customer has chosen one.
     pub provider: Option<words::PaymentProvider>,
     /// How often the provider was asked to take the money.
     pub attempts: u32,
@@ -40,7 +40,7 @@ pub struct PaymentBody {
     /// Why the last attempt was declined.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub decline_code: Option<String>,
-    /// Money that was taken, and whether it goes back.
+    /// The amounts that were received for this payment, each with its refund status.
     pub captures: Vec<CaptureBody>,
     /// The sum of the confirmed refunds.
     #[serde(default, deserialize_with = "crate::lenient::money")]
@@ -50,7 +50,7 @@ pub struct PaymentBody {
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub refundable: MoneyBody,
-    /// Oldest first, those made at the provider included.
+    /// The payment's refunds, oldest first, including those made directly at the provider.
     #[serde(default)]
     #[schema(required = true)]
     pub refunds: Vec<RefundBody>,
@@ -66,8 +66,8 @@ pub struct PaymentBody {
     /// The money that the shop still has to pay back. Absent while there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owed_back: Option<MoneyBody>,
-    /// The part of `owed_back` that is an overpayment recorded through `settlements`. One refund of
-    /// exactly this amount counts as returning it, and does not add to what is owed.
+    /// The part of `owed_back` that is an overpayment recorded through `settlements`. A single refund of
+    /// exactly this amount is treated as returning the overpayment, so it does not increase `owed_back`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surplus: Option<MoneyBody>,
     /// The bank transfers that staff have recorded, oldest first.
@@ -82,8 +82,8 @@ pub struct PaymentBody {
     /// Providers that have refused this payment for good. Do not offer them again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<RefusalBody>,
-    /// What the buyer's browser needs to pay at the provider; only on the payment itself, for its
-    /// buyer, while it can be paid.
+    /// The data that the buyer's browser needs to pay at the provider. Present only when the buyer reads
+    /// the payment itself, and while it can be paid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkout: Option<CheckoutBody>,
     /// Its order in the seller's other shop, once there is one.
@@ -105,8 +105,8 @@ pub struct ExternalBody {
     /// The host of that shop.
     #[schema(example = "shop.example")]
     pub shop: Option<String>,
-    /// Whether the order in this shop will end once its payment link in the other shop is closed, unless
-    /// it turns out to be paid.
+    /// Whether the order's payment link in the other shop is being closed. The order in this shop then
+    /// ends, unless it turns out to be paid.
     pub closing: bool,
     /// Whether the order was paid too late in the other shop, and staff have to review it.
     pub paid_late: bool,
@@ -120,8 +120,8 @@ pub struct ExternalBody {
     /// there is no payment link.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold: Option<words::LinkHold>,
-    /// Present if the buyer may have been charged for a payment that bought nothing, because the order
-    /// ended or its link was closed meanwhile.
+    /// Present if the buyer may have been charged without getting the order, because the order ended or
+    /// its payment link was closed during the payment.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_charged: bool,
     /// Present if the latest payment link could not be offered to the buyer, for example because the
@@ -204,7 +204,7 @@ pub struct RefundBody {
     pub created_at: String,
 }
 
-/// The buyer's bank asks for the money back.
+/// A dispute, in which the buyer's bank demands the payment back.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 #[schema(as = Dispute)]
 pub struct DisputeBody {
@@ -214,7 +214,7 @@ pub struct DisputeBody {
     /// Present for an inquiry, which has taken no money yet. A refund ends it without a fee.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub inquiry: bool,
-    /// When the shop must have responded, while it is open.
+    /// While the dispute is open: the deadline for the shop's response.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub due_at: Option<String>,
@@ -234,7 +234,8 @@ pub struct RefusalBody {
 pub struct CaptureBody {
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
-    /// `none`: kept; `pending`: being given back; `done`: given back.
+    /// The refund status of this money. `none`: the shop keeps it. `pending`: it is being refunded.
+    /// `done`: it was refunded.
     pub refund: words::RefundStatus,
     /// Present if staff recorded this money by hand, in which case they must also send any refund
     /// themselves.
@@ -242,7 +243,7 @@ pub struct CaptureBody {
     pub outside: bool,
 }
 
-/// A payment for staff.
+/// A payment, with the additional details that staff see.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = PaymentDetails)]
 pub struct PaymentDetailsBody {
@@ -262,7 +263,7 @@ pub struct PaymentDetailsBody {
     /// When the unpaid order stops holding its units.
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
-    /// What the provider calls each capture, in the order of `captures`.
+    /// The provider's reference for each capture, in the order of `captures`.
     pub provider_refs: Vec<String>,
     /// The call to the provider that is pending for this payment, if any.
     pub next_call: Option<words::ProviderCall>,
@@ -436,8 +437,8 @@ pub struct NewResolution {
     #[schema(min_length = 1, max_length = 200)]
     pub reason: String,
     pub outcome: ResolutionKind,
-    /// What the provider calls the capture, for `captured` only: the `paymentKey` of Toss Payments, or
-    /// the `PaymentIntent` of Stripe (`pi_...`).
+    /// The provider's reference for the capture, for `captured` only: the `paymentKey` of Toss Payments,
+    /// or the `PaymentIntent` of Stripe (`pi_...`).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub provider_ref: Option<String>,
@@ -447,8 +448,8 @@ pub struct NewResolution {
     pub amount: Option<i64>,
 }
 
-/// `captured`: the provider took the money. `not_captured`: it did not. `refunded`: everything that
-/// was to go back went back.
+/// `captured`: the provider took the money. `not_captured`: it did not. `refunded`: all money that was
+/// owed back has been refunded.
 #[derive(Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ToSchema)]
 #[serde(rename_all = "snake_case")]
 pub enum ResolutionKind {
@@ -471,7 +472,7 @@ pub struct NewPayment {
     pub token: Option<String>,
 }
 
-/// What the customer agrees to.
+/// The customer's confirmation of a payment.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct Confirmation {

@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::words;
 
-/// What the sandbox sends. Toss and Stripe send their own events.
+/// A callback from the sandbox payment provider. Toss and Stripe send their own event formats.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = SandboxNews)]
@@ -50,7 +50,7 @@ pub struct MethodBody {
     /// Whether the provider is set up but has recently refused the shop's account. Absent if `false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub suspended: bool,
-    /// For Stripe, if it offers more than cards: `automatic`.
+    /// For Stripe: `automatic` if it offers other payment methods besides cards.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "automatic")]
     pub methods: Option<String>,

@@ -11,13 +11,13 @@ use crate::money::MoneyBody;
 pub struct ProblemBody {
     #[serde(default)]
     pub status: u16,
-    /// `/manual/reference/errors` explains each.
+    /// The error code. `/manual/reference/errors` explains each one.
     pub code: Code,
     /// In the language of the request, like `detail`.
     #[serde(default)]
     pub title: String,
     pub detail: Option<String>,
-    /// `no`, or `maybe` if the request may have taken effect.
+    /// Whether the request was executed: `no`, or `maybe` if it may have taken effect.
     pub executed: Option<String>,
     /// Whether the same request may succeed later.
     #[serde(default)]
@@ -38,8 +38,9 @@ pub struct ProblemBody {
     /// For `price_changed`: what the order would cost now.
     #[serde(default, deserialize_with = "crate::lenient::optional_money")]
     pub total: Option<MoneyBody>,
-    /// For the error `orders_open`: `open_orders`, `money_owed`, or both. For `draw_intervention`: the
-    /// counts in the draw's public outcome that the request would increase.
+    /// For the error `orders_open`: `open_orders`, `money_owed`, or both. For the error
+    /// `draw_intervention`: the names of the counters in the draw's public outcome that the request
+    /// would increase.
     #[serde(default)]
     pub causes: Vec<String>,
     /// For a refused import: how the file was interpreted.
@@ -60,16 +61,16 @@ pub struct FieldErrorBody {
     pub pointer: String,
     /// A stable word: `required`, `out_of_range`, `too_long`, ...
     pub code: String,
-    /// For people. Programs read the other members.
+    /// An explanation for people. Programs should use the other fields.
     pub detail: String,
-    /// The least value, or the fewest characters or items, if the field broke a limit.
+    /// If the field violated a limit: the minimum value, or the minimum number of characters or items.
     pub min: Option<i64>,
-    /// The greatest value, or the most characters or items.
+    /// If the field violated a limit: the maximum value, or the maximum number of characters or items.
     pub max: Option<i64>,
     /// For a text with the code `invalid`: `hidden_characters` if it has control characters or no
     /// visible characters.
     pub cause: Option<String>,
-    /// The first character that the text may not have.
+    /// The Unicode code point of the first forbidden character in the text.
     pub code_point: Option<u32>,
     /// The line of the forbidden character, counted from 1, if the text may have several lines.
     pub line: Option<u32>,

@@ -31,7 +31,7 @@ pub struct ProductBody {
     pub name: String,
     /// Markdown.
     pub description: Option<String>,
-    /// The `url` of the first of `images`, or else the address that staff gave.
+    /// The `url` of the first of `images`, or else the image URL that staff entered.
     pub image_url: Option<String>,
     /// Uploaded pictures, in order. A variant without its own has those of its parent.
     #[serde(default)]
@@ -40,7 +40,7 @@ pub struct ProductBody {
     /// Present if it is a variant whose `images` are its own.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_own_images: bool,
-    /// The shop's own name for it.
+    /// The shop's own code for the product (stock keeping unit).
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
     /// Whether only staff see it and its sales.
@@ -51,7 +51,7 @@ pub struct ProductBody {
     #[serde(default)]
     #[schema(required = true)]
     pub sale_only: bool,
-    /// The tax rate that its price includes: 1900 is 19 %. `null`: the shop's.
+    /// The tax rate that the price includes: 1900 is 19 %. `null` means that the shop's rate applies.
     pub tax_basis_points: Option<u16>,
     /// For a variant: the id of its parent product, `prd_...`
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
@@ -71,7 +71,7 @@ pub struct ProductBody {
     #[serde(default = "yes")]
     #[schema(required = true)]
     pub returnable: bool,
-    /// Of a pre-order: the first day of shipping.
+    /// For a pre-order: the first day of shipping.
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
     /// The time from which buyers can no longer cancel a paid order.
@@ -84,7 +84,7 @@ pub struct ProductBody {
     /// Whether customers may wait in line when it is sold out.
     pub waitlist: bool,
     pub stock: StockBody,
-    /// Open and upcoming sales; only for a single product.
+    /// The product's open and upcoming sales. Present only when a single product is read.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub sales: Option<Vec<SaleBody>>,
     /// The product's most recently created sale that is not a draft, even if it is closed. Present only
@@ -96,7 +96,7 @@ pub struct ProductBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 120)]
     pub next_drop_requests: Option<u32>,
-    /// Also the `ETag`.
+    /// The product's version, which is also its `ETag`.
     pub version: u64,
     pub created_at: String,
     pub updated_at: String,
@@ -167,7 +167,8 @@ impl ProductBody {
         }
     }
 
-    /// Returns whether anybody can buy the available units of its general stock, without a limit.
+    /// Returns whether the product's general stock is on offer to everybody, without a purchase limit:
+    /// the product is not sale-only, a draft or discontinued.
     pub fn is_sold_outside_sales(&self) -> bool {
         !self.sale_only && !self.draft && self.status != words::Availability::Discontinued
     }
@@ -212,7 +213,8 @@ pub struct NewProduct {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub returnable: Option<bool>,
-    /// Of a pre-order: the first day of shipping. No timer ships it earlier.
+    /// For a pre-order: the first day of shipping. Orders are never marked as shipped automatically
+    /// before that day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
@@ -221,7 +223,7 @@ pub struct NewProduct {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime, example = "2027-03-01T00:00:00Z")]
     pub cancel_until: Option<String>,
-    /// With tax. A variant without one has the price of its parent.
+    /// The price of one unit, including tax. A variant without a price has that of its parent.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub price: Option<MoneyBody>,
@@ -231,7 +233,7 @@ pub struct NewProduct {
     /// Whether customers may wait in line when it is sold out.
     #[serde(default)]
     pub waitlist: bool,
-    /// The shop's own name for it. No two products have the same.
+    /// The shop's own code for the product (stock keeping unit). It must be unique.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 64, example = "RUN-42")]
     pub sku: Option<String>,
@@ -274,9 +276,11 @@ patch! {
         #[schema(max_length = 500)]
         pub image_url: Option<String>,
         pub no_shipping: bool,
-        /// Orders that exist keep the terms that they were placed with.
+        /// Whether buyers may return the product. Existing orders keep the terms that they were placed
+        /// with.
         pub returnable: bool,
-        /// Orders that are not shipped get the new date, and their buyers a mail. `null` removes it.
+        /// The new first day of shipping; `null` removes it. It also applies to unshipped orders, whose
+        /// buyers get a mail.
         #[schema(format = Date, example = "2027-03-01")]
         pub ships_from: Option<String>,
         /// The deadline for buyers to cancel a paid order. Existing orders keep theirs. `null` removes it.
@@ -294,13 +298,13 @@ patch! {
         /// All its pictures, in order. With an empty list, a variant shows its parent's again.
         #[schema(max_items = 8)]
         pub images: Vec<NewProductImage>,
-        /// `null`: the shop's. Orders that exist keep their rate.
+        /// The new tax rate; `null` uses the shop's rate. Existing orders keep their rate.
         #[schema(maximum = 10_000)]
         pub tax_basis_points: Option<u16>,
-        /// Of a variant: all its options.
+        /// For a variant: the complete set of its options.
         #[schema(example = json!({ "Size": "42" }))]
         pub options: BTreeMap<String, String>,
-        /// Of a parent: the ids of all its variants, in the order in which buyers see them.
+        /// For a parent product: the ids of all its variants, in the order in which buyers see them.
         #[schema(max_items = 100, example = json!(["prd_01JD9XK3VQZ6T8M2N4P5R7S9WA"]))]
         pub variants: Vec<String>,
         /// Discontinues the product, or makes it available again. Must be the only field.

@@ -5,9 +5,9 @@ use firstcome_domain::product::Product;
 
 /// One flag. Variants inherit it from their parent.
 pub struct ProductFlag {
-    /// In JSON, forms and CSV files.
+    /// The flag's name in JSON, forms and CSV files.
     pub name: &'static str,
-    /// Its value in a product.
+    /// Reads the flag from a product.
     pub of: fn(&Product) -> bool,
     /// Sets the flag in a `ProductUpdate`.
     pub set: fn(&mut ProductUpdate, bool),

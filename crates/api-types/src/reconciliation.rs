@@ -59,9 +59,9 @@ pub struct ReportBody {
     pub began_at: String,
     /// Payments that were compared.
     pub compared: u64,
-    /// What differs; at most 100.
+    /// The differences between the provider's transactions and the shop's orders; at most 100.
     pub findings: Vec<FindingBody>,
-    /// How many more there are.
+    /// How many differences were found beyond those in `findings`.
     pub more_findings: u64,
 }
 
@@ -76,7 +76,7 @@ impl ReportBody {
     }
 }
 
-/// One difference.
+/// One difference between a provider's transactions and the shop's orders.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ReconciliationFinding)]
 pub struct FindingBody {

@@ -17,7 +17,7 @@ pub struct ReminderBody {
     /// Always `reminder`.
     #[schema(example = "reminder")]
     pub object: Cow<'static, str>,
-    /// `sal_...`: the whole sale.
+    /// The sale, or for a variant its parent sale: `sal_...`.
     pub sale_id: String,
     /// The sale of the variant for which the reminder was booked. The mail shows that variant and links
     /// to it.
@@ -60,9 +60,9 @@ pub struct NextDropRequestBody {
     /// Always `next_drop_request`.
     #[schema(example = "next_drop_request")]
     pub object: Cow<'static, str>,
-    /// `prd_...`: never a variant.
+    /// The product, or for a variant its parent product: `prd_...`.
     pub product_id: String,
-    /// The variant that it was made with. The mail shows that variant, if the sale has it.
+    /// The variant that the buyer had chosen. The mail shows that variant, if the sale has it.
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub variant_id: Option<String>,
     pub created_at: String,

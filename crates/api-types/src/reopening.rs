@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
 
-/// What a reopening would do, and what stands in its way.
+/// A preview of reopening a restored shop: what it would do, and what prevents it.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[schema(as = ReopeningPlan)]
 pub struct PlanBody {
@@ -23,13 +23,14 @@ pub struct PlanBody {
     pub products: Vec<StoppedProduct>,
     /// The draws that may already have taken place after the time that the data was restored to.
     pub draws: Vec<DoubtfulDraw>,
-    /// The payments that a provider holds, and that have no order.
+    /// The payments that a provider has received, but whose order is missing from the restored data.
     pub unknown_payments: Vec<UnknownPayment>,
-    /// The payments that have no order, and are only authorised. They are no obstacle.
+    /// The payments whose order is missing from the restored data, and that are only authorised. They do
+    /// not prevent the reopening.
     #[serde(default)]
     pub authorized_payments: Vec<UnknownPayment>,
     /// Whether the backup bucket could be read: `read`, `unread`, or `none` without a bucket; `null` if
-    /// the shop is open. While it is `unread`, `refund_unknown` needs `force`.
+    /// the shop is open. While it is `unread`, a reopening with `refund_unknown` also needs `force`.
     #[schema(example = "read")]
     pub bucket: Option<Cow<'static, str>>,
     /// The changes in the backup bucket that are newer than the restored data; `null` if there is no
@@ -37,7 +38,7 @@ pub struct PlanBody {
     pub later_changes: Option<LaterChanges>,
     /// Why the reopening needs `force`.
     pub obstacles: Vec<Obstacle>,
-    /// What the operator should know besides.
+    /// Warnings for the operator that do not prevent the reopening.
     #[schema(example = json!([]))]
     pub warnings: Vec<String>,
 }
@@ -83,10 +84,10 @@ pub struct UnknownPayment {
     /// `stripe` or `toss`. Later releases may add others.
     #[schema(example = "stripe")]
     pub provider: Cow<'static, str>,
-    /// The provider's id for it.
+    /// The payment's ID at the provider.
     #[schema(example = "pi_3Qx")]
     pub provider_ref: String,
-    /// What has been neither refunded nor charged back.
+    /// The part of the payment that has been neither refunded nor charged back.
     pub amount: MoneyBody,
     /// The buyer's e-mail address, if the provider has it.
     pub email: Option<String>,
@@ -97,7 +98,7 @@ pub struct UnknownPayment {
     pub placed_at: Option<String>,
 }
 
-/// The changes that the bucket has, and the restored data lacks.
+/// The changes that are in the backup bucket, but missing from the restored data.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct LaterChanges {
     /// The time of the latest one; `null` if there are none.
@@ -115,7 +116,7 @@ pub struct LaterChanges {
     pub has_unknown: bool,
 }
 
-/// A reason to reopen only by force.
+/// A problem that prevents reopening the shop, unless `force` is set.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ReopeningObstacle)]
 pub struct Obstacle {
@@ -136,8 +137,8 @@ pub struct NewReopening {
     /// Refund the payments that have no order, cancel those that are only authorised, and tell their
     /// buyers.
     pub refund_unknown: bool,
-    /// With `refund_unknown`: give back only the payments with these references, as the plan has shown
-    /// them. Any other payment without an order stays an obstacle.
+    /// With `refund_unknown`: refund only the payments with these provider references, as shown in the
+    /// reopening plan. Any other payment without an order still prevents the reopening.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provider_refs: Option<Vec<String>>,
     /// Reopen in spite of obstacles.

@@ -7,7 +7,8 @@ use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
 
-/// Money counts on the day on which it came in, and a refund on the day on which it was granted.
+/// The shop's revenue by day. A payment counts on the day on which it arrived, and a refund on the day
+/// on which it was granted.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Revenue)]
 pub struct RevenueBody {
@@ -21,9 +22,10 @@ pub struct RevenueBody {
     /// Earlier payments and refunds are left out.
     #[schema(format = DateTime)]
     pub counted_from: Option<String>,
-    /// Whether play money of the sandbox is in the sums. In production it is not.
+    /// Whether test payments made through the sandbox are included in the sums. In production they are
+    /// not.
     pub includes_test_orders: bool,
-    /// Each day and currency with any movement, newest first.
+    /// One item for each day and currency in which money was received or refunded, newest first.
     pub days: Vec<DayBody>,
 }
 

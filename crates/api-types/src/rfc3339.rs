@@ -23,7 +23,8 @@ pub fn try_format(at: Millis) -> Option<String> {
     let year = u16::try_from(year).ok().filter(|year| *year <= 9999)?;
     let [month, day, hour, minute, second] =
         [month.into(), day, hour, minute, second].map(u16::from);
-    // Not `format!`, which is slow with padding: every order has three times.
+    // Write the digits directly, because `format!` is slow with padding and every order has three
+    // timestamps to format.
     let mut text = b"0000-00-00T00:00:00.000Z".to_vec();
     let fields = text.split_mut(|byte| *byte != b'0');
     for (digits, mut number) in fields.zip([year, month, day, hour, minute, second, milli]) {

@@ -39,9 +39,10 @@ pub struct SaleBody {
     #[serde(default)]
     #[schema(required = true)]
     pub follows_product: bool,
-    /// When it opens, in log time.
+    /// When the sale opens, by the cluster's clock (log time).
     pub opens_at: String,
-    /// When it closes, in log time; `null`: when staff close it.
+    /// When the sale closes, by the cluster's clock (log time); `null` if it stays open until staff
+    /// close it.
     pub closes_at: Option<String>,
     /// When staff called it off.
     pub called_off_at: Option<String>,
@@ -71,7 +72,7 @@ pub struct SaleBody {
     /// How buyers are recognised as the same person for the purchase limit; `null` uses the shop-wide
     /// setting.
     pub limit_by: Option<Vec<words::Identity>>,
-    /// `code`: orders and entries need an `access_code`.
+    /// Who may buy. With `code`, orders and waitlist entries need an `access_code`.
     #[serde(default = "crate::admission::open")]
     #[schema(required = true)]
     pub access: words::SaleAccess,
@@ -87,7 +88,8 @@ pub struct SaleBody {
     /// limit per customer.
     #[schema(example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub parent_id: Option<String>,
-    /// Only in staff's reads: how many buyers have booked a reminder of the whole sale.
+    /// How many buyers have booked a reminder of the sale, over all its variants. Present only when
+    /// staff read it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 1200)]
     pub reminders: Option<u32>,
@@ -95,8 +97,9 @@ pub struct SaleBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub reminders_missed: Option<u32>,
-    /// For a draft: the units that the sale will take from general stock when it is published, as far as
-    /// they are left. Until then they stay on sale there. Shown only to staff.
+    /// For a draft: the units that the sale will take from the product's general stock when it is
+    /// published, if that many are left. Until then, they can still be bought from general stock. Shown
+    /// only to staff.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub units_to_take: Option<u64>,
@@ -105,7 +108,7 @@ pub struct SaleBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub warnings: Option<Vec<SaleWarningBody>>,
-    /// Also the `ETag`.
+    /// The sale's version, which is also its `ETag`.
     pub version: u64,
     pub created_at: String,
     pub updated_at: String,
@@ -176,11 +179,11 @@ pub fn stock(context: &SaleContext<'_>) -> StockBody {
     )
 }
 
-/// One variant in a sale, with its own units and line.
+/// One variant in a sale, with its own stock and waitlist.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = SaleVariant)]
 pub struct SaleVariantBody {
-    /// `sal_...`: what orders and waitlist entries name.
+    /// The id of this variant's sale, to be used in orders and waitlist entries: `sal_...`.
     pub sale_id: String,
     /// `prd_...`
     pub product_id: String,
@@ -197,9 +200,9 @@ pub struct SaleVariantBody {
     #[schema(nullable = false)]
     pub follows_product: Option<bool>,
     pub state: words::SaleState,
-    /// As far as the sale discloses it.
+    /// The variant's stock, in as much detail as the sale's `disclosure` allows.
     pub stock: StockBody,
-    /// `true` if the sale has never given it a unit. Otherwise absent.
+    /// `true` if no units were ever allotted to this variant in the sale. Otherwise absent.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub never_stocked: bool,
     /// Its part of the sale's `units_to_take`.
@@ -243,7 +246,8 @@ impl SaleBody {
     /// its own price or has already opened.
     pub fn keeps_its_price(&self) -> bool {
         let has_opened = matches!(self.state, words::SaleState::Open | words::SaleState::SoldOut);
-        // A paused sale has opened too if it was last updated at or after its opening time.
+        // The state of a paused sale does not show whether it has opened, so also count it as opened if
+        // it was last updated at or after its opening time.
         !self.follows_product || has_opened || self.opens_at <= self.updated_at
     }
 
@@ -349,7 +353,7 @@ pub struct NewSale {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<Vec<words::Identity>>)]
     pub limit_by: Option<Vec<Identity>>,
-    /// `code`: orders and entries need an `access_code`; default `open`.
+    /// Who may buy; `open` by default. With `code`, orders and waitlist entries need an `access_code`.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::SaleAccess>, nullable = false)]
     pub access: Option<Access>,
@@ -361,7 +365,8 @@ pub struct NewSale {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 1000, example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
-    /// Hides the sale from buyers until you set `draft` to `false`. Nothing else changes for them.
+    /// Hides the sale from buyers until you set `draft` to `false`. Until then, the sale has no effect
+    /// on what buyers see.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub draft: bool,
     /// If the product has too few available units, adds the missing ones as new stock. Needs the
@@ -397,7 +402,8 @@ pub struct AddedSaleVariant {
     /// Units to take from the variant's available stock.
     #[schema(maximum = 1_000_000_000)]
     pub units: u64,
-    /// Price of one unit; default: the sale's, or the variant's if the sale follows its product.
+    /// Price of one unit. Defaults to the sale's price, or to the variant's price if the sale has
+    /// `follows_product`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<MoneyBody>,
 }
@@ -445,7 +451,8 @@ patch! {
         /// sale's draw, the opening can only be postponed.
         #[schema(format = DateTime)]
         pub opens_at: String,
-        /// In the future; `null`: when staff close it.
+        /// The new closing time, which must be in the future. With `null`, the sale stays open until
+        /// staff close it.
         #[schema(format = DateTime)]
         pub closes_at: Option<String>,
         /// The new limit per customer. Lowering it takes away no units or waitlist places; an entry that
@@ -457,7 +464,8 @@ patch! {
         pub pay_within_seconds: Option<i64>,
         pub disclosure: DisclosureBody as words::Disclosure,
         pub waitlist: bool,
-        /// Replaces the whole opening. Only before the sale opens, and before anybody has entered its draw.
+        /// Replaces all `opening` settings, which decide who is served first. Accepted only before the
+        /// sale opens, and before anybody has entered its draw.
         pub opening: NewOpening,
         /// The most waitlist entries that become orders per second; `null` for no limit.
         #[schema(minimum = 1, maximum = 100_000)]
@@ -480,7 +488,7 @@ patch! {
     }
 }
 
-/// Units to move.
+/// A request to move units between a sale and its product's general stock.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct AllotmentChange {
@@ -496,7 +504,7 @@ pub struct AllotmentChange {
     pub reason: Option<String>,
 }
 
-/// Units to move, as seen from the product.
+/// A request to move units between a product's general stock and one of its sales.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ProductAllotment {
@@ -533,12 +541,12 @@ pub struct SaleUpdate {
     /// `sal_...`
     pub sale_id: String,
     pub state: words::SaleState,
-    /// When it opens: staff may still put it off.
+    /// When the sale opens. Staff may still postpone it.
     pub opens_at: String,
     /// Price of one unit: staff may still correct it.
     #[serde(default)]
     pub price: Option<MoneyBody>,
-    /// As far as the sale discloses it.
+    /// The stock, in as much detail as the sale's `disclosure` allows.
     pub stock: StockBody,
     /// The variants, if the sale has any.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

@@ -1,4 +1,4 @@
-//! The money of a sale.
+//! The totals of a sale's payments and refunds.
 
 use std::borrow::Cow;
 
@@ -28,7 +28,7 @@ pub struct SaleTotalsBody {
     /// Money that must be refunded and is not yet confirmed as refunded.
     #[serde(deserialize_with = "crate::lenient::money")]
     pub owed: MoneyBody,
-    /// Money that lost disputes took back.
+    /// Money that the shop lost in disputes (chargebacks).
     #[serde(deserialize_with = "crate::lenient::money")]
     pub charged_back: MoneyBody,
     /// What the shop keeps: `paid` less `refunded`, `owed` and `charged_back`.
@@ -52,7 +52,7 @@ pub struct SaleTotalsBody {
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub failed_refunds: u64,
-    /// Of a sale that is called off: what is left to do, besides the money in `owed`.
+    /// For a sale that is called off: the work that remains, besides refunding the money in `owed`.
     pub call_off: Option<CallOffBody>,
 }
 
@@ -70,7 +70,7 @@ pub struct CallOffBody {
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub orders_listed: u64,
-    /// Places in line that are still to be ended.
+    /// Waitlist entries that have yet to be closed.
     #[schema(example = 0)]
     pub entries_left: u32,
     /// The message that tells the sale's buyers and waitlist about the call-off.

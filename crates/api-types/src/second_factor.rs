@@ -80,7 +80,8 @@ pub struct SecondFactorChangeRequest {
     pub code: String,
 }
 
-/// Codes that each stand in for the app once. They are shown once.
+/// Recovery codes, each of which can be used once in place of a code from the authenticator app. They
+/// are shown only once.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = RecoveryCodes)]
 pub struct RecoveryCodesBody {
@@ -92,7 +93,7 @@ pub struct RecoveryCodesBody {
     pub recovery_codes: Vec<String>,
 }
 
-/// Names a user in one of two ways.
+/// The user whose second factor is to be reset, identified by id or by e-mail address.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "email": "kim@example.com" }))]

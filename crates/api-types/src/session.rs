@@ -20,7 +20,7 @@ pub struct TokensBody {
     pub token_type: Cow<'static, str>,
     /// How long the access token lasts.
     pub expires_in_seconds: u64,
-    /// For one `POST /v1/auth/refresh`.
+    /// The token that renews the session at `POST /v1/auth/refresh`. It can be used once.
     pub refresh_token: String,
     /// When the session ends unless it is renewed.
     pub refresh_expires_at: String,
@@ -30,7 +30,7 @@ pub struct TokensBody {
     pub user_id: String,
 }
 
-/// The tokens of a new session, and one for the device.
+/// The tokens of a new session, and a token that identifies the device at later logins.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Login)]
 pub struct LoginBody {
@@ -52,7 +52,7 @@ pub struct IssuedTokenBody {
     pub user_id: String,
 }
 
-/// Proof of an e-mail address.
+/// A token which proves that an e-mail address was verified.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = EmailVerification)]
 pub struct VerificationBody<'t> {

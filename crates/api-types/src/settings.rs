@@ -40,8 +40,8 @@ pub struct SettingsBody {
     #[serde(default = "crate::admission::account_only")]
     #[schema(required = true)]
     pub limit_by: Vec<words::Identity>,
-    /// Whether waiting buyers get a mail when they join a draw or a waitlist, and when they were not drawn or
-    /// all units are paid for.
+    /// Whether buyers get a mail when they join a draw or a waitlist, and when they miss out because
+    /// they were not drawn or all units are paid for.
     #[serde(default)]
     #[schema(required = true)]
     pub line_mails: bool,
@@ -86,7 +86,7 @@ pub struct SettingsBody {
     /// extended by the length of the outage, up to `outage_grace_max_seconds`.
     pub outage_grace_min_seconds: i64,
     /// Maximum time that one outage adds to the payment deadline of an unpaid order. The same limit
-    /// applies to a buyer's wait for a link to the seller's other shop.
+    /// applies to the time added while a buyer waits for a payment link to the seller's other shop.
     pub outage_grace_max_seconds: i64,
     /// Time until a `paid` order automatically becomes `shipping`; `null`: never.
     pub ship_after_seconds: Option<i64>,
@@ -115,7 +115,7 @@ pub struct SettingsBody {
     #[serde(default)]
     #[schema(required = true)]
     pub require_second_factor: bool,
-    /// Also the `ETag`; 0 until the defaults are changed.
+    /// The version of the settings, which is also their `ETag`; 0 until the defaults are changed.
     pub version: u64,
     /// The log entry that last wrote the settings.
     pub revision: u64,
@@ -192,7 +192,7 @@ patch! {
         pub pay_within_seconds: i64,
         pub confirm_grace_seconds: i64,
         pub pay_attempts: u32,
-        /// `null`: any amount.
+        /// The most that support staff and operators may refund per order; `null` for no limit.
         pub refund_limit: Option<i64>,
         pub max_pending_orders: u32,
         pub waitlist_cap: u32,
@@ -205,17 +205,19 @@ patch! {
         pub show_customers: bool,
         pub checkout: words::CheckoutPlace,
         pub external_total: words::ExternalTotal,
-        /// `null`: a transfer gets no more time than any other payment.
+        /// The time to pay by bank transfer in the seller's other shop. With `null`, a transfer gets no
+        /// more time than any other payment.
         pub external_transfer_seconds: Option<i64>,
         pub commit_within_seconds: i64,
         pub outage_grace_min_seconds: i64,
         pub outage_grace_max_seconds: i64,
-        /// `null`: only staff move the order on.
+        /// Time until a `paid` order automatically becomes `shipping`; `null` leaves that to staff.
         pub ship_after_seconds: Option<i64>,
-        /// `null`: only staff move the order on.
+        /// Time until a `shipping` order automatically becomes `delivered`; `null` leaves that to staff.
         pub deliver_after_seconds: Option<i64>,
         pub return_window_seconds: i64,
-        /// `null`: only staff move the order on.
+        /// Time until a `return_requested` order automatically becomes `returned`; `null` leaves that to
+        /// staff.
         pub return_after_seconds: Option<i64>,
         pub receipt_retention_seconds: i64,
         pub event_retention_seconds: i64,

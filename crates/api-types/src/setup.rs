@@ -8,7 +8,7 @@ use crate::password::Password;
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetupCheckRequest {
-    /// The `token` of the link.
+    /// The `token` from the setup link that the node printed.
     #[schema(example = "c2VjcmV0")]
     pub token: String,
 }
@@ -16,7 +16,7 @@ pub struct SetupCheckRequest {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SetupRequest {
-    /// The `token` of the link.
+    /// The `token` from the setup link that the node printed.
     #[schema(example = "c2VjcmV0")]
     pub token: String,
     #[schema(min_length = 3, max_length = 254)]

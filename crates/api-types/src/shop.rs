@@ -15,7 +15,7 @@ use crate::{image, rfc3339};
 /// In a shipping rule: all countries that no rule names.
 pub const REST_OF_WORLD: &str = "*";
 
-/// What the shop says of itself.
+/// The shop's public profile.
 #[derive(Clone, Default, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Shop)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one shop")]
@@ -23,7 +23,7 @@ pub struct ShopBody {
     /// Always `shop`.
     #[schema(example = "shop")]
     pub object: Cow<'static, str>,
-    /// What pages and mails call it.
+    /// The shop's name, as shown on pages and in mails.
     #[schema(example = "Nordkick")]
     pub name: Option<String>,
     /// Where buyers reach the storefront, without a query or a fragment. Mails link to it.
@@ -49,9 +49,9 @@ pub struct ShopBody {
     pub logo_url: Option<String>,
     pub seller: SellerBody,
     pub pages: PagesBody,
-    /// Counts the changes of `pages.terms`, from 1; `null` without terms.
+    /// The version of `pages.terms`, which starts at 1 and rises with each change; `null` without terms.
     pub terms_version: Option<u64>,
-    /// Without rules, delivery is free everywhere.
+    /// The shipping fees by country. Without rules, delivery is free everywhere.
     pub shipping: Vec<ShippingRuleBody>,
     /// The tax rate that prices include: 1900 is 19 %.
     pub tax_basis_points: Option<u16>,
@@ -112,7 +112,7 @@ pub struct ShopBody {
     /// Present if new orders are paid in another shop, which may add tax to them.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub plus_tax: bool,
-    /// Also the `ETag`; 0 until the profile is changed.
+    /// The profile's version, which is also its `ETag`; 0 until the profile is changed.
     pub version: u64,
     /// The log entry that last wrote the profile.
     pub revision: u64,
@@ -154,16 +154,16 @@ pub struct SellerBody {
     /// The name of the company or person.
     #[schema(example = "Nordkick GmbH")]
     pub legal_name: Option<String>,
-    /// The postal address, in lines.
+    /// The postal address, which may have several lines.
     #[schema(example = "Torstr. 1, 10119 Berlin")]
     pub address: Option<String>,
-    /// Where buyers write to.
+    /// The seller's contact e-mail address.
     #[schema(example = "hello@shop.example")]
     pub email: Option<String>,
-    /// Where buyers call.
+    /// The seller's contact phone number.
     #[schema(example = "+49 30 1234567")]
     pub phone: Option<String>,
-    /// Register and tax numbers, in lines.
+    /// The seller's company registration and tax numbers. The text may have several lines.
     #[schema(example = "HRB 12345")]
     pub registration: Option<String>,
 }
@@ -193,7 +193,7 @@ pub struct ShippingRuleBody {
     pub countries: Vec<String>,
     /// The fee for one order.
     pub fee: MoneyBody,
-    /// The subtotal from which on there is no fee.
+    /// Shipping is free if the order's subtotal is at least this amount.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub free_from: Option<MoneyBody>,
     /// The tax rate of everything that is shipped to these countries; 0 for exports. It does not change
@@ -331,7 +331,7 @@ patch! {
     #[derive(Default, Serialize, Deserialize, ToSchema)]
     #[schema(example = json!({ "url": "https://shop.example" }))]
     pub struct ShopChange {
-        /// What pages and mails call it.
+        /// The shop's name, as shown on pages and in mails.
         #[schema(max_length = 100, example = "Nordkick")]
         pub name: Option<String>,
         /// Where buyers reach the storefront, without a query or a fragment. Mails link to it.
@@ -356,7 +356,7 @@ patch! {
         pub seller: Option<SellerChange>,
         /// The legal pages to change; the others keep their text.
         pub pages: Option<PagesChange>,
-        /// All rules; each country may be in one.
+        /// Replaces all shipping rules. A country may appear in only one rule.
         #[schema(max_items = 50)]
         pub shipping: Option<Vec<ShippingRuleBody>>,
         /// A few lines of plain text for the front page.
@@ -373,7 +373,8 @@ patch! {
         /// Where and when buyers get the items that are not shipped, in plain text.
         #[schema(max_length = 1_000, example = "Torstraße 1, Saturdays from 8 to 12")]
         pub pickup_instructions: Option<String>,
-        /// Whether buyers have a function to withdraw from the contract. Orders that had it keep it.
+        /// Whether buyers can withdraw from the contract online. Orders that were placed while this was
+        /// on keep that option.
         pub withdrawal: bool,
         /// The languages of pages and mails: `en`, `ko` or `de`. The first is the default.
         #[schema(max_items = 8, example = json!(["de", "en"]))]
@@ -397,7 +398,7 @@ patch! {
         pub header_links: Option<Vec<LinkBody>>,
         #[schema(max_items = 8)]
         pub footer_links: Option<Vec<LinkBody>>,
-        /// 1900 is 19 %. Orders that exist keep their rate.
+        /// The shop's tax rate in basis points: 1900 is 19 %. Existing orders keep their rate.
         #[schema(maximum = 10_000)]
         pub tax_basis_points: Option<u16>,
     }
@@ -410,16 +411,16 @@ patch! {
         /// The name of the company or person.
         #[schema(max_length = 500, example = "Nordkick GmbH")]
         pub legal_name: Option<String>,
-        /// The postal address, in lines.
+        /// The postal address, which may have several lines.
         #[schema(max_length = 500, example = "Torstr. 1, 10119 Berlin")]
         pub address: Option<String>,
-        /// Where buyers write to.
+        /// The seller's contact e-mail address.
         #[schema(max_length = 254, example = "hello@shop.example")]
         pub email: Option<String>,
-        /// Where buyers call.
+        /// The seller's contact phone number.
         #[schema(max_length = 500, example = "+49 30 1234567")]
         pub phone: Option<String>,
-        /// Register and tax numbers, in lines.
+        /// The seller's company registration and tax numbers. The text may have several lines.
         #[schema(max_length = 500, example = "HRB 12345")]
         pub registration: Option<String>,
     }

@@ -9,7 +9,7 @@ use crate::import::{ImportNote, ImportedFile};
 use crate::money::MoneyBody;
 use crate::words::{OrderStatus, StatementOutcome};
 
-/// What became of a bank statement.
+/// The result of importing a bank statement.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = StatementImport)]
 pub struct StatementBody {
@@ -22,19 +22,21 @@ pub struct StatementBody {
     pub recorded: usize,
     /// Lines that an earlier import has recorded.
     pub known: usize,
-    /// Lines that are left for staff.
+    /// Lines that were not recorded, because staff have to decide about them.
     pub undecided: usize,
-    /// Outgoing and pending lines, other currencies and balances; `notes` list them.
+    /// Lines that were skipped: outgoing or pending transactions, those in other currencies, and account
+    /// balances. `notes` lists them.
     pub skipped: usize,
     /// The incoming lines, in the order of the file.
     pub lines: Vec<StatementLineBody>,
-    /// The skipped lines, with the code `outgoing`, `pending`, `other_currency` or `no_transaction`. An
-    /// outgoing line that may undo the payment of an order has `taken_back`.
+    /// Notes on the skipped lines, with the code `outgoing`, `pending`, `other_currency` or
+    /// `no_transaction`. An outgoing transaction that may reverse the payment of an order has the code
+    /// `taken_back`.
     pub notes: Vec<ImportNote>,
     pub file: ImportedFile,
 }
 
-/// Money that has arrived.
+/// One incoming transfer on a bank statement.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = StatementLine)]
 pub struct StatementLineBody {
@@ -56,11 +58,11 @@ pub struct StatementLineBody {
     pub reason: Option<String>,
     /// The order that it names, or was assigned to.
     pub order: Option<StatementOrder>,
-    /// For a line without one order: the orders that it may be for.
+    /// If the line does not match exactly one order: the orders that it may be for.
     pub suggestions: Vec<StatementOrder>,
 }
 
-/// An order that a line is or may be for.
+/// An order that a line of a bank statement pays, or may pay.
 #[derive(Clone, Serialize, Deserialize, ToSchema)]
 pub struct StatementOrder {
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]

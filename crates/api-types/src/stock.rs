@@ -9,8 +9,8 @@ use utoipa::ToSchema;
 
 use crate::words::{self, disclosure_word, phase_word};
 
-/// The stock of a product or a sale. A `bucketed` sale shows only `level`, and a `hidden` one only
-/// its `state`. Staff always see the numbers.
+/// The stock of a product or a sale. If a sale's `disclosure` is `bucketed`, buyers see `level` instead
+/// of the numbers; if it is `hidden`, they see only `state`. Staff always see the numbers.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Stock)]
 pub struct StockBody {
@@ -41,7 +41,7 @@ pub struct StockBody {
     pub revision: u64,
 }
 
-/// The numbers of units.
+/// The exact unit counts of a product's or a sale's stock.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = StockNumbers)]
 pub struct Numbers {
@@ -55,7 +55,7 @@ pub struct Numbers {
     pub sold: u64,
     /// Scrapped.
     pub scrapped: u64,
-    /// Customers in line for more.
+    /// The number of customers on the waitlist.
     pub waiting: u32,
 }
 

@@ -1,4 +1,4 @@
-//! Log time.
+//! The cluster's clock, also called log time.
 
 use std::borrow::Cow;
 
@@ -14,7 +14,7 @@ pub struct Advance {
     pub seconds: i64,
 }
 
-/// Log time.
+/// The current time by the cluster's clock (log time).
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Time)]
 pub struct TimeBody {

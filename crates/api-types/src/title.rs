@@ -1,4 +1,4 @@
-//! What people call the things that events, the ledger and the audit log name by id.
+//! Human-readable titles for the objects that events, the ledger and the audit log refer to by id.
 
 use std::borrow::Cow;
 
@@ -26,8 +26,8 @@ pub struct TitlesBody {
 pub struct Title {
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
-    /// The number of an order, the name of a product or of a member of staff, or the title of a sale. With
-    /// `users:manage`, any other account has the first letters of its e-mail address.
+    /// The number of an order, the name of a product or of a member of staff, or the title of a sale.
+    /// For any other account, callers with `users:manage` get the first letters of its e-mail address.
     #[schema(example = "K0F3QZ")]
     pub title: Option<String>,
     /// For a user: their role.

@@ -1,7 +1,7 @@
 //! Links to carriers' tracking pages.
 
-/// The names of each carrier, and the URL that takes the number. Names are in lower case, without spaces or
-/// punctuation.
+/// For each carrier: the names that it is known by, and the URL of its tracking page, to which the
+/// tracking number is appended. Names are in lower case, without spaces or punctuation.
 const CARRIERS: [(&[&str], &str); 12] = [
     (
         &["dhl", "dhlexpress", "dhlpaket", "dhlparcel", "dhlecommerce", "deutschepostdhl"],

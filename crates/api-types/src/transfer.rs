@@ -8,7 +8,7 @@ use utoipa::ToSchema;
 use crate::money::MoneyBody;
 use crate::{rfc3339, words};
 
-/// Money that staff saw arrive at the bank.
+/// A bank transfer that staff have recorded for an order.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = BankTransfer)]
 pub struct TransferBody {
@@ -65,7 +65,8 @@ pub struct NewTransfer {
     /// If the order has ended, places it again and pays it with this money. Needs `orders:create`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reinstate: bool,
-    /// With `reinstate`, lets the units come from another sale of the product, as it does for a reinstatement.
+    /// With `reinstate`: if the order's own sale lacks the units, take them from another sale of the
+    /// product, under the same conditions as for any reinstatement.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub from_other_sale: bool,
 }
@@ -77,7 +78,8 @@ pub struct TransferReversal {
     /// Its `number` in the order's `payment.transfers`.
     #[schema(minimum = 1, example = 1)]
     pub number: u32,
-    /// The right amount, in minor units. If a paid order is then short, the difference is waived.
+    /// The correct amount, in minor units. If that leaves a paid order underpaid, the difference is
+    /// waived.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1)]
     pub amount: Option<i64>,

@@ -9,8 +9,9 @@ use crate::password::Password;
 use crate::patch::patch;
 use crate::words;
 
-/// The caller. A user without an account, such as a shop's own, has neither address nor name here.
-/// An account that a sign-in code made has no name and no phone number until its owner adds them.
+/// The calling user. A user without an account, such as one from the shop's own login system, has no
+/// e-mail address or name here. An account that was created by signing in with a mailed code has no name
+/// or phone number until its owner adds them.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = User)]
 pub struct UserBody {
@@ -32,11 +33,12 @@ pub struct UserBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     pub role: words::Role,
-    /// `false` for an account that a sign-in code made, until its owner sets one.
+    /// Whether the account has a password. One that was created by signing in with a mailed code has
+    /// none until its owner sets it.
     #[serde(default = "crate::product::yes")]
     #[schema(required = true)]
     pub has_password: bool,
-    /// Whether their logins ask for a code.
+    /// Whether the user needs a second-factor code to log in.
     #[serde(default)]
     #[schema(required = true)]
     pub second_factor: bool,
@@ -44,7 +46,7 @@ pub struct UserBody {
     pub terms_version: Option<u64>,
     pub created_at: Option<String>,
     pub updated_at: Option<String>,
-    /// Also the `ETag`.
+    /// The user's version, which is also the `ETag`.
     pub version: u64,
     /// The log entry that last wrote the user.
     pub revision: u64,
@@ -61,7 +63,7 @@ pub struct StaffUserBody {
     pub id: String,
     pub role: words::Role,
     pub status: words::UserStatus,
-    /// First letters only; `null` without an account.
+    /// The first letters of the user's e-mail address; `null` without an account.
     #[schema(example = "h***@e***.com")]
     pub email: Option<String>,
     /// The user's id in the shop's own login system.
@@ -70,7 +72,7 @@ pub struct StaffUserBody {
     /// The issuer that assigned `external_subject`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
-    /// Whether their logins ask for a code.
+    /// Whether the user needs a second-factor code to log in.
     #[serde(default)]
     #[schema(required = true)]
     pub second_factor: bool,
@@ -78,7 +80,7 @@ pub struct StaffUserBody {
     pub terms_version: Option<u64>,
     pub created_at: Option<String>,
     pub updated_at: Option<String>,
-    /// Also the `ETag`.
+    /// The user's version, which is also the `ETag`.
     pub version: u64,
     /// The log entry that last wrote the user.
     pub revision: u64,
@@ -122,7 +124,7 @@ pub struct TokenRequest {
     /// If none is, the issuer is `self`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
-    /// The shop's own id of the user.
+    /// The user's id in the shop's own login system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 255)]
     pub external_subject: Option<String>,

@@ -12,7 +12,8 @@ use crate::address::DeliveryAddress;
 use crate::draw::EntryDrawBody;
 use crate::{rfc3339, words};
 
-/// The highest position that is counted in a line without a draw.
+/// The highest position that is reported for an entry of a waitlist without a draw. Counting stops
+/// there.
 pub const POSITION_MAX: u32 = 1_000;
 
 /// A place in the line for a sale or a product.
@@ -35,8 +36,9 @@ pub struct WaitlistEntryBody {
     pub product_id: Option<String>,
     /// Units.
     pub quantity: u32,
-    /// How many are ahead in line: 0 means next. Without a draw it never grows, and is counted up to
-    /// 1,000. `null` when the entry no longer waits, or waits for its draw.
+    /// How many entries are ahead of this one: 0 means that it is next. Without a draw, the number never
+    /// grows, and is counted up to 1,000. `null` if the entry has ended, or its draw has not taken place
+    /// yet.
     pub position: Option<u32>,
     /// Whether `position` is exact. If `false` in a sale with a draw, `position` is an upper bound. If
     /// `false` in any other waitlist, more than 1,000 are ahead, so show "1000+".
@@ -134,7 +136,7 @@ impl WaitlistEntryBody {
     }
 }
 
-/// Fewer units for an entry, which keeps its place.
+/// A request to reduce the quantity of a waitlist entry. The entry keeps its place.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct WaitlistEntryChange {
@@ -142,7 +144,7 @@ pub struct WaitlistEntryChange {
     pub quantity: u32,
 }
 
-/// How many units, and where they go.
+/// A request to join a waitlist, with the quantity and the delivery address.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(as = NewPlace)]
@@ -155,7 +157,8 @@ pub struct NewWaitlistEntry {
     /// Required unless the product has `no_shipping`, or with `address_later`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub address: Option<DeliveryAddress>,
-    /// Holds the units without an address. The address must be added before paying.
+    /// Joins the waitlist without an address. The address must be added before the resulting order is
+    /// paid.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
     /// Makes the resulting order a reservation, which binds its buyer only once they pay or commit

@@ -33,7 +33,8 @@ pub struct WebhookBody {
     /// Until when deliveries are also signed with the previous secret.
     #[schema(format = DateTime)]
     pub old_secret_until: Option<String>,
-    /// `REVISION:OFFSET`: everything up to this event was delivered, or is not wanted.
+    /// The webhook's position in the event log, as `REVISION:OFFSET`. All events up to it were
+    /// delivered, or are of types that the webhook does not receive.
     pub after: String,
     /// Attempts that failed since the last success.
     pub failures: u32,
@@ -64,7 +65,7 @@ pub struct MissedBody {
 pub struct WebhookWithSecret<'s> {
     #[serde(flatten)]
     pub webhook: WebhookBody,
-    /// Signs what is sent. Only this response has it.
+    /// The secret with which deliveries are signed. It is shown only in this response.
     #[schema(example = "whsec_...")]
     pub secret: Cow<'s, str>,
 }
@@ -102,7 +103,7 @@ pub struct DeliveryBody {
     /// Always `webhook_delivery`.
     #[schema(example = "webhook_delivery")]
     pub object: Cow<'static, str>,
-    /// `evt_...`: the `webhook-id`.
+    /// The event's ID, `evt_...`, which is sent in the `webhook-id` header.
     pub event_id: String,
     /// `REVISION:OFFSET` of the event; `null` for a test.
     pub event: Option<String>,
@@ -175,7 +176,7 @@ patch! {
     pub struct WebhookChange {
         #[schema(min_length = 1, max_length = 1000)]
         pub url: String,
-        /// Empty for all.
+        /// The types of the events to deliver; empty for all types.
         #[schema(max_items = 100)]
         pub events: Vec<String>,
         pub enabled: bool,

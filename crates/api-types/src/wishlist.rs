@@ -46,7 +46,7 @@ pub struct WishBody {
     /// The state of the sale; `available`, `out_of_stock` or `discontinued` for general stock.
     pub state: words::WishlistItemState,
     pub stock: StockBody,
-    /// Counts the changes of the item.
+    /// The item's version, which rises with each change.
     pub version: u64,
     pub created_at: String,
     pub updated_at: String,
@@ -100,7 +100,7 @@ pub struct NewQuantity {
     pub quantity: u32,
 }
 
-/// Where the order goes.
+/// A request to order everything on the wishlist, with the delivery address.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "address_id": "adr_01JD9XK3VQZ6T8M2N4P5R7S9WA" }))]

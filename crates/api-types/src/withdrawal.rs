@@ -12,7 +12,7 @@ use utoipa::ToSchema;
 use crate::money::MoneyBody;
 use crate::{rfc3339, words};
 
-/// The most characters in the name of a statement.
+/// The maximum length, in characters, of the buyer's name in a statement of withdrawal.
 pub const NAME_CHARS_MAX: usize = 100;
 
 /// A buyer's statement that they withdraw from the contract.
@@ -33,11 +33,11 @@ pub struct WithdrawalBody {
     pub effect: words::WithdrawalEffect,
     /// The amount that was refunded immediately.
     pub refund: MoneyBody,
-    /// What staff decided, if its effect was `with_staff`.
+    /// The decision of staff, if the withdrawal needed one (its effect was `with_staff`).
     pub decision: Option<DecisionBody>,
 }
 
-/// The units of one line in a statement.
+/// The units of one order line that a withdrawal covers.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct WithdrawnLine {
     /// `sal_...`; absent for general stock.
@@ -106,7 +106,8 @@ pub struct WithdrawalDecision {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reason: Option<String>,
-    /// With `accept`: the parcel has left, although the order is not marked as shipped.
+    /// With `accept`: says that the parcel has already been sent, although the order is not marked as
+    /// shipped.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub shipped: bool,
 }

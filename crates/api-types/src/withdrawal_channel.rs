@@ -6,7 +6,7 @@ use utoipa::ToSchema;
 use crate::order::NewLine;
 use crate::patch::present;
 
-/// A statement that a buyer has sent by letter or mail.
+/// A statement of withdrawal that a buyer has sent by letter or e-mail.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "name": "Ann Lee" }))]
@@ -25,7 +25,7 @@ pub struct RecordedWithdrawal {
     pub received_at: Option<String>,
 }
 
-/// A statement of a buyer who cannot log in.
+/// A statement of withdrawal from a buyer who cannot log in, authenticated by a mailed code.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "email": "ann@example.com", "code": "12345678", "order": "K0F3QZ", "name": "Ann Lee" }))]

@@ -1,7 +1,7 @@
 //! The typed client of the REST API: `client.send(op::pause_sale(id))`.
 //!
-//! A transport implements [`Client::exchange`]. The command line's is a socket, and that of the pages is
-//! the router of their own node. Both send what [`encode`] makes of a call.
+//! A transport implements [`Client::exchange`]. The command line uses a socket, and the web pages call
+//! their own node's router directly. Both send the HTTP request that [`encode`] builds from a call.
 
 use bytes::Bytes;
 use firstcome_api_types::operation::INTERVENTIONS;

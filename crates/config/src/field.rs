@@ -14,7 +14,7 @@ use super::value::{
     format_rate, format_size, one_of, parse_networks, parse_rate, parse_size, quote,
 };
 
-/// Where a setting is kept, with its type and its smallest value.
+/// A mutable reference to a setting's value, with its type and its minimum.
 pub(super) enum Field<'a> {
     /// A name or a path, exactly as it is written.
     Text(&'a mut String),
@@ -120,7 +120,8 @@ impl Field<'_> {
                 *place = code.parse().map_err(|error| format!("{text:?} is {error}"))?;
             }
             (Self::Parsed(place), Raw::Text(text) | Raw::Bare(text)) => {
-                // A single word is a keyword, so accept it in any letter case.
+                // If the text does not parse as written, try it again trimmed. A single word is a
+                // keyword, so also convert it to lower case.
                 let mut tidy = blank::trim(text).to_owned();
                 if tidy.bytes().all(|byte| byte.is_ascii_alphabetic()) {
                     tidy.make_ascii_lowercase();

@@ -45,11 +45,12 @@ impl IssuerError {
     }
 }
 
-/// An entry as it is written, before it is known to make sense.
+/// An entry of `auth.issuers` as it is written in the file, before validation.
 #[derive(Default)]
 struct Entry {
     issuer: Option<String>,
-    /// One for each of `audience`, `cognito_clients` and `clerk_origins`.
+    /// The audience checks of the entry: one for each of the keys `audience`, `cognito_clients` and
+    /// `clerk_origins` that it has.
     audiences: Vec<Audience>,
     algorithms: Option<Vec<IssuerAlgorithm>>,
     jwks_file: Option<String>,

@@ -2,7 +2,7 @@
 
 use super::settings::{PLANNED, SETTINGS};
 
-/// Keys that are not in the table because they hold lists or maps.
+/// Keys that are not in the `SETTINGS` table, because they hold lists or maps.
 const STRUCTURED: [&str; 3] = ["cluster.nodes", "network.dial", "auth.issuers"];
 
 /// Fails unless `path` is the key of a supported setting. The error suggests a similar key, if

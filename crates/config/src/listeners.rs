@@ -1,4 +1,5 @@
-//! Checks the addresses in the settings: their form, and whether REST is open without encryption.
+//! Validates the network addresses in the settings: their format, and whether the REST API is exposed
+//! without TLS.
 
 use super::address::{has_port, invalid, is_loopback};
 use super::settings::Settings;
@@ -32,7 +33,8 @@ pub(super) fn contradiction(settings: &Settings) -> Option<(&'static str, String
     Some((key, wrong))
 }
 
-/// Checks that `tls.behind_proxy` leaves the API open to some machines, and not to all.
+/// Returns an error message if `tls.behind_proxy` is set and `limits.trusted_proxies` is empty or covers
+/// every address. Otherwise returns `None`.
 fn for_proxies(settings: &Settings) -> Option<&'static str> {
     let proxies = &settings.limits().trusted_proxies;
     if !settings.is_behind_proxy() {
@@ -46,9 +48,9 @@ fn for_proxies(settings: &Settings) -> Option<&'static str> {
     }
 }
 
-/// Checks that ACME has both ports for browsers, that an HTTPS port has a certificate, and that an
-/// HTTP port has an `https` shop URL to redirect to. Returns the key of the first offending setting
-/// and the reason, or `None` if there is none.
+/// Checks the ports for browsers: ACME needs both the HTTP and the HTTPS port, the HTTPS port needs a
+/// certificate, and the HTTP port needs an `https` shop URL to redirect to. Returns the key of the first
+/// offending setting and the reason, or `None` if there is none.
 fn for_browsers(settings: &Settings) -> Option<(&'static str, &'static str)> {
     let https = settings.https_listen().is_some();
     let http = settings.http_listen().is_some();

@@ -108,13 +108,13 @@ pub struct Settings {
     log_format: String,
 }
 
-/// One line of the table below.
+/// One row of the `SETTINGS` table: a setting's key, and the accessor for its value.
 pub(super) struct Setting {
     pub(super) key: &'static str,
     pub(super) field: fn(&mut Settings) -> Field<'_>,
 }
 
-/// More threads than this is a typo.
+/// The maximum thread count that a setting accepts. A larger number is probably a typo.
 const WORKERS_MAX: u64 = 1024;
 /// The upper limit for `node.stop_grace`. Supervisors give a node 60 s to stop, and it needs the rest to
 /// finish its requests and close its files.
@@ -272,7 +272,7 @@ pub(super) const SETTINGS: &[Setting] = settings! {
     "log.format" => Word(log_format, FORMATS);
 };
 
-/// Planned keys that this build does not read: refused with a message of their own.
+/// Keys of planned settings that this build does not support yet. They get a specific error message.
 pub(super) const PLANNED: &[&str] = &[
     "network.limit",
     "reads.min_revision_wait",
@@ -538,7 +538,8 @@ impl Settings {
         &self.payments
     }
 
-    /// Returns the `backup` settings, with the low-disk threshold as the space to keep free.
+    /// Returns the `backup` settings. The disk space that backups must leave free is set to the node's
+    /// low-disk threshold.
     pub fn backups(&self) -> BackupOptions {
         BackupOptions {
             reserve: self.disk_low,

@@ -10,7 +10,8 @@ use super::address::{is_loopback, parse_host};
 
 const EXPECTED: &str = "use an address such as https://shop.example, in ASCII";
 
-/// `https://HOST[:PORT]`, or `http://` on this machine. A host alone stands for HTTPS.
+/// The shop's URL: `https://HOST[:PORT]`, or `http://` for a host on this machine. A host without a
+/// scheme means HTTPS.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ShopUrl {
     /// Whether it is `https`.

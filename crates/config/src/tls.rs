@@ -15,7 +15,7 @@ pub(super) struct Tls {
     pub(super) acme: AcmeOptions,
 }
 
-/// The files of one port; empty if not set.
+/// The paths of the TLS files for one listener. A path that is not set is empty.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub(super) struct Paths {
     pub(super) ca: String,

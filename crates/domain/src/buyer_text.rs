@@ -29,7 +29,7 @@ impl Subject {
     }
 }
 
-/// Finds the text of an action, by shared or by mutable reference.
+/// Finds an action's free text about a buyer, and borrows it either shared or mutably.
 macro_rules! text_of {
     ($action:expr, $($borrow:tt)+) => {
         match $action {

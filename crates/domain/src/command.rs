@@ -112,7 +112,7 @@ pub use crate::webhook::command::{
 };
 pub use crate::wishlist::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
 
-/// One proposal.
+/// A request to change the state, as carried by one log entry.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Command {
     /// The sender.
@@ -140,7 +140,8 @@ impl Command {
     }
 }
 
-/// Lists the commands: tag, type, and the type of its `extra` if it has one.
+/// Declares the `Action` enum from a list of commands. Each item has the command's numeric tag, its
+/// type, and the type of its `extra` field if it has one.
 macro_rules! commands {
     ($($tag:literal $name:ident $(+ $extra:ident)?,)*) => {
         /// The requested action.

@@ -45,18 +45,18 @@ use crate::view::{RowSource, View as _};
 use crate::waitlist::promotion;
 use crate::{checks, field, permission, sweep};
 
-/// What one log entry did: the answer, and the writes that go with it. [`Decision::record`] turns
-/// it into bytes and row writes.
+/// The result of one log entry: the response for the caller, and the rows to write. [`Decision::record`]
+/// encodes it for storage.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Decision {
-    /// The answer.
+    /// The response for the caller.
     pub answer: Answer,
     journal: Journal,
     changes: Vec<Change>,
     receipt: Option<(ReceiptKey, Millis)>,
 }
 
-/// What a caller is told.
+/// The response to a command: a new outcome, or the stored outcome of an earlier attempt.
 #[derive(Clone, PartialEq, Debug)]
 pub enum Answer {
     /// This log entry decided the command.
@@ -70,14 +70,14 @@ pub enum Answer {
     },
 }
 
-/// A decision as it is stored and answered.
+/// A decision in its final form: the encoded outcome for the response, and the row writes for storage.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Recorded {
     /// The answer, encoded.
     pub outcome: OutcomeBytes,
     /// The stamp of the log entry that decided it; an earlier one for a replay.
     pub decided: Stamp,
-    /// Whether the outcome comes from a receipt.
+    /// Whether the outcome was replayed from an idempotency receipt.
     pub replayed: bool,
     /// Row writes, in the order of tables and keys; the journal row comes last.
     pub changes: Vec<Change>,
@@ -149,11 +149,12 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     // Only a bounded number of due timers has run so far, so the rows that this command touches may
     // still have overdue ones.
     let is_current = sweep::catch_up(&mut draft, actor, &touches);
-    // The waitlist is served before the sender of this command.
+    // Give available units to waiting entries first, so that the sender of this command cannot jump the
+    // queue.
     promotion::run(&mut draft);
     draft.act_as(actor);
     let since = level_of(action).max(Feature::OrderVersions.level_if(command.if_version.is_some()));
-    // Most commands exist at level 1, and can skip reading the level.
+    // Most commands exist from feature level 1 on, so skip reading the cluster's level for them.
     if since > Level::FIRST && since > draft.level() {
         return refuse(draft, Refusal::FeatureUnavailable { level: since.0 });
     }
@@ -272,7 +273,8 @@ pub fn early_refusal(
     {
         return create::target(&mut draft_at(later), *target).err();
     }
-    // A wishlist order is never refused early, because the list may have changed since this view was taken.
+    // Only direct orders and reservations can be refused early, without a log entry. A wishlist order
+    // cannot, because the wishlist may have changed since `view` was taken.
     let (
         Action::OrderCreate(fields) | Action::OrderReserve(Reserve { command: fields, .. }),
         Some(customer),
@@ -328,9 +330,9 @@ pub fn early_refusal(
     if stands && session::resolve(&mut draft, command.actor).is_ok() { Some(refusal) } else { None }
 }
 
-/// Returns whether a command adds long-lived rows and can wait, such as a new order, account or
-/// product, and is not a retry of a decided command. Only such commands are refused when disk space
-/// is low, because payments, cancellations and deadlines cannot wait.
+/// Returns whether a command may be refused when disk space is low: it adds long-lived rows, such as a
+/// new order, account or product, and is not a retry of a decided command. Payments, cancellations and
+/// deadlines are never refused for that reason, because they cannot wait.
 pub fn adds_rows(view: &dyn RowSource, command: &Command, now: Millis) -> bool {
     let adds = matches!(
         command.action,
@@ -361,9 +363,10 @@ pub fn adds_rows(view: &dyn RowSource, command: &Command, now: Millis) -> bool {
     adds && receipt_key(command).is_none_or(|key| find_receipt(view, key.scope).is_none())
 }
 
-/// Returns a refusal if the command needs a higher feature level than `level`, or raises it beyond
-/// what this release knows, and otherwise `None`. Some node could not read or apply such a command,
-/// so call this before proposing: [`decide`] would refuse it only after it is in every log.
+/// Returns a refusal if the command needs a higher feature level than `level`, or would raise the level
+/// beyond what this release knows. Otherwise returns `None`. Call this before proposing a command: some
+/// nodes may be unable to read or apply it, and [`decide`] would refuse it only once it is in every
+/// node's log.
 pub fn unavailable(action: &Action, level: Level) -> Option<Refusal> {
     let since = level_of(action);
     if since > level {

@@ -1,8 +1,8 @@
-//! Draft: the write buffer of one decision, over the rows before it.
+//! Draft: the write buffer of one decision, layered over the stored rows.
 //!
-//! A row is read from the view at most once, because each read may cost a disk lookup. However
-//! often rules write a row, it appears once in the final list of changes, and its version goes up
-//! by one. Movements and events are collected for the journal.
+//! A row is read from the view at most once, because each read may cost a disk lookup. However often
+//! rules write a row, it appears once in the final list of changes, and its version goes up by one.
+//! Movements and events are collected for the journal.
 
 use std::cell::OnceCell;
 use std::mem;
@@ -37,7 +37,8 @@ pub(crate) struct Draft<'a> {
     written: usize,
     movements: Vec<LedgerEntry>,
     events: Vec<Event>,
-    /// Offsets of the events that were published while the node acted.
+    /// The offsets of the events that were published while the actor was the node itself, for example by
+    /// timers.
     node_events: Vec<u16>,
     /// How many ids this decision has generated.
     derived_ids: u16,
@@ -112,7 +113,7 @@ impl<'a> Draft<'a> {
         self.written.saturating_add(self.movements.len())
     }
 
-    // Reads. Each asks the view at most once per row.
+    // Methods that read rows. Each row is fetched from the underlying view at most once.
 
     /// Reads a row by its key, including this draft's own writes.
     pub(crate) fn get<R: Declared>(&mut self, key: R::Key) -> Option<Arc<R>> {
@@ -160,8 +161,9 @@ impl<'a> Draft<'a> {
         self.level().has(feature)
     }
 
-    /// Runs `change` without sending a mail per order, because another mail tells the customers.
-    /// Calls do not nest: mails are switched on again when an inner call returns.
+    /// Runs `change` with mails about single orders suppressed, for cases where a separate mail informs
+    /// the customers. Calls must not be nested, because mails are switched on again when the inner call
+    /// returns.
     pub(crate) fn quietly<T>(&mut self, change: impl FnOnce(&mut Self) -> T) -> T {
         self.is_quiet = true;
         let result = change(self);
@@ -250,8 +252,8 @@ impl<'a> Draft<'a> {
         self.put_unstamped(row)
     }
 
-    /// Writes a row without changing its stamp. For changes that clients cannot see, so that the
-    /// versions they hold stay valid.
+    /// Writes a row without updating its version or timestamps. Use this for changes that clients cannot
+    /// see, so that the versions they hold stay valid.
     pub(crate) fn put_unstamped<R: Declared>(&mut self, row: R) -> Arc<R> {
         let slot = self.slot::<R>(row.key());
         let row = Arc::new(row);
@@ -291,9 +293,8 @@ impl<'a> Draft<'a> {
         self.events.extend(events);
     }
 
-    /// Returns the actor to record in the journal, which is the current actor unless that is the
-    /// node. In that case, it is the command's sender if they have already caused a stock movement
-    /// or an event, and otherwise the node.
+    /// Returns the actor to record in the journal. This is normally the current actor. While the node is
+    /// acting, it is the command's sender if they have already caused a stock movement or an event.
     fn attribution(&self) -> Actor {
         if self.acting == Actor::Node { self.attributed_to } else { self.acting }
     }

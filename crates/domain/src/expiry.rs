@@ -1,5 +1,6 @@
-//! Garbage collection: a Tick drops expired sessions, API keys, e-mail codes, login failures,
-//! failed effects, counts of buyers' mails, ended waitlist entries and abandoned uploads.
+//! Garbage collection: the periodic `Tick` command deletes expired sessions, API keys, e-mail codes,
+//! login failures, failed outbox entries, counts of buyers' mails, ended waitlist entries and abandoned
+//! uploads.
 //!
 //! This only saves space: rules compare expiry times with log time themselves.
 

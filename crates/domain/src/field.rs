@@ -69,8 +69,8 @@ impl Invalid {
         Self { cause: Some(HIDDEN_CHARACTERS), ..Self::new(pointer, "invalid") }
     }
 
-    /// Rebuilds the error from a stored refusal, which carries no limits. Fills in the limits that
-    /// only `decide` enforces.
+    /// Rebuilds a field error from a stored refusal. A refusal does not store the violated minimum and
+    /// maximum, so this adds them for the fields that only `decide` validates.
     pub fn stored(pointer: &str, code: &str) -> Self {
         let error = Self::new(pointer, code.to_owned());
         match (code, error.name()) {
@@ -106,7 +106,8 @@ pub fn check() -> Errors {
     Errors(Vec::new())
 }
 
-/// The invalid fields of a command, in the order of its check. A value that is absent is valid.
+/// The errors found while validating a command's fields, in the order in which they were checked. An
+/// optional value that is absent passes every check.
 #[must_use]
 #[derive(Debug)]
 pub struct Errors(pub Vec<Invalid>);

@@ -102,7 +102,7 @@ pub enum Rule {
 pub struct Violation {
     /// The invariant that is violated.
     pub rule: Rule,
-    /// For which row, and by how much.
+    /// A description of which row violates the invariant, and by how much.
     pub detail: String,
 }
 
@@ -164,7 +164,7 @@ struct PoolSums {
     scrapped: i128,
     /// Net flow into the pool from outside, according to the ledger.
     stocked: i128,
-    /// Units according to the order lines.
+    /// The units that are held according to the order lines.
     held_by_orders: i128,
     sold_by_orders: i128,
 }
@@ -192,7 +192,7 @@ struct Waiters {
     entries: u32,
     /// The smallest quantity that anybody waits for.
     smallest: Option<u32>,
-    /// How many entries the draw's cursor has not reached, by quantity.
+    /// How many waiting entries have not had their turn in the draw yet, by requested quantity.
     unreached: BTreeMap<u32, u32>,
 }
 
@@ -222,7 +222,7 @@ struct Check {
     money: BTreeMap<Currency, (i128, i128)>,
     /// The provider call that each payment needs.
     calls: BTreeMap<PaymentId, Call>,
-    /// Default addresses per customer who has any address.
+    /// For each customer with a saved address, how many of their addresses are marked as the default.
     defaults: BTreeMap<UserId, u32>,
     emails: BTreeSet<EmailIndex>,
     sessions: BTreeMap<(UserId, SessionKind), usize>,
@@ -466,9 +466,9 @@ impl Check {
         *count = count.saturating_add(1);
     }
 
-    /// Records a violation of invariant W3 unless a draw report's counts match its places and,
-    /// while the draw is serving entrants, its free units match the pool. Removes the sale's places
-    /// from the tally in `self.fates`.
+    /// Records a violation of invariant W3 if a draw report's counts per status differ from its
+    /// `DrawPlace` rows. While the draw is serving entrants, the report's free units must also equal the
+    /// pool's available units. Removes the sale's counts from the tally in `self.fates`.
     fn outcome(&mut self, outcome: &DrawReport) {
         let fates =
             PlaceStatus::ALL.map(|it| self.fates.remove(&(outcome.sale, it.as_str())).unwrap_or(0));

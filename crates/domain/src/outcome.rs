@@ -36,11 +36,11 @@ use crate::wishlist::row::Wish;
 pub enum Outcome {
     /// It was done.
     Done(Done),
-    /// A rule said no.
+    /// The command was refused.
     Refused(Refusal),
 }
 
-/// What was done: the rows as the decision left them.
+/// The result of a successful command, with the affected rows as they are after it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Done {
     /// A product and its general stock.
@@ -73,7 +73,7 @@ pub enum Done {
     AddressRemoved,
     /// The keyring.
     Keyring(Box<Keyring>),
-    /// It was done, and there is nothing to show.
+    /// The command succeeded and returns no data.
     Accepted,
     /// A user. Only the id is stored, because a receipt may outlive the user's personal data.
     User(UserId),
@@ -186,7 +186,7 @@ pub enum Kind {
     User,
     /// A session.
     Session,
-    /// An effect.
+    /// An entry of the outbox: a mail or a call to a payment provider.
     Effect,
     /// An API key.
     ApiKey,
@@ -230,7 +230,7 @@ pub enum Refusal {
     },
     /// No such row, or not the actor's.
     NotFound(Kind),
-    /// The row was changed since the editor saw it.
+    /// The row has changed since the command's sender read it.
     VersionMismatch {
         /// The version it has now.
         current: u64,
@@ -239,7 +239,7 @@ pub enum Refusal {
     IdInUse,
     /// A product keeps the currency it was created with.
     CurrencyFixed,
-    /// The state that the units are taken from (available or scrapped) has too few units.
+    /// There are too few available units, or too few scrapped ones, for the requested stock change.
     NotEnoughUnits {
         /// The number of units in that state.
         available: u64,
@@ -329,7 +329,7 @@ pub enum Refusal {
         /// What the order costs.
         total: Money,
     },
-    /// The payment has nothing of this kind to resolve.
+    /// The payment has no open problem of the kind that the command resolves.
     NothingToResolve {
         /// The payment's status.
         payment: PaymentStatus,
@@ -396,7 +396,8 @@ pub enum Refusal {
     LastAdmin,
     /// The customer has open orders.
     OrdersOpen,
-    /// The command's personal data is sealed under a key that is not the customer's data key.
+    /// The command's personal data was encrypted with a different key than the customer's stored data
+    /// key.
     DataKeyDiffers,
     /// The sale or product has no waitlist.
     WaitlistOff,
@@ -490,8 +491,8 @@ pub enum Refusal {
     EntryRemoved,
     /// The setting `code_login` is off. From level 3 on.
     CodeLoginOff,
-    /// The amount received differs from the order's total. This and the later variants exist from
-    /// feature level 4 on.
+    /// The amount received differs from the order's total. This variant and those declared after it
+    /// exist from feature level 4 on.
     AmountDiffers {
         /// What the order costs.
         total: Money,
@@ -504,24 +505,25 @@ pub enum Refusal {
     WithdrawalOpen,
     /// All mails of the message have already been sent.
     MessageSent,
-    /// Only the seller's other shop can do that with the order.
+    /// The order is handled by the seller's other shop, so this action must be taken there.
     HandledElsewhere {
         /// The order's number in the other shop.
         number: Option<String>,
     },
-    /// The transfer was reversed already, or its money was spent or paid back. This and the later ones are
-    /// from level 5 on.
+    /// The bank transfer cannot be reversed, because it already was, or its money was spent or paid
+    /// back. This variant and those declared after it exist from feature level 5 on.
     NotReversible,
-    /// No transfer has arrived for the order, so there is no rest to waive.
+    /// No bank transfer has arrived for the order, so there is no remainder that staff could waive.
     NothingReceived,
     /// The order has the maximum number of transfers.
     TooManyTransfers,
 }
 
 impl Refusal {
-    /// Returns whether a node needs a linearizable read before it gives this refusal without
-    /// proposing the command. That holds for refusals such as `NotFound`, which a newly created row
-    /// would make wrong. Refusals for time or stock may be based on slightly stale state.
+    /// Returns whether a node must do a linearizable read before it returns this refusal without
+    /// proposing the command. That is needed for refusals such as `NotFound`, which would be wrong if
+    /// the row had just been created. Refusals because of the time or the stock may be based on slightly
+    /// stale state.
     pub const fn needs_current_rows(&self) -> bool {
         matches!(self, Self::NotFound(_) | Self::InvalidField { .. } | Self::AccessCodeInvalid)
     }

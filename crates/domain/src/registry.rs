@@ -198,7 +198,7 @@ pub struct TableDef {
     pub table: TableId,
     /// Its name.
     pub name: &'static str,
-    /// Which of its rows a node reads at startup.
+    /// Which rows of the table a node reads at startup.
     pub live: LiveRows,
     /// Bytes of a key.
     pub key_bytes: usize,

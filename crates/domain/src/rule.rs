@@ -53,9 +53,9 @@ pub(crate) enum Touch {
     OwnHold(SaleId),
     /// A customer's unpaid order on a sale.
     Hold(SaleId, UserId),
-    /// All that an order for the actor's whole wishlist would depend on.
+    /// The rows that an order for the actor's whole wishlist would depend on.
     OwnWishlist,
-    /// An expired order, and all that a new order with the same lines would depend on.
+    /// An expired order, and the rows that a new order with the same lines would depend on.
     Reinstatement(OrderId),
     /// Units that the command takes from a pool. Overdue orders must first expire and release their
     /// units.

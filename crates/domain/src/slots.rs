@@ -24,8 +24,8 @@ pub(crate) struct Slots {
     rows: Vec<Slot>,
     /// The table and the position of each row.
     sorted: Vec<(TableId, usize)>,
-    /// A bit set with the [`bit`] of each table that has a row here. It gives a quick answer for the
-    /// many untouched tables whose written rows a decision asks for.
+    /// A bit set with the [`bit`] of each table that has a row here. A decision asks many untouched
+    /// tables for their written rows, and this answers without a search.
     tables: u128,
 }
 

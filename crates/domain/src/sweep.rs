@@ -25,15 +25,18 @@ use crate::seeded::values as seeded;
 use crate::stock::row::{Pool, PoolId, Usage};
 use crate::{expiry, extension, order, payment, sale, wishlist};
 
-/// Due rows handled by one Tick: about a millisecond of work, far below a heartbeat.
+/// The most due timers that one `Tick` command runs: about a millisecond of work, far below the Raft
+/// heartbeat interval.
 pub const TICK_ROWS_MAX: usize = 256;
-/// Due rows handled before any other command: fewer, because its caller is waiting.
+/// The most due timers that run before a command other than `Tick`. This is lower than for `Tick`,
+/// because the command's caller is waiting.
 pub const AHEAD_ROWS_MAX: usize = 32;
 /// The most overdue orders expired for each pool that has too few units for a command. An order
 /// line has at most 100 units, and each expired order frees at least one, so this is always enough.
 pub const SHORT_POOL_ORDERS_MAX: usize = 100;
-/// The most changes that background work may make in one log entry. Derived ids have a 12-bit row
-/// counter, which allows 4,096 rows per entry, and the command and its events need the rest.
+/// The most changes that background work may make in one log entry. An entry can create at most 4,096
+/// rows, because ids derived from it have a 12-bit counter, and the command and its events need the
+/// rest.
 pub const BACKGROUND_CHANGES_MAX: usize = 2_000;
 /// The most changes that due timers may make before a command other than `Tick`. The rest of the
 /// allowance for background work is reserved for the timers of the rows that the command touches.
@@ -42,11 +45,12 @@ const AHEAD_CHANGES_MAX: usize = 1_000;
 /// all of them.
 pub const HOUSEKEEPING_ROWS_MAX: usize = 250;
 /// The most changes that one row's timer can cause. The worst case is an order of 20 lines on closed
-/// sales. It writes the order, a mail and a provider call, and for each line two pools, a purchase
-/// count, the release, and two movements that return the units to the product.
+/// sales. It writes the order, a mail and a provider call. For each line, it writes two pools, a
+/// purchase count, the release, and two movements that return the units to the product.
 ///
-/// Per-person counts and an access code add up to 41 more changes, and feature level 3 a few. Level 1
-/// fixes this number, so the margin of [`BACKGROUND_CHANGES_MAX`] covers those.
+/// Per-person counts and an access code add up to 41 more changes, and feature level 3 adds a few. This
+/// number is part of feature level 1 and cannot grow, so the margin in [`BACKGROUND_CHANGES_MAX`] covers
+/// those.
 pub const STEP_CHANGES_MAX: usize = 123;
 
 /// The housekeeping command, which runs due timers and drops expired rows.

@@ -55,7 +55,7 @@ named! {
         CancelAndExpireBothRelease = "cancel_and_expire_both_release",
         /// Money for an expired order makes it a paid one.
         LateCaptureRevivesOrder = "late_capture_revives_order",
-        /// The customer's limit is checked before the receipt of a retry is looked up.
+        /// The customer's purchase limit is checked before a retry's stored outcome is looked up.
         LimitBeforeReceipt = "limit_before_receipt",
         /// No outcome is stored under an idempotency key.
         NoReceipt = "no_receipt",
@@ -68,9 +68,10 @@ named! {
         RefundForgotten = "refund_forgotten",
         /// The leader's timestamp is used even if it is before the previous log time.
         StampGoesBack = "stamp_goes_back",
-        /// Each node ends orders by its own clock.
+        /// Each node expires orders by its own clock, instead of by log time.
         ExpireByLocalTime = "expire_by_local_time",
-        /// Each node applies entries at its own time.
+        /// Each node applies log entries with the time of its own clock, instead of the entry's
+        /// timestamp.
         ApplyReadsWallClock = "apply_reads_wall_clock",
         /// Due timers run in an order that differs from node to node.
         UnorderedIteration = "unordered_iteration",
@@ -100,7 +101,8 @@ named! {
         /// A leader serves reads from its local state, without a read index, for as long as it believes
         /// that it is the leader.
         LeaseReadAfterPause = "lease_read_after_pause",
-        /// An early refusal may be based on arbitrarily stale state.
+        /// A request that a node refuses from its local state, without the log, may be judged on
+        /// arbitrarily stale state.
         EarlyRefusalTooOld = "early_refusal_too_old",
         /// A command whose outcome is unknown is reported as not executed.
         MaybeReportedAsNo = "maybe_reported_as_no",
@@ -116,7 +118,7 @@ named! {
         RevocationOnOneNode = "revocation_on_one_node",
         /// A closed session stays in the cache of signed-in buyers.
         ClosedSessionStaysCached = "closed_session_stays_cached",
-        /// A second renewal within the grace period counts as reuse.
+        /// A second renewal of a session within the grace period counts as reuse of the refresh token.
         GraceForgotten = "grace_forgotten",
         /// Wrong attempts at an e-mail code are counted per node, instead of across the cluster.
         TriesPerNode = "tries_per_node",
@@ -132,7 +134,7 @@ named! {
         FenceIgnored = "fence_ignored",
         /// Each retry of a call to a payment provider uses a new idempotency key.
         NewKeyOnRetry = "new_key_on_retry",
-        /// A provider is called before the log has recorded that the call begins.
+        /// A payment provider is called before the log has recorded that the call is about to be made.
         DeposedLeaderActs = "deposed_leader_acts",
         /// The last in line is served first.
         WaiterOvertaken = "waiter_overtaken",
@@ -146,10 +148,10 @@ named! {
         PartialRefundSendsRest = "partial_refund_sends_rest",
         /// Units that are refunded from an order stay sold, unless they are the last of their line.
         RefundedUnitsStaySold = "refunded_units_stay_sold",
-        /// Calling off a sale goes by an order's status instead of its lines, so it skips a ticket if a
-        /// parcel of the same order has shipped.
+        /// Canceling a sale checks an order's status instead of its lines. It thus skips an unshipped
+        /// item, such as a ticket, if another item of the same order has shipped.
         CallOffSkipsShippedOrders = "call_off_skips_shipped_orders",
-        /// A customer's limit counts for each variant of a sale, not for the whole sale.
+        /// The per-customer limit applies to each variant separately, instead of to the whole sale.
         LimitPerVariant = "limit_per_variant",
         /// A draw's report omits that staff took units out of the sale before its opening.
         WithdrawnUnitsOverlooked = "withdrawn_units_overlooked",
@@ -163,21 +165,22 @@ named! {
         DrawTakesLateEntry = "draw_takes_late_entry",
         /// An entry that arrives after the draw causes it to be held again, with new randomness.
         DrawThrownAgain = "draw_thrown_again",
-        /// The outcome of a draw says that a winner whom staff removed did not pay.
+        /// A draw's report says that a winner did not pay, although staff removed that winner.
         RemovedWinnerUnpaid = "removed_winner_unpaid",
         /// A sign-in code is not used up by its login.
         SignInCodeReused = "sign_in_code_reused",
         /// A payment in the seller's other shop is accepted for its order, even if the total is wrong.
         OtherTotalPays = "other_total_pays",
-        /// A page of a database is verified only at its first read after a start.
+        /// A database page is verified only the first time it is read after startup.
         PageVerifiedOnce = "page_verified_once",
-        /// The daily scrub reports success without reading anything.
+        /// The daily checksum verification of a node's files (the scrub) reports success without reading
+        /// anything.
         ScrubReadsNothing = "scrub_reads_nothing",
         /// A node goes on writing to files that were deleted, replaced or cut short.
         LostFileUnnoticed = "lost_file_unnoticed",
         /// A snapshot or a backup is completed although its rows do not match the state hash.
         SnapshotSentUnchecked = "snapshot_sent_unchecked",
-        /// A damaged snapshot is handed to Raft, which stops its receiver.
+        /// A damaged snapshot is passed to Raft unchecked, which stops the node that received it.
         SnapshotTakenUnchecked = "snapshot_taken_unchecked",
         /// A node ignores that its peers remember it at a later term or checkpoint than it has now.
         RollbackUnnoticed = "rollback_unnoticed",
@@ -189,8 +192,8 @@ named! {
         LaterBackupIgnored = "later_backup_ignored",
         /// An assertion in the rules fails for an order of exactly seven units.
         RuleAssertionFails = "rule_assertion_fails",
-        /// A leader steps down for a voter that cannot win a majority without it, and then stays out of
-        /// elections.
+        /// A leader steps down in favour of a voter that cannot win a majority without the old leader,
+        /// and then takes no part in elections.
         GivesWayToNobody = "gives_way_to_nobody",
         /// A leader does not hand over to a better connected voter, although it cannot reach part of a
         /// healthy majority.
@@ -206,38 +209,42 @@ named! {
         /// A host keeps selling although a later incarnation of the cluster has claimed the backup
         /// bucket.
         LaterClaimIgnored = "later_claim_ignored",
-        /// A leader uploads without claiming to be the only writer.
+        /// A leader uploads the log to the backup bucket without first claiming a fencing token as its
+        /// only writer.
         WriterUnfenced = "writer_unfenced",
-        /// A restore reads the log files of a writer that was fenced.
+        /// A restore reads log files that a former leader uploaded to the backup bucket after it was
+        /// fenced off.
         FencedFilesRead = "fenced_files_read",
-        /// A copy for a rehearsal stores its objects under the real shop's id.
+        /// A restored copy for a rehearsal stores its objects in the bucket under the real shop's id.
         CopyUsesRealId = "copy_uses_real_id",
         /// A shop may switch to a bucket whose contents conflict with its data, which then closes the shop.
         ClosingBucketAccepted = "closing_bucket_accepted",
-        /// A list of the bucket ends at its first empty page.
+        /// Listing the backup bucket stops at the first empty page of results.
         EmptyPageEndsList = "empty_page_ends_list",
         /// Reopening a restored shop refunds payments although the backup bucket could not be read.
         UnreadBucketIsEmpty = "unread_bucket_is_empty",
-        /// A reopening calls the provider before it records the refund.
+        /// When a restored shop is reopened, a refund is sent to the payment provider before it is
+        /// recorded.
         RefundBeforeRecord = "refund_before_record",
-        /// A refused reopening leaves its claim in the bucket.
+        /// A refused attempt to reopen a restored shop leaves its claim file in the backup bucket.
         ClaimNotRetracted = "claim_not_retracted",
         /// A shop that has reopened without checking its backup bucket never makes that comparison
         /// later.
         ComparisonForgotten = "comparison_forgotten",
-        /// An order ends and frees its units while our own backlog delays closing its payment link.
+        /// An order expires and frees its units although its payment link is still open, because our own
+        /// backlog has delayed closing the link.
         BacklogFreesUnits = "backlog_frees_units",
     }
 }
 
 named! {
-    /// A place in the product where a fault build may stop, or wait.
+    /// A failpoint: a place in the product's code where a fault build may panic or sleep.
     Point {
-        /// The log thread has taken a batch and not written it.
+        /// The log thread has taken a batch of entries, but has not written it yet.
         LogAppendBefore = "log_append_before",
-        /// The batch is durable, but has not been acknowledged yet.
+        /// A batch of log entries is durable, but has not been acknowledged yet.
         LogAppendAfter = "log_append_after",
-        /// Just before the flush callbacks of the batch run.
+        /// The flush callbacks for a batch of log entries are about to run.
         FlushCallback = "flush_callback",
         /// Committed entries are about to be applied.
         ApplyCommitBefore = "apply_commit_before",
@@ -248,7 +255,7 @@ named! {
         CheckpointBefore = "checkpoint_before",
         /// The checkpoint is durable, and not in use yet.
         CheckpointAfter = "checkpoint_after",
-        /// A received snapshot is whole, under its temporary name.
+        /// A received snapshot is complete, but still has its temporary file name.
         SnapshotRenameBefore = "snapshot_rename_before",
         /// The snapshot is renamed, but the rename is not durable yet.
         SnapshotRenameAfter = "snapshot_rename_after",
@@ -261,7 +268,7 @@ named! {
         PaymentCallBefore = "payment_call_before",
         /// The payment provider has responded, but its response has not been proposed to the log yet.
         PaymentCallAfter = "payment_call_after",
-        /// A repair has made one more change durable.
+        /// The repair of a damaged node has just made one of its steps durable.
         RepairStep = "repair_step",
     }
 }
@@ -279,7 +286,7 @@ named! {
 }
 
 named! {
-    /// What the node can be asked to do.
+    /// An action that a test can trigger on a node.
     Trigger {
         /// Stand for election now.
         Elect = "elect",

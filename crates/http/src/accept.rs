@@ -19,7 +19,7 @@ pub struct Accept {
 }
 
 impl Encoding {
-    /// Returns whether the client accepts this encoding.
+    /// Returns whether the request's `Accept-Encoding` header accepts this encoding.
     fn is_taken(self, headers: &HeaderMap) -> bool {
         let sent = headers.get_all(header::ACCEPT_ENCODING).iter();
         let mut words =

@@ -1,4 +1,5 @@
-//! The interface from pages to their node. Everything else that a page needs is an API operation.
+//! The interface through which the web pages access the node that serves them. Everything else that a
+//! page needs is an API operation.
 
 use std::sync::Arc;
 
@@ -19,7 +20,7 @@ use http::{HeaderMap, Request, StatusCode};
 use crate::{BrowserTokens, PeerAddress, Priority, Turn};
 use firstcome_domain::Role;
 
-/// What pages ask of the node that serves them.
+/// The services that a node provides to the web pages that it serves.
 pub trait Host: Send + Sync {
     /// Responds to a call of the API.
     fn call(&self, request: Request<Body>) -> BoxFuture<'_, Response>;
@@ -50,8 +51,8 @@ pub trait Host: Send + Sync {
     fn is_busy(&self) -> bool;
     /// Returns the time by the cluster's clock.
     fn now(&self) -> Millis;
-    /// Returns the poll interval in seconds, for a page about a sale that opens at this time, with
-    /// this many people in line.
+    /// Returns how many seconds a sale's page should wait between polls, given the sale's opening time
+    /// and the number of people on its waitlist.
     fn poll_seconds(&self, opens_at: Option<Millis>, in_line: u32) -> u32;
     /// Waits briefly for this node to apply `revision`. Returns `false` if it does not, or if it
     /// has not heard from its leader recently.
@@ -67,7 +68,7 @@ pub trait Host: Send + Sync {
     fn buyer_token(&self, order: OrderId) -> Option<String>;
     /// Reads a whole body, within the API's time limits.
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>>;
-    /// Encrypts a form so that every node can open it, for this action only.
+    /// Encrypts form data so that any node can decrypt it, but only for the form `action` given here.
     fn seal_form(&self, action: &str, plain: &[u8]) -> Option<Vec<u8>>;
     /// Decrypts a form that `seal_form` encrypted.
     fn open_form(&self, action: &str, sealed: Vec<u8>) -> Option<Vec<u8>>;
@@ -94,9 +95,9 @@ pub struct Click<'a> {
     pub token: &'a str,
     /// The idempotency key of its order.
     pub key: &'a str,
-    /// What it asks for.
+    /// The order line that the form requests.
     pub line: RequestedLine,
-    /// Where it comes from, for the rate limits.
+    /// The client's network address, for the rate limits.
     pub peer: Option<PeerAddress>,
     /// The browser's headers, also for the rate limits.
     pub headers: &'a HeaderMap,
@@ -143,6 +144,6 @@ pub struct ProviderRate {
     pub setting: &'static str,
     /// Requests a second.
     pub rate: u64,
-    /// How many requests of one payment count against the limit.
+    /// How many requests against this limit one payment needs.
     pub calls: u64,
 }

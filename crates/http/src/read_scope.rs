@@ -1,10 +1,10 @@
-//! The read scope of a page: all its calls of the API share one read index.
+//! The read scope of a web page: all the API calls that render it share one Raft read index.
 //!
-//! To its visitor a page is one operation. It is linearizable if its reads see every write that was
-//! acknowledged before it began, and its own writes. So any read index requested after its start
-//! will do, and only the first read has to wait for the leader.
+//! To its visitor, a page is one operation. It is linearizable if its reads see every write that was
+//! acknowledged before it began, and its own writes. So any read index requested after its start will
+//! do, and only the first read has to wait for the leader.
 //!
-//! The scope belongs to the task, so no client can send one, and no page can forget to pass it on.
+//! The scope is task-local, so no client can send one, and no page can forget to pass it on.
 
 use std::cell::Cell;
 use std::time::Instant;

@@ -4,7 +4,8 @@
 use std::any::Any;
 use std::sync::Arc;
 
-/// Asks for a [`TypedBody`]. Only the hot routes provide one; the others respond with JSON.
+/// A request extension that asks for a [`TypedBody`] instead of JSON. Only the most frequently used
+/// routes provide one; the others respond with JSON.
 #[derive(Clone, Copy)]
 pub struct AcceptTyped;
 

@@ -1,4 +1,5 @@
-//! What a node knows of a visitor before it has checked anything.
+//! What a node knows about a visitor before it has verified anything: their tokens, address and
+//! priority.
 
 use std::net::IpAddr;
 
@@ -18,13 +19,14 @@ pub struct BrowserTokens {
 pub enum Priority {
     /// Staff, and buyers who hold an order, including one promoted from a waitlist.
     First(UserId),
-    /// Purchases, entries and the other forms of buyers who are logged in.
+    /// Purchases, waitlist entries and other form submissions of buyers who are logged in.
     Purchase,
     /// Everybody else.
     Watcher,
 }
 
-/// The admission of a purchase. Keep it until the form is answered: a node handles only so many at once.
+/// The permission to process a purchase. Keep it until the form is answered, because a node handles only
+/// a limited number of purchases at once.
 pub struct Turn {
     /// The priority of the form's API calls.
     pub priority: Priority,
@@ -37,7 +39,7 @@ pub struct Turn {
 pub struct PeerAddress {
     /// Its address.
     pub ip: IpAddr,
-    /// Whether it is a proxy that hides its clients.
+    /// Whether the peer is a proxy that does not forward its clients' addresses.
     pub bare_proxy: BareProxy,
 }
 
@@ -45,10 +47,11 @@ pub struct PeerAddress {
 /// addresses.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum BareProxy {
-    /// The request did not come through such a proxy.
+    /// The request did not come through a local proxy that hides its clients' addresses.
     No,
-    /// Such a proxy exists, and this request looks like one of its requests.
+    /// A proxy on this machine hides its clients' addresses, and this request looks as if it came
+    /// through that proxy.
     Maybe,
-    /// The request came through such a proxy.
+    /// The request came through a local proxy that hides its clients' addresses.
     Yes,
 }

@@ -18,7 +18,8 @@ static BUNDLES: LazyLock<Vec<FluentBundle<FluentResource>>> =
 /// skipped; the catalogue's tests report them.
 fn bundle(tag: &str, files: &[&str]) -> FluentBundle<FluentResource> {
     let mut bundle = FluentBundle::new_concurrent(vec![tag.parse().unwrap_or_default()]);
-    // Isolation marks would end up in mail subjects, links and codes that people copy.
+    // Turn off Fluent's Unicode isolation marks, which would end up in mail subjects, links and codes
+    // that people copy.
     bundle.set_use_isolating(false);
     for file in files {
         let resource = FluentResource::try_new((*file).to_owned());

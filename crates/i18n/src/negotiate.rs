@@ -20,9 +20,9 @@ impl Locale {
         }
     }
 
-    /// Picks the offered language that best matches an `Accept-Language` value, or else the first.
-    /// A regional variant that the reader asks for overrides the offered one. Returns English if
-    /// `offered` is empty.
+    /// Picks the offered language that best matches an `Accept-Language` value, or else the first. If
+    /// the reader asks for a regional variant of an offered language, that variant is returned. Returns
+    /// English if `offered` is empty.
     pub fn among(offered: &[Self], accept_language: &str) -> Self {
         let within = |wanted: Self| {
             let own = offered.iter().find(|it| it.base() == wanted.base())?;

@@ -13,18 +13,18 @@ pub struct Zone(TimeZone);
 pub enum LocalTimeError {
     /// The text is not a date with a time, between 1970 and 9999.
     Invalid,
-    /// The clocks jump over this time.
+    /// This local time does not exist, because the clocks go forward over it.
     Skipped {
         /// The time moved back by the length of the gap: 01:30 for 02:30.
         earlier: i64,
         /// The time moved forward by the length of the gap: 03:30 for 02:30.
         later: i64,
     },
-    /// The clocks go back, and show this time twice.
+    /// This local time occurs twice, because the clocks go back.
     Repeated {
-        /// The first time they show it.
+        /// The instant of the first occurrence of the repeated local time.
         earlier: i64,
-        /// The second time.
+        /// The instant of the second occurrence of the repeated local time.
         later: i64,
     },
 }
@@ -53,7 +53,8 @@ impl Zone {
         use LocalTimeError::{Invalid, Repeated, Skipped};
 
         let text = text.trim();
-        // jiff would take a bare date for midnight, and ignore an offset.
+        // Validate the time of day here, because `jiff` would read a bare date as midnight, and ignore a
+        // UTC offset.
         let time = text.get(11..).filter(|time| time.contains(':')).ok_or(Invalid)?;
         if !time.bytes().all(|byte| byte.is_ascii_digit() || matches!(byte, b':' | b'.')) {
             return Err(Invalid);

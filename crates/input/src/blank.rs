@@ -53,7 +53,8 @@ pub fn fold(text: &str) -> String {
         '\u{ffe1}' => '£',
         '\u{ffe5}' => '¥',
         '\u{ffe6}' => '₩',
-        // A tab or a line break separates two values, so it stays.
+        // Keep tabs and line breaks, because they separate two values. Other white space becomes a plain
+        // space.
         _ if is_blank(c) && !c.is_control() => ' ',
         _ => c,
     };

@@ -40,7 +40,7 @@ pub enum DateError {
     /// The text is a spreadsheet's serial number for a day, such as `46447`.
     #[error("this looks like a spreadsheet's number for a day; format the column as a date")]
     Serial,
-    /// A time other than midnight, which may be on another day in another zone.
+    /// The text has a time other than midnight, so it may mean a different day in another time zone.
     #[error("the date has a time of day; write the day alone, for example 2027-03-01")]
     Time,
 }
@@ -123,7 +123,7 @@ fn parts(text: &str) -> Result<(Vec<&str>, Option<u16>), DateError> {
         }
     }
     let numbers = text.split(|c: char| !c.is_ascii_digit()).filter(|it| !it.is_empty());
-    // Four numbers are enough to refuse the text, so the rest is not collected.
+    // Collect at most four numbers: that is already too many for a date.
     Ok((numbers.take(4).collect(), month))
 }
 

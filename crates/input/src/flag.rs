@@ -16,8 +16,8 @@ const CROSSES: &str = "x × ✕ ✖ ✗ ✘";
 /// Why a text is neither yes nor no.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum FlagError {
-    /// An `X`, which is ambiguous: it means no where `O` means yes, as in Korea, and yes where it ticks
-    /// a box. A caller that has seen a circle ([`is_circle`]) may take it for no.
+    /// An `X`, which is ambiguous: it means no where `O` means yes, as in Korea, but yes where it ticks
+    /// a box. A caller that has seen a circle ([`is_circle`]) may read it as no.
     #[error("X can be read in two ways, as a tick or as no; write true or false")]
     Cross,
     /// Anything else, including an empty text.

@@ -32,8 +32,9 @@ pub fn grouped(iban: &str) -> String {
     chars.chunks(4).map(String::from_iter).collect::<Vec<_>>().join(" ")
 }
 
-/// Returns how many of the first `words` make an IBAN, or `None` if they do not begin with one. The check digits
-/// decide where it ends. If they fit no ending, it ends with the last word that has a digit.
+/// Returns how many of the leading `words` form an IBAN, or `None` if they do not begin with one. The
+/// IBAN ends where its check digits are valid. If they are valid nowhere, it ends with the last word
+/// that has a digit.
 fn words_of_iban(words: &[&str]) -> Option<usize> {
     let start = words.first()?.as_bytes().get(..4)?;
     if !start[..2].iter().all(u8::is_ascii_uppercase) || !start[2..].iter().all(u8::is_ascii_digit)

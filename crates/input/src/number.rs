@@ -17,10 +17,11 @@ pub enum CountError {
     /// It is not a number of any kind.
     #[error("{0}; write a whole number with all its digits, for example 100")]
     Number(NumberError),
-    /// Such as `1.5`.
+    /// The number has a fractional part, as in `1.5`.
     #[error("the number has decimals; write a whole number, for example 100")]
     Fraction,
-    /// Such as `1.000`: a thousand in Germany, and one in the export of many stock systems.
+    /// The number is ambiguous, as in `1.000`: that is a thousand in Germany, but one in the exports of
+    /// many stock systems.
     #[error("this can be read in two ways, as {grouped} or as {decimal}; write it without a point")]
     Ambiguous {
         /// The number if the point groups thousands.

@@ -10,7 +10,7 @@ const UNITS: [([char; 2], usize); 3] = [(['만', '万'], 4), (['천', '千'], 3)
 /// Why a text is not a number of any kind.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum NumberError {
-    /// No digits, or something else among them.
+    /// The text has no digits, or has other characters among them.
     #[error("this is not a number")]
     Invalid,
     /// The separators are misplaced, as in `1,29,9.00`.
@@ -19,16 +19,16 @@ pub enum NumberError {
     /// A dash alone, which is how Excel's accounting format shows zero.
     #[error("a dash may mean 0 or no value")]
     Dash,
-    /// Such as `-5`, `5-` or `(5)`.
+    /// The number is negative, as in `-5`, `5-` or `(5)`.
     #[error("the number is negative")]
     Negative,
-    /// Such as `1.5E+4`.
+    /// The number has an exponent, as in `1.5E+4`.
     #[error("the number has an exponent, so a spreadsheet may have dropped digits")]
     Exponent,
-    /// Such as `10-20` or `10~`.
+    /// The text is a range, as in `10-20` or `10~`.
     #[error("this is a range, not one number")]
     Range,
-    /// More than the value's type holds.
+    /// The number is too large for the value's type.
     #[error("the number is too large")]
     TooLarge,
 }

@@ -8,7 +8,7 @@ use crate::code::{is_digits, is_shortened, unwrapped};
 
 /// The fewest digits in a phone number. Local numbers of Andorra and Greenland have six.
 const DIGITS_MIN: usize = 6;
-/// The most that an international number has (ITU-T E.164).
+/// The most digits in an international phone number (ITU-T E.164).
 const DIGITS_MAX: usize = 15;
 /// The minimum length of a stored number in characters, without its extension.
 const CHARS_MIN: usize = 8;
@@ -19,7 +19,8 @@ const EXTENSION_DIGITS_MAX: usize = 8;
 const DIGITS_BEFORE_SLASH_MAX: usize = 7;
 
 const LABELS: [&str; 4] = ["tel://", "tel:", "tel.", "tel"];
-/// What comes before an extension, longest first. The escaped one is Korean.
+/// The words and marks that introduce a phone extension, longest first. The one written as Unicode
+/// escapes is Korean.
 const EXTENSION_MARKS: [&str; 8] =
     ["extension", ";ext=", "ext.", "ext", "x", "\u{b0b4}\u{c120}", "#", ","];
 

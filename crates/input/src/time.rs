@@ -21,7 +21,7 @@ pub enum Time {
     Local(DateTime),
     /// A date without a time of day.
     Day(Date),
-    /// Milliseconds after now, or before.
+    /// A time relative to now, in milliseconds; negative for the past.
     FromNow(i64),
 }
 

@@ -17,7 +17,8 @@ const EXACT_DIGITS: usize = 15;
 const SUSPECT_ZEROS: usize = 4;
 /// A text with words needs this many digits to count as a tracking number and not as a remark.
 const DIGITS_MIN: usize = 6;
-/// What locales write between thousands, except spaces, which people also write.
+/// The thousands separators of various locales. Spaces are left out, because people also write them
+/// within tracking numbers.
 const SEPARATORS: [char; 3] = [',', '.', '\''];
 
 /// Why a text is not a tracking number.
@@ -32,7 +33,7 @@ pub enum TrackingError {
          number again"
     )]
     Shortened,
-    /// A long number in a file whose last digits are all zeros.
+    /// A long number from a file ends in zeros, so a spreadsheet has probably rounded it.
     #[error(
         "the spreadsheet has shortened the number to 15 digits and zeros: format the column as \
          text, and enter the number again; if the zeros are right, put a hyphen before them"
@@ -44,7 +45,7 @@ pub enum TrackingError {
     /// A day or a time in a file, probably from another column.
     #[error("\"{0}\" is a date or a time, not a tracking number")]
     Date(String),
-    /// Longer than an order stores.
+    /// The number is longer than an order can store.
     #[error("must have at most {TRACKING_CHARS_MAX} characters")]
     TooLong,
     /// Has a line break or another control character.

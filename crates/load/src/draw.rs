@@ -18,12 +18,13 @@ use tokio::time::sleep;
 
 use super::requests;
 
-/// What the nodes must be started with.
+/// The argument that starts the nodes with the test clock, which a draw needs.
 pub(super) const TEST_CLOCK: &str = "--test-clock";
 /// Pause between two reads of the stock.
 const POLL_PAUSE: Duration = Duration::from_millis(10);
 
-/// Creates a product, and a sale of all its units whose draw is `ahead`. Returns the id of the sale.
+/// Creates a product, and a sale of all its units that opens with a draw after the time `ahead`. Returns
+/// the id of the sale.
 pub(super) async fn create_sale(
     admin: &Client,
     product: &NewProduct,

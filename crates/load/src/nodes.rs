@@ -16,7 +16,7 @@ use tokio_rustls::TlsConnector;
 use crate::connection::{self, Connection, Post};
 use crate::label::label;
 
-/// Requests of buyers in flight; more wait their turn. A node takes at least 10 000 connections.
+/// The most buyer requests in flight; further ones wait. A node accepts at least 10 000 connections.
 pub(crate) const CONNECTIONS_MAX: usize = 6000;
 /// A connection that was idle for longer is not used again, since its node may be closing it.
 const IDLE_MAX: Duration = Duration::from_secs(5);

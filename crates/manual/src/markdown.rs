@@ -26,7 +26,7 @@ pub(crate) fn render(page: &File, markdown: &str) -> String {
                 events.push(event);
                 event = Event::End(TagEnd::Link);
             }
-            // A browser would otherwise break the line after the dashes of a flag.
+            // Mark the flags in inline code, or a browser may break the line after a flag's dashes.
             Event::Code(code) if code.contains("--") => {
                 event = Event::InlineHtml(code_with_flags(code).into());
             }
@@ -38,7 +38,7 @@ pub(crate) fn render(page: &File, markdown: &str) -> String {
     }
     let mut html = String::new();
     pulldown_cmark::html::push_html(&mut html, events.into_iter());
-    // Wide code and tables scroll sideways, which a keyboard can do only if they take the focus.
+    // Make code blocks and tables focusable, so that wide ones can be scrolled sideways with a keyboard.
     html.replace("<pre>", "<pre tabindex=\"0\">").replace("<table>", "<table tabindex=\"0\">")
 }
 

@@ -21,7 +21,8 @@ use crate::moved::Moved;
 
 const HTML: &str = "text/html; charset=utf-8";
 const PNG: &str = "image/png";
-/// No script may run. The diagrams need their inline styles.
+/// The content security policy of the manual. No script may run, but inline styles are allowed because
+/// the diagrams need them.
 const POLICY: &str = "default-src 'none'; style-src 'self' 'unsafe-inline'; img-src 'self' data:; \
                       frame-ancestors 'none'";
 
@@ -104,7 +105,7 @@ impl Resource {
         let mut response = [
             ("content-type", self.media_type),
             ("etag", &self.etag),
-            // Short, so that readers see the new manual soon after an upgrade.
+            // Keep the cache lifetime short, so that readers see the new manual soon after an upgrade.
             ("cache-control", "public, max-age=300"),
             ("content-security-policy", POLICY),
             ("referrer-policy", "no-referrer"),

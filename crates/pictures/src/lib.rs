@@ -27,9 +27,9 @@ struct Target {
     bytes: usize,
 }
 
-/// The limits of all sizes, the largest first. A phone's first view of a product has one small size and up to
-/// eight thumbnails, which together stay below 80 kB.
-/// Pages crop a thumbnail to a square, so its shorter side is what counts.
+/// The limits of each resized copy, largest first. A phone's first view of a product loads one small
+/// copy and up to eight thumbnails, which together stay below 80 kB. Pages crop a thumbnail to a square,
+/// so its shorter side determines its resolution.
 const TARGETS: [Target; 3] = [
     Target { size: Size::Large, longer_side: 1600, shorter_side: 1600, bytes: 240_000 },
     Target { size: Size::Small, longer_side: 800, shorter_side: 800, bytes: 46_000 },
@@ -88,11 +88,14 @@ impl Error {
     }
 }
 
-/// Creates the resized copies of a JPEG, PNG or WebP file, smallest first. Skips a size if the next
-/// larger file already fits that size's byte limit, or if it would save no more than a tenth. The
-/// result can therefore be empty. The original counts as a larger file, unless it has very many
-/// pixels, or is a WebP that must be turned or flipped, which browsers do not do. Fails for a damaged, animated or oversized
-/// picture, for colours that cannot be converted to sRGB, or if an image library panics.
+/// Creates the resized copies of a JPEG, PNG or WebP file, smallest first.
+///
+/// Skips a size if the next larger file already fits that size's byte limit, or if it would save no more
+/// than a tenth, so the result can be empty. The original counts as a larger file, unless it has very
+/// many pixels, or is a WebP that must be rotated or flipped, which browsers do not do.
+///
+/// Fails for a damaged, animated or oversized picture, for colours that cannot be converted to sRGB, or
+/// if an image library panics.
 pub fn make_sizes(file: &[u8]) -> Result<Vec<ResizedFile>, Error> {
     catching_panics(|| {
         let source = Source::decode(file, &TARGETS[0])?;
@@ -138,7 +141,8 @@ fn catching_panics<T>(work: impl FnOnce() -> Result<T, Error> + UnwindSafe) -> R
 /// which is doubled for a transparent picture. Reduces quality before resolution, because that is
 /// less visible on a dense screen.
 fn make(source: &Source, target: &Target) -> Result<ResizedFile, Error> {
-    // No pure-Rust encoder of a lossy format with transparency is mature, so such files need more room.
+    // Allow twice the bytes for a transparent picture, because there is no mature pure-Rust encoder for
+    // a lossy format with transparency.
     let bytes_max = if source.is_transparent() { 2 * target.bytes } else { target.bytes };
     let (mut width, mut height) = target.fit(source.dimensions());
     let mut shrinks = 0;
@@ -148,7 +152,8 @@ fn make(source: &Source, target: &Target) -> Result<ResizedFile, Error> {
         if file.len() <= bytes_max || shrinks == SHRINKS_MAX {
             return Ok(ResizedFile { size: target.size, format, width, height, file });
         }
-        // A file's size is roughly proportional to its pixels. Aiming a little lower saves another round.
+        // A file's size is roughly proportional to its number of pixels. Aim a little below the limit,
+        // to avoid having to shrink the picture again.
         let percent = (8_500 * bytes_max / file.len()).isqrt().max(50);
         let percent = u32::try_from(percent).map_err(Error::library)?;
         (width, height) = ((width * percent).div_ceil(100), (height * percent).div_ceil(100));

@@ -10,8 +10,8 @@ use crate::Error;
 /// The most memory for decoding. That is enough for 100 megapixels in an ordinary JPEG, and for 50 in a
 /// progressive one.
 pub(crate) const DECODING_MIB_MAX: u64 = 448;
-/// The longest side, which is also that of a JPEG. Decoding and scaling keep whole rows, at many bytes for
-/// each pixel.
+/// The maximum width or height of a picture, which is also JPEG's limit. It is needed because decoding
+/// and scaling keep whole rows in memory, at many bytes per pixel.
 pub(crate) const SIDE_MAX: u32 = 65_535;
 /// The most memory for what a decoder unpacks besides pixels, such as a colour profile.
 const METADATA_BYTES_MAX: u64 = 16 << 20;
@@ -51,8 +51,8 @@ pub(crate) fn open(file: &[u8], format: ImageFormat) -> Result<impl ImageDecoder
     Ok(decoder)
 }
 
-/// Returns the bits for each pixel that a JPEG's decoder keeps until the last scan. That is 0 if one scan
-/// has the whole picture, and `None` if the file has no scan.
+/// Returns how many bits per pixel a JPEG decoder must buffer until the file's last scan. Returns 0 if a
+/// single scan has the whole picture, and `None` if the file has no scan.
 fn jpeg_coefficient_bits(file: &[u8]) -> Option<u64> {
     const PROGRESSIVE_FRAME: u8 = 0xc2;
     const START_OF_SCAN: u8 = 0xda;

@@ -17,14 +17,14 @@ use crate::seal::{AccountField, DataKey, SealError};
 /// A person's name and phone number, sealed as one value.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Profile {
-    /// The name that the user entered. Like the phone number, it is empty until then.
+    /// The name that the user entered. Like the phone number, it is empty until they enter one.
     pub name: String,
     /// Their phone number.
     pub phone: String,
 }
 
-/// Returns the keyed hashes that an account may be found by, with the numbers of their keys. New
-/// accounts use the first; the others exist only during a key rotation.
+/// Returns the keyed hashes of an e-mail address under which its account may be stored, each with the
+/// number of its key. New accounts use the first; the others exist only during a key rotation.
 pub fn email_indexes(
     own: &ClusterKeys,
     email: &EmailAddress,
@@ -107,7 +107,7 @@ pub fn external_name(keys: &Keys, user: &User) -> Result<Option<ExternalName>, S
     serde_json::from_slice(&plain).map(Some).map_err(|_| SealError::Failed)
 }
 
-/// An account with its key.
+/// A user's account, with the decrypted data key that its fields are encrypted with.
 pub struct UnlockedAccount<'u> {
     /// The sealed fields.
     pub account: &'u Account,

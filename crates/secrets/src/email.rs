@@ -64,8 +64,8 @@ impl EmailAddress {
         if typed.is_empty() {
             return Err(Invalid::new("required", "must not be empty"));
         }
-        // Normalising shrinks a character from at most four bytes to one, so a longer text cannot
-        // fit.
+        // Reject an overlong text before normalising it. Normalising shrinks a text to a quarter of its
+        // bytes at best, so this one could never fit.
         if typed.len() > 4 * BYTES_MAX {
             return Err(TOO_LONG);
         }
@@ -144,8 +144,8 @@ fn unwrapped(typed: &str) -> Option<&str> {
     }
 }
 
-/// Applies NFKC, lower case, and NFKC again, because lower case can compose where upper case
-/// cannot: there is a letter for j with a caron, and none for J.
+/// Applies NFKC, lower case, and NFKC again. The second pass is needed because some letters have a
+/// composed form only in lower case, such as j with a caron.
 fn normalise(text: &str) -> Zeroizing<String> {
     Zeroizing::new(text.nfkc().flat_map(char::to_lowercase).nfkc().collect())
 }

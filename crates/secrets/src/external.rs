@@ -10,9 +10,9 @@ use uuid::Builder;
 
 use crate::fairness::FairnessKeys;
 
-/// What the hash of a user id begins with.
+/// The prefix of the input that is hashed to derive a user id.
 const USER_ID_LABEL: &[u8] = b"firstcome.external.v1";
-/// What the hash of an identity claim begins with.
+/// The prefix of the input that is hashed for an identity claim.
 const CLAIM_LABEL: &[u8] = b"firstcome.claim.v1";
 
 /// A user who logs in through the seller's own login system, an external token issuer.

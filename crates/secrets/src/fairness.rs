@@ -1,8 +1,7 @@
-//! The secrets of a fair opening: those of draws, identities and access codes.
+//! The secrets that keep a sale fair: those for draws, per-person identities and access codes.
 //!
-//! All are derived from the one cluster key that never rotates and is used only for hashing, so
-//! every node has them and none is stored. Each use has its own label, distinct from all route
-//! names.
+//! All are derived from the one cluster key that never rotates and is used only for hashing, so every
+//! node has them and none is stored. Each use has its own label, distinct from all route names.
 
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use firstcome_domain::SaleId;
@@ -13,7 +12,7 @@ use sha2::{Digest as _, Sha256};
 
 use crate::keys::mac::{Mac, feed};
 
-/// The keys of a cluster for fair openings.
+/// A cluster's keys for signing draws, and for hashing per-person identities and access codes.
 pub struct FairnessKeys {
     mac: Mac,
     signing: Ed25519KeyPair,
@@ -31,7 +30,7 @@ pub enum Statement {
         /// The entry's hash.
         leaf: Hash,
     },
-    /// The draw list of a waitlist is frozen, and this randomness will decide its order.
+    /// States that a waitlist's draw list is frozen, and which randomness will decide its order.
     Root {
         /// The sale of the waitlist.
         sale: SaleId,

@@ -1,10 +1,9 @@
 //! Checks this node's master key against the keyring of its cluster, and loads the cluster's keys.
 //!
-//! The keyring row says which version is active, and has a check value of each. A node that lacks
-//! the active version, or has another key under the same number, must not serve: its tokens and its
-//! sealed values would be of no use to the others. So the row is checked on every request, and a
-//! node without a row (a first start, or a node that just joined) first learns what the cluster
-//! has.
+//! The keyring row says which master key version is active, and has a check value for each version. A
+//! node that lacks the active version, or has a different key under the same number, must not serve: the
+//! other nodes could not use its tokens or its encrypted values. So the row is checked on every request.
+//! A node without the row, as on a first start or after joining, first waits for the cluster's keyring.
 
 use std::fmt;
 use std::sync::Arc;
@@ -23,7 +22,7 @@ use crate::seal;
 /// How long a node waits until it has applied the keyring that the cluster decided on.
 const APPLY_MAX: Duration = Duration::from_secs(2);
 
-/// How often a node compares its file with the keyring.
+/// How often a node compares its master key file with the cluster's keyring.
 const COMPARE_PERIOD: Duration = Duration::from_millis(500);
 
 /// How often a node compares its key file with the keyring while it does not know the keyring yet.
@@ -120,8 +119,8 @@ impl KeyLoader {
         failing
     }
 
-    /// Makes sure that this node knows the keyring and that its keys match. Without a keyring row,
-    /// it proposes a first keyring, and then waits for the one that the cluster has.
+    /// Makes sure that this node has the cluster's keyring, and that its master key matches. If it has
+    /// none, it proposes a new keyring, and then waits for the one that the cluster has decided on.
     pub async fn ensure(&self) -> Result<(), KeyringError> {
         if self.follow()? {
             return Ok(());

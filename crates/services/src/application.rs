@@ -73,11 +73,11 @@ impl Application for Shop {
         Some(Command::by_node(action))
     }
 
-    /// Returns the command that raises a new cluster to feature level `to`, or `None` if the
-    /// cluster is not new. A new cluster has no keyring, which is the first thing that it stores.
+    /// Returns the command that raises a new cluster to feature level `to`, or `None` if the cluster is
+    /// not new. A cluster is new until it has a keyring, which is the first thing that it stores.
     ///
-    /// The actor is an admin, because earlier releases refuse the command from a node, and would go
-    /// on at the old level instead of stopping.
+    /// The command is issued in an admin's name. If it came from a node, earlier releases would refuse
+    /// it and keep running at the old level, when they should stop.
     fn raise_new_cluster(&self, rows: &ReadView, to: Level) -> Option<Command> {
         let raise = FeatureLevelRaise { to: to.0, release: RELEASE.to_owned() };
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };

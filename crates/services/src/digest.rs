@@ -27,7 +27,8 @@ const PAGES_MAX: usize = 20;
 /// Proposes the daily mail to admins each morning, if it is enabled and work is waiting for staff.
 pub(crate) struct DailyMail {
     mailer: Arc<Mailer>,
-    /// The latest morning on which this node has counted, even if nothing was waiting.
+    /// The latest morning for which this node has counted the work that is waiting for staff, even if
+    /// there was none.
     counted: Option<Millis>,
 }
 
@@ -59,10 +60,11 @@ impl LeaderJob for DailyMail {
     }
 }
 
-/// Builds the admins' daily summary of waiting work for the latest morning. Its counts are zero if
-/// that mail is switched off. Returns `None` if that morning was already mailed, is no later than
-/// `counted` (the last morning that this node handled), or precedes the cluster's creation or
-/// upgrade.
+/// Builds the admins' daily summary of waiting work for the latest morning. Its counts are zero if that
+/// mail is switched off.
+///
+/// Returns `None` if that morning was already mailed, or precedes the cluster's creation or upgrade.
+/// Also returns `None` if it is no later than `counted`, the last morning that this node handled.
 fn due(rows: &ReadView, now: Millis, counted: Option<Millis>) -> Option<Digest> {
     let zone = Zone::named(rows.shop().profile.time_zone.as_deref());
     let local = Timestamp::from_millisecond(now.get()).ok()?.to_zoned_datetime(zone.jiff().clone());

@@ -31,7 +31,8 @@ const PERIOD: Duration = Duration::from_millis(20);
 /// The pause before the randomness is proposed again. It doubles from `RETRY_MIN` to `RETRY_MAX`.
 const RETRY_MIN: Duration = Duration::from_millis(100);
 const RETRY_MAX: Duration = Duration::from_secs(30);
-/// A draw that is this late raises an alarm: more than three rounds of quicknet.
+/// A draw whose randomness is this late raises an alarm. That is more than three rounds of the default
+/// beacon, drand's quicknet.
 const ALARM_AFTER_MS: i64 = 10_000;
 
 /// The worker that supplies draws with their randomness while its node is the leader.
@@ -54,7 +55,8 @@ struct Awaited {
     /// When the randomness becomes available.
     due: Millis,
     sale: SaleId,
-    /// The key and the round of its beacon.
+    /// The public key of the draw's beacon, and the number of the beacon round that supplies the
+    /// randomness.
     beacon: Option<(Vec<u8>, u64)>,
 }
 

@@ -24,7 +24,8 @@ use tokio::time::Instant;
 const PERIOD: Duration = Duration::from_millis(10);
 /// The measuring period while a node has no requests.
 const IDLE: Duration = Duration::from_secs(10);
-/// A thread that fires a timer this late is behind; the timer itself is exact to a millisecond.
+/// If the measuring timer fires later than this, the runtime's threads count as falling behind. The
+/// timer itself is accurate to a millisecond.
 const LATE: Duration = Duration::from_millis(3);
 /// The number of requests per measuring period (2 000 a second) above which traffic counts as a flood.
 /// With fewer, a scheduling delay has another cause.
@@ -80,8 +81,8 @@ impl<const WIDTH: usize> Lane<WIDTH> {
 pub struct LoadShedder {
     requests: AtomicU32,
     refused: AtomicU32,
-    /// For how many more measuring periods low-priority reads, and in the next field purchases, yield to
-    /// requests of higher priority. Both count down from [`GIVE_WAY_PERIODS`].
+    /// For how many more measuring periods low-priority reads yield to requests of higher priority.
+    /// `purchases_give_way` is the same for purchases. Both count down from [`GIVE_WAY_PERIODS`].
     gives_way: AtomicU32,
     purchases_give_way: AtomicU32,
     purchases: Lane<PURCHASES_PER_ROUND>,
@@ -215,7 +216,8 @@ impl LoadShedder {
         }
         let requests = self.requests.swap(0, Ordering::Relaxed);
         let refused = self.refused.load(Ordering::Relaxed);
-        // The rate uses the time that really passed, including the timer's delay.
+        // Compute the request rate over the time that really passed, which is the measuring period plus
+        // the timer's delay.
         let is_flood = requests > QUEUE_LONG || PERIOD * requests > (PERIOD + late) * FLOOD;
         let refused = if late > LATE && is_flood {
             let late_ms = u32::try_from(late.as_millis()).unwrap_or(u32::MAX);

@@ -11,7 +11,7 @@ use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
 use tokio::time::{Instant, sleep};
 
-/// How often the leader looks for a step to take.
+/// How often the leader checks whether a mailing can queue its next batch.
 const PERIOD: Duration = Duration::from_millis(100);
 /// The pause after a batch that queued no mail, and the pause per queued mail. A mail costs more than a
 /// purchase, so a fast relay must not let a mailing starve purchases.

@@ -37,7 +37,7 @@ impl LeaderJob for ArchiveOrders {
         if !node.runs_effects() {
             return Ok(Progress::Idle);
         }
-        // The search advances on a copy, so that a step that fails is repeated with the same rows.
+        // Advance a copy of the search position, so that a failed step is repeated with the same rows.
         let mut search = self.search;
         let now = node.log_time();
         let (contents, last) =
@@ -62,7 +62,7 @@ pub enum ReadError {
     /// The number of a file that this node lacks.
     #[error("file {0} of the order archive is missing or damaged on this node")]
     Missing(u64),
-    /// The node cannot be read.
+    /// The node's state cannot be read.
     #[error(transparent)]
     Node(#[from] Failure),
 }

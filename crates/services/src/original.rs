@@ -53,9 +53,9 @@ pub(crate) async fn look_for_original(node: &Node, keyring: &KeyLoader, site: &S
 
 /// Returns the name and the address at which another process serves this shop, if there is one.
 async fn search(node: &Node, keyring: &KeyLoader, site: &Site) -> Option<String> {
-    // Search only if this node is alone in its cluster and suspected of being a clone. Other nodes, such
-    // as a newly created one, may already be leading, and would mistake their own response for the
-    // original's.
+    // Search only if this node is alone in its cluster and suspected of being a clone. Any other node,
+    // such as a newly created one, may already be serving as leader, and would mistake its own response
+    // for the original's.
     if !node.is_alone().await || !node.is_in(Mode::Cloned) {
         return None;
     }

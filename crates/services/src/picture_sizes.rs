@@ -26,7 +26,8 @@ const BATCH: usize = 256;
 /// After this time a picture is given up for good. A large photo takes a few seconds of an idle core, but
 /// in a rush the decoder gets only a small fraction of one.
 const DECODE_TIME: Duration = Duration::from_mins(20);
-/// How long a step is repeated while the cluster has no leader, or takes no writes.
+/// How long a proposal about resizing a picture is retried while the cluster has no leader, or accepts
+/// no writes.
 const REPORT_TIME: Duration = Duration::from_secs(30);
 /// Gives the decoder a tenth of the CPU time that a competing request gets.
 #[cfg(target_os = "linux")]

@@ -25,7 +25,7 @@ use crate::mailings::{PAUSE_PER_MAIL, pause_after_step, take_step};
 /// The name of the alarm condition that is set when the leader cannot mail all reminders before a sale
 /// opens.
 pub(crate) const REMINDERS_LATE: &str = "reminders_late";
-/// How often the leader looks for a step to take.
+/// How often the leader checks for a batch of reminders to process.
 const PERIOD: Duration = Duration::from_millis(250);
 const DAY_MS: i64 = 24 * 3_600_000;
 /// The safety factor on the time that the mail relay should need for the reminders, because sign-in
@@ -170,7 +170,8 @@ fn shortfall(
     over_quota.or_else(|| {
         let time_left_ms = (list.mail_until.get() - now.get()).clamp(0, DAY_MS).unsigned_abs();
         let room = Duration::from_millis(time_left_ms).as_nanos() / limits.gap.as_nanos().max(1);
-        // Allow one batch of slack, so that a reminder booked in the last seconds raises no alarm.
+        // Add one batch of reminders (`walk::STEP_MAX`) to the relay's capacity, so that a reminder
+        // booked seconds before the opening does not raise the alarm about late reminders.
         let count = beyond(u32::try_from(room).unwrap_or(u32::MAX).saturating_add(walk::STEP_MAX))?;
         Some((count, "cannot leave before the opening, because the relay is too slow".to_owned()))
     })

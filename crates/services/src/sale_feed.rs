@@ -117,8 +117,8 @@ fn read(node: &Node, id: SaleId) -> Option<SaleState> {
     let state = node.read(|view| {
         let sale = view.get::<Sale>(id)?;
         let brief = serde_json::to_string(&SaleBrief::read(view, &sale, now)?).ok()?.into();
-        // Staff may watch a draft, which the route hides from others. All watchers get the public
-        // figures.
+        // Read the sale even if it is a draft: staff may subscribe to one, and the API route hides it
+        // from others. All subscribers get only the public figures.
         SaleContext::read(view, &sale, now, true, |context| {
             let context = SaleContext { staff: false, ..*context };
             let phase = phase(&context);

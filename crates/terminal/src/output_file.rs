@@ -13,8 +13,8 @@ pub const STANDARD_STREAM: &str = "-";
 
 /// An output that is being written.
 pub enum OutputFile {
-    /// The new content of a regular file, which only its owner can read. It takes the place of that file
-    /// when it is complete.
+    /// A temporary file that only its owner can read, with the new content for the regular file at the
+    /// path. It replaces that file once it is complete.
     Replacement(NamedTempFile, PathBuf),
     /// Standard output, a pipe or a character device, which gets each part at once.
     Stream(File),

@@ -39,11 +39,12 @@ pub struct Session {
     pub access_token: String,
     pub refresh_token: String,
     pub refresh_expires_at: String,
-    /// The other URLs that the login named. They were trusted with the password.
+    /// The other node URLs that were given at login. They are trusted, because the user was willing to
+    /// send them the password.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_urls: Vec<String>,
-    /// The certificates that the login used. Logins of releases up to 0.3.0 lack this, and do not
-    /// change where commands go by default.
+    /// The TLS options that the login used. Sessions stored by releases up to 0.3.0 lack them, and such
+    /// a session does not set the default URL for later commands.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub tls: Option<Box<ClientTls>>,
 }
@@ -145,9 +146,9 @@ impl SessionFile {
         })
     }
 
-    /// Replaces the stored session with `next` if it still has the refresh token `presented`.
-    /// Otherwise another process has logged out or renewed it, and going back to an older token
-    /// would end the session. `space` must be reserved before the refresh request.
+    /// Replaces the stored session with `next` if it still has the refresh token `presented`. Otherwise
+    /// another process has logged out or renewed the session, and storing an older token again would end
+    /// it. `space` must be reserved before the refresh request is sent.
     pub fn renew(
         &self,
         space: Reservation,

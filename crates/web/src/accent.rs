@@ -5,7 +5,7 @@
 
 use std::fmt;
 
-/// Level AA for normal text.
+/// The minimum contrast ratio for normal text at WCAG level AA.
 const CONTRAST_MIN: f64 = 4.5;
 /// The tinted backgrounds, in light and in dark mode, on which links and badges have the lowest
 /// contrast.

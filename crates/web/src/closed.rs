@@ -7,7 +7,7 @@ use maud::{Markup, html};
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 
-/// How often the notice reloads itself, so that it ends with the closure.
+/// How often the "shop is closed" page reloads itself, so that it disappears once the shop reopens.
 const REFRESH_SECONDS: u32 = 30;
 
 /// Returns whether the page at this path is hidden while the shop is closed, because it shows stock or

@@ -43,7 +43,8 @@ const PROBE_SECONDS: u64 = 60 * 60;
 const NAMES: [&str; 8] = [ACCESS, REFRESH, DEVICE, INTENT, SEEN, LANGUAGE, COUNT, CHECKOUT];
 /// No other site can set a cookie with this prefix, not even one below the same domain.
 const PREFIX: &str = "__Host-";
-/// The longest that a session can last without a visit.
+/// The lifetime of the refresh token's cookie, and so the longest that a session can last without a
+/// visit.
 const REFRESH_SECONDS: u64 = 400 * 24 * 60 * 60;
 
 /// The cookies of one visit.
@@ -215,8 +216,8 @@ impl Cookies {
         self.set.extend(HeaderValue::try_from(text).ok());
     }
 
-    /// Returns the response's `Set-Cookie` headers. If this request reached a revision other than
-    /// the browser's last seen one, first adds the cookie that records it.
+    /// Returns the response's `Set-Cookie` headers. If this request saw a waitlist entry or order at a
+    /// revision other than the one in the browser's cookie, they include an update of that cookie.
     pub(super) fn changes(&mut self) -> impl Iterator<Item = &HeaderValue> {
         if let Some(revision) = self.reached.take().filter(|it| *it != self.seen) {
             self.set(SEEN, &revision.to_string(), SEEN_SECONDS);

@@ -11,15 +11,15 @@ use crate::problem::Problem;
 pub(super) enum PageError {
     /// There is no such page.
     NotFound,
-    /// Only for customers who are logged in.
+    /// The page requires a login, and the visitor is not logged in.
     Unauthenticated,
     /// The API did not answer in time.
     Timeout,
     /// Load shedding refused the request.
     Busy,
     Refused(Box<Problem>),
-    /// The request would intervene in a draw, so staff must be warned first. This is separate from
-    /// `Refused`, so that no form treats it as invalid input.
+    /// The request could change who gets the units of a draw, so staff must be warned first. This is
+    /// separate from `Refused`, so that no form treats it as invalid input.
     Intervention(Box<Problem>),
 }
 

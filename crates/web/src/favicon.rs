@@ -6,7 +6,8 @@ use crate::accent::Color;
 const SIDE: u8 = 32;
 const DIRECTORY_BYTES: u32 = 22;
 const HEADER_BYTES: u32 = 40;
-/// The header, two colours, the picture and its mask.
+/// The size of the icon's bitmap in bytes: its header, a palette of two colours, the pixels and the
+/// mask.
 const BITMAP_BYTES: u32 = HEADER_BYTES + 2 * 4 + 2 * 32 * 4;
 
 /// The media type of [`generated`].

@@ -1,7 +1,8 @@
-//! An invalid field of the API, as a form shows it: its input, and a message in the visitor's
-//! language.
+//! Maps an API error about an invalid field to the form input concerned, and to a message in the
+//! visitor's language.
 //!
-//! The message is derived from the field, the error's code and its limits, never from its detail.
+//! The message is derived from the field, the error's code and its limits, never from the error's
+//! `detail` text.
 
 use firstcome_api_types::problem::FieldErrorBody;
 use firstcome_domain::field::HIDDEN_CHARACTERS;
@@ -10,7 +11,8 @@ use firstcome_i18n::{Locale, text};
 /// The API fields that only group other fields. A form has no input for the group, but one for each
 /// field in it.
 const CONTAINERS: [&str; 4] = ["query", "address", "lines", "shipping"];
-/// Fields that a form has once in each of several rows.
+/// The fields that repeat in each row of a table in a form, so that their input names include a row
+/// number.
 const IN_ROWS: [&str; 9] = [
     "size",
     "colour",

@@ -30,7 +30,7 @@ const FIELDS: [&str; 9] =
 /// The hidden field of a login form that holds the idempotency key of the saved action that the login
 /// will run.
 const MARKER: &str = "clicked";
-/// When the click was made, in Unix milliseconds.
+/// The field of a saved action that holds when the buyer submitted it, in Unix milliseconds.
 const AT: &str = "clicked_at";
 
 /// The sale or product of a saved action, as the login page shows it.
@@ -69,7 +69,8 @@ pub(super) fn record(v: &Visit, item: Item, quantity: u32) -> Page {
         ("key", form::new_key()),
         (AT, now_millis().to_string()),
         ("name", item.name),
-        // Only an uploaded picture has a URL that is sure to fit into the cookie.
+        // Keep the picture's URL only for an uploaded picture, because an external URL may be too long
+        // for the cookie.
         ("picture", item.picture.filter(|url| url.starts_with('/')).unwrap_or_default()),
         ("page", page.clone()),
         ("quantity", quantity.to_string()),
@@ -85,8 +86,8 @@ pub(super) fn record(v: &Visit, item: Item, quantity: u32) -> Page {
 }
 
 /// Returns the buyer's saved action, such as a purchase, that should run after this login. Returns
-/// `None` if there is none, it has expired, or the login has another destination, as one from
-/// another tab or for the console does.
+/// `None` if there is none or it has expired. Also returns `None` if this login leads to an unrelated
+/// page, such as the console or a page in another tab.
 fn waiting(v: &Visit) -> Option<Intent> {
     let sealed = v.cookies.lock().intent.clone()?;
     let form = sealed_form::open(&*v.host, PURPOSE, &sealed, sealed_form::now())?;

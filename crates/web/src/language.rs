@@ -12,8 +12,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::visit::language::offered;
 
-/// Renders a button for each language, if the shop has several. The setup page has none, because it
-/// follows the browser as the console does.
+/// Renders a button for each of the shop's languages, if it has several. Renders nothing on the setup
+/// page, which, like the console, always uses the browser's language.
 pub(crate) fn buttons(v: &Visit, current: Locale, class: &str) -> Markup {
     html! { @if v.shop.languages.len() > 1 && v.path() != "/setup" {
         form.(class) method="post" action=(url::with("/language", "next", &here(v))) {

@@ -102,7 +102,8 @@ struct Pages {
     host: Arc<dyn Host>,
     profile: ProfileSource,
     cache: PageCache,
-    /// The "sold out" pages. A separate cache, so that forms cannot evict other pages.
+    /// The cache of "sold out" pages. It is separate from `cache`, so that submitted forms cannot evict
+    /// ordinary pages.
     refusals: PageCache,
 }
 

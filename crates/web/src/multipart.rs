@@ -8,7 +8,7 @@ pub(super) const MEDIA: &str = "multipart/form-data";
 
 /// Room for the header fields of one part.
 const HEAD_BYTES_MAX: usize = 8 * 1024;
-/// More fields than any form has.
+/// The maximum number of parts in a multipart body. No form of the shop has this many fields.
 const PARTS_MAX: usize = 2000;
 
 /// One field of a form.
@@ -17,7 +17,7 @@ pub(super) struct Part {
     pub(super) name: String,
     /// The file name, if the part is a file input. It is empty if no file was chosen.
     pub(super) file_name: Option<String>,
-    /// `None` if it was too large to keep.
+    /// The part's content, or `None` if it exceeded a size limit and was discarded.
     pub(super) content: Option<Bytes>,
 }
 

@@ -26,9 +26,9 @@ pub(super) fn has_parcel(order: &OrderBody) -> bool {
     order.lines.iter().any(|line| !line.no_shipping && (has_none || units_left(line) > 0))
 }
 
-/// Checks whether the buyer can submit a withdrawal from a listed order, which has no `actions`: the shop offers that, or did
-/// for this order, and the order has not ended and has unrefunded units. An order paid in the
-/// external shop is excluded, because it is handled there.
+/// Checks whether the buyer can withdraw from an order in a list, where the API provides no `actions`.
+/// They can if the shop offers withdrawal (or did for this order), and the order has not ended and has
+/// unrefunded units. An order paid in the external shop is excluded, because it is handled there.
 pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
     let is_elsewhere = order.external && order.status != OrderStatus::PaymentPending;
     (v.shop.details.withdrawal || order.withdrawal_offered)

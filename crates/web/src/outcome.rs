@@ -18,8 +18,8 @@ use crate::format::{money, number};
 use crate::url;
 use crate::visit::Visit;
 
-/// Maximum number of a term's values, or of earlier draws, to list. More would not fit a phone's
-/// first screen.
+/// The maximum number of items in two lists: the successive values of a draw setting that staff changed,
+/// and the links to earlier draws. More would not fit a phone's first screen.
 const NAMED_MAX: usize = 4;
 
 /// What is known about the outcome of one waitlist's draw.
@@ -101,8 +101,8 @@ impl Outcome {
     }
 }
 
-/// Lists each kind of intervention in these draws. Says that there were none only if all outcomes
-/// are known.
+/// Lists each way in which staff intervened in these draws. States that there was no intervention only
+/// if the outcomes of all draws are known.
 pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
     let signed: Vec<_> = lines.iter().filter_map(Outcome::signed).collect();
     let removed = signed.iter().map(|it| u64::from(it.removed_and_closed().0)).sum();

@@ -10,7 +10,8 @@ pub(crate) enum Page {
     Html(HtmlPage),
     /// 303 to this path.
     Redirect(String),
-    /// A text for crawlers, which is the same for everyone. Its path decides its media type.
+    /// A text file for crawlers, such as `robots.txt`, which is the same for everyone. The request's
+    /// path determines its media type.
     Text(String),
     /// A file to save: JSON, CSV or a calendar, as its name says.
     Download {
@@ -37,14 +38,14 @@ pub(crate) struct HtmlPage {
     pub(crate) policy: Option<&'static str>,
 }
 
-/// What other sites show of a link to a page.
+/// The link preview that other sites show for a page.
 pub(crate) struct Preview {
     /// The page's canonical path.
     pub(crate) path: String,
     pub(crate) description: Option<String>,
     /// A path, or a full URL. Without one, the logo is shown.
     pub(crate) image: Option<String>,
-    /// The title, if it says more than that of the page.
+    /// The preview's title, if it differs from the page's title by adding more detail.
     pub(crate) title: Option<String>,
     /// Structured data, as JSON-LD.
     pub(crate) data: Option<Value>,

@@ -13,12 +13,13 @@ use tokio::time::Instant;
 const TTL: Duration = Duration::from_secs(1);
 /// A page older than this is not served as fresh: the next visitor renders it again.
 const AGE_MAX: Duration = Duration::from_secs(3);
-/// The maximum age of a stale page that is served instead of a refusal.
+/// The maximum age of a cached page that is served in place of an error when rendering fails.
 const STALE_MAX: Duration = Duration::from_mins(1);
 /// How many pages may be rendered for the cache each second, however busy the node is. That takes a few
 /// percent of one core.
 const FILLS_UNDER_LOAD: u32 = 50;
-/// More pages than a shop shows at a time. When the cache is full, expired pages are evicted.
+/// The capacity of the cache, which is more pages than a shop shows at a time. When the cache is full,
+/// expired pages are evicted.
 const PAGES_MAX: usize = 1024;
 
 /// A page's cache key: its path, its query (search text, cursor and chosen variant), its language, and

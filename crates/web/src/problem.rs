@@ -8,7 +8,8 @@ use http::StatusCode;
 
 use crate::field_error::Place;
 
-/// A problem document, in the visitor's words and language, and its headers.
+/// An API error response (a problem document) with its relevant headers, reworded for the visitor in
+/// their language.
 pub(super) struct Problem {
     pub(super) body: ProblemBody,
     /// `Retry-After`, in seconds.

@@ -29,13 +29,14 @@ pub(crate) struct Profile {
     pub(crate) details: ShopBody,
     /// The cluster's feature level.
     pub(crate) level: Level,
-    /// The time to pay, unless a sale has its own.
+    /// How long a buyer has to pay for an order, unless its sale sets a different time.
     pub(crate) pay_within_seconds: i64,
     /// How long a buyer has to complete the order after reserving its units.
     pub(crate) short_hold_seconds: i64,
     /// Whether the shop is closed, because its data was restored or is out of date.
     pub(crate) is_closed: bool,
-    /// For the console; `None` if no provider has a rate limit.
+    /// The tightest rate limit among the payment providers, from which the console suggests a sale's
+    /// admission rate. `None` if no provider has a limit.
     pub(crate) provider_limit: Option<ProviderLimit>,
 }
 
@@ -58,8 +59,9 @@ impl Profile {
         self.details.shipping.is_empty() || self.details.shipping_rule(country).is_some()
     }
 
-    /// Returns whether a form may preselect [`Self::home_country`]. It may not if that is only the
-    /// built-in default, Korea, while the order or else the shop uses another currency.
+    /// Returns whether an address form may preselect [`Self::home_country`]. Returns `false` if that
+    /// country is merely the built-in default (Korea) and the currency is not KRW. `currency` is the
+    /// order's; if it is `None`, the shop's is used.
     pub(crate) fn can_guess_country(&self, currency: Option<&str>) -> bool {
         let is_default =
             self.details.country.is_none() && self.home_country() == Country::default();

@@ -1,10 +1,11 @@
-//! How many payments a second the providers accept: the admission rate that the console proposes.
+//! Derives the admission rate that the console suggests for a sale from the payment providers' rate
+//! limits.
 
 use firstcome_domain::sale::admission::ADMIT_PER_SECOND;
 use firstcome_http::ProviderRate;
 use firstcome_i18n::{Locale, text};
 
-/// The share of a limit that the payment worker uses, in percent.
+/// The percentage of a payment provider's rate limit that the payment worker uses.
 const USED_PERCENT: u64 = 97;
 
 /// One rate limit of one provider.

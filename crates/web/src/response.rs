@@ -82,8 +82,9 @@ fn add_security_headers(v: &Visit, headers: &mut HeaderMap) {
     };
     headers.insert(header::CONTENT_SECURITY_POLICY, HeaderValue::from_static(policy));
     headers.insert(header::X_CONTENT_TYPE_OPTIONS, HeaderValue::from_static("nosniff"));
-    // With `no-referrer`, browsers would not send a form's origin. `strict-origin` keeps an access
-    // code, even one in the `next` of a login, out of the logs of later requests.
+    // If the URL has an access code, even inside a login's `next` parameter, use `strict-origin` to keep
+    // the code out of the `Referer` header and the logs of later requests. `no-referrer` would not do,
+    // because browsers would then omit a form's origin.
     let has_code = v.uri().query().is_some_and(|it| it.contains("code=") || it.contains("code%3D"));
     let referrer = if has_code { "strict-origin" } else { "same-origin" };
     headers.insert(header::REFERRER_POLICY, HeaderValue::from_static(referrer));

@@ -20,7 +20,8 @@ use crate::{
 
 /// The longest that a page waits for the API.
 const API_TIMEOUT: Duration = Duration::from_secs(20);
-/// How long a file may take to arrive and be imported, and a step of a batch to finish.
+/// The timeout for slow console requests: uploading and importing a file, or running one step of a batch
+/// action.
 const IMPORT_TIMEOUT: Duration = Duration::from_mins(5);
 
 pub(super) async fn serve(State(pages): State<Arc<Pages>>, request: Request<Body>) -> Response {
@@ -115,7 +116,8 @@ async fn for_console(v: &Visit, page: Page) -> Page {
 async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     if v.path().starts_with("/console/") {
         v.learn_role().await;
-        // Outside the page's timeout, because files may take longer to arrive.
+        // Receive uploaded pictures before the page's timeout starts, because files may take longer than
+        // that to arrive.
         Box::pin(console::pictures::receive(v)).await?;
     }
     let page = in_time(v).await?;

@@ -1,9 +1,10 @@
 //! Proposal batching.
 //!
 //! Much of a command's cost is per batch: a sync on each node, frames, acknowledgements, wake-ups. With
-//! fast disks, batches that form by themselves stay small and use up the CPU. So while a batch is
-//! undecided, what arrives forms the next one. A small batch also stays open while the threads that
-//! take requests have more to do, as Redis syncs once per turn of its loop. An idle node waits for nothing.
+//! fast disks and no deliberate waiting, batches stay small and that overhead uses up the CPU. So
+//! proposals that arrive while a batch is undecided are collected into the next one. A small batch also
+//! waits for more while the request threads are busy, much as Redis syncs once per turn of its event
+//! loop. An idle node does not wait.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -98,7 +99,8 @@ pub(crate) async fn run(
         // Also take whatever else is already queued.
         batch.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(QUEUE_MAX - batch.len()));
         for (proposal, answer) in batch.drain(..) {
-            // The batch's first proposal holds the semaphore permit until it is decided or dropped.
+            // The permit limits the number of undecided batches. The batch's first proposal holds it
+            // until that proposal is decided or dropped.
             let turn = turn.take();
             let responder = Callback::new(move |result| {
                 drop(turn);

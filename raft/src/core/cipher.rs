@@ -9,7 +9,7 @@ use firstcome_domain::keyring::Keyring;
 use firstcome_domain::{RowSource, View as _};
 use firstcome_storage::cipher::{Cipher, Encryption};
 
-/// Holds the keys.
+/// Holds the cipher for backups and the log archive, once the embedding program has supplied it.
 #[derive(Default)]
 pub(crate) struct CipherSlot(OnceLock<Arc<dyn Cipher>>);
 
@@ -28,11 +28,12 @@ impl CipherSlot {
         self.0.get().map(|cipher| &**cipher)
     }
 
-    /// Returns the cipher and active key version for encrypting backups and log archive files.
-    /// Fails if encryption is required but no cipher is set yet.
+    /// Returns the cipher and active key version for encrypting backups and log archive files. Fails if
+    /// encryption is required but no cipher is set yet.
     ///
-    /// `None` means no encryption: at feature level 1, where the previous release has to read the
-    /// files, or before `rows` has a keyring, which is the first thing a shop stores.
+    /// Returns `None` if the files stay unencrypted. That is the case at feature level 1, so that the
+    /// previous release can read them, and while `rows` has no keyring, which is the first thing a shop
+    /// stores.
     pub(crate) fn encryption(
         &self,
         rows: &dyn RowSource,

@@ -7,7 +7,8 @@ use parking_lot::Mutex;
 use tokio::sync::Notify;
 use tokio::time::Instant;
 
-/// The longest wait for the application, which normally gives up a little earlier.
+/// How long a new leader waits at most for the application to check that its data is current. The
+/// application normally times out a little earlier.
 const WAIT_MAX: Duration = Duration::from_secs(4);
 
 /// Tracks whether the application has checked this node's data since it last became the leader, and so
@@ -18,7 +19,7 @@ pub(crate) struct Clearance {
     /// The latest term in which this node has led, and the deadline of that term's wait for the
     /// application to check the data.
     latest: Mutex<Option<(u64, Instant)>>,
-    /// Whether the backup bucket has yet to answer since the whole shop started. See
+    /// Whether the backup bucket has not responded since the whole cluster started. See
     /// [`crate::Mode::Unconfirmed`].
     is_unconfirmed: AtomicBool,
     /// Signals that the application has finished checking whether this node is a clone of another

@@ -21,7 +21,7 @@ pub(crate) struct Clock {
     anchor: Mutex<Anchor>,
     /// Whether this clock is close enough to the voters' clocks for this node to lead.
     is_fit: AtomicBool,
-    /// Its offset from the voters' median, as last measured.
+    /// This clock's offset in ms from the median of the voters' clocks, as last measured.
     offset_from_median_ms: AtomicI64,
     /// How far a test has moved log time ahead of the clocks.
     ahead_ms: AtomicI64,
@@ -102,8 +102,9 @@ impl Clock {
         wall
     }
 
-    /// Records a comparison with the voters: whether this clock is fit for leading, and how far it
-    /// is from their median. A fit clock is trusted from then on.
+    /// Records the result of comparing this clock with the voters' clocks: whether it is close enough
+    /// for this node to lead, and its offset from their median. If it is close enough, its current time
+    /// is accepted even after a jump.
     pub(crate) fn record_skew(&self, is_fit: bool, offset_ms: i64) {
         if is_fit {
             self.confirm();

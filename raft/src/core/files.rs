@@ -39,7 +39,8 @@ pub(crate) fn open(dir: &DataDir, options: &Options) -> Result<(Log, State), Err
 }
 
 /// Checks that the log and the checkpoint fit together. They do not if one of them was replaced by an
-/// older copy. If damage was skipped in the log, purges all that the checkpoint covers.
+/// older copy. If damaged parts of the log were skipped, also purges all log entries that the checkpoint
+/// covers.
 pub(crate) fn align(dir: &DataDir, log: &Log, state: &State) -> Result<(), Error> {
     let last = meta_of(&state.applied())?.last;
     if let Some(detail) = mismatch(log.purged().as_ref(), log.vote().as_deref(), last) {
@@ -53,8 +54,8 @@ pub(crate) fn align(dir: &DataDir, log: &Log, state: &State) -> Result<(), Error
     Ok(())
 }
 
-/// Says why a log with this purge mark and vote cannot belong to a checkpoint that ends with the entry
-/// `last`. Returns `None` if it can.
+/// Returns why a log does not fit a checkpoint whose last entry is `last`, or `None` if it fits. The log
+/// is described by its last purged entry (`purged`) and its stored `vote`.
 pub(crate) fn mismatch(
     purged: Option<&Mark>,
     vote: Option<&[u8]>,

@@ -56,7 +56,8 @@ impl Health {
         self.set_condition(STALE_DATA, Some(why));
     }
 
-    /// Returns whether this node's directory says that it is meant to become a voter.
+    /// Returns whether this node is a learner that is meant to become a voter, as recorded in its data
+    /// directory.
     pub(crate) fn awaits_vote(&self) -> bool {
         self.awaited_vote().is_some()
     }

@@ -1,7 +1,8 @@
-//! In-flight idempotency keys: commands that this node has proposed, and whose receipts its rows
-//! may not show yet.
+//! Tracks the idempotency keys of commands that this node has proposed, and whose stored outcomes
+//! (receipts) may not be in its local state yet.
 //!
-//! A repeat of such a command must not be refused early: its first copy may be about to win.
+//! A retry of such a command must not be refused from local state, because the first attempt may be
+//! about to succeed.
 
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};

@@ -16,20 +16,21 @@ use crate::format::types::Address;
 use crate::interface::vitals::LeaderChange;
 use crate::store::state_machine::Raft;
 
-/// How often a caller without a leader checks again.
+/// How often a task that is waiting for a leader checks whether one is known.
 const LEADER_POLL: Duration = Duration::from_millis(20);
 
 /// How many changes of leader a node remembers.
 const CHANGES_KEPT: usize = 10;
 
-/// What openraft says about leaders and members, and what this node heard itself.
+/// This node's view of the leader and the members, from openraft's metrics and from the messages that it
+/// has received.
 pub(crate) struct Leadership {
     id: u64,
     /// How long a leader may be silent before it counts as lost. It is two election timeouts: by then a
     /// majority that cannot hear the leader has elected another.
     silence_max: Duration,
     metrics: WatchReceiverOf<TypeConfig, Metrics>,
-    /// The part of the metrics that is about leaders and members.
+    /// The subset of openraft's metrics that covers leaders and members.
     server: WatchReceiverOf<TypeConfig, ServerMetrics>,
     /// The number of voters, cached because openraft recounts them each time.
     voters: AtomicUsize,
@@ -43,7 +44,7 @@ pub(crate) struct Leadership {
     /// on every append.
     latest: watch::Sender<Option<u64>>,
     history: Mutex<VecDeque<LeaderChange>>,
-    /// The term of the last leader that began to hand over.
+    /// The term of the last leader that started a leadership transfer.
     transferred_term: Mutex<Option<u64>>,
     /// The highest term for which another node has asked this one for its vote.
     asked_term: AtomicU64,
@@ -56,7 +57,7 @@ pub(crate) struct Leadership {
     is_quarantined: AtomicBool,
     /// Whether this node has working links to a majority of the voters.
     is_connected: AtomicBool,
-    /// Whether the node that this one follows says that it has lost its majority.
+    /// Whether this follower's leader reports that it has lost its majority.
     follows_minority: AtomicBool,
     /// Notified when a connection ends that has carried appends or heartbeats.
     pub(crate) disconnected: Notify,
@@ -137,8 +138,9 @@ impl Leadership {
         *self.transferred_term.lock() = Some(term);
     }
 
-    /// Records that a candidate has asked for this node's vote. A node that the old leader cannot reach
-    /// learns only from this that leadership is being transferred.
+    /// Records that a candidate has asked for this node's vote, and whether that is part of a leadership
+    /// transfer. If the old leader cannot reach this node, such a request is the only sign of the
+    /// transfer.
     pub(crate) fn record_vote_request(&self, term: u64, is_transfer: bool) {
         self.asked_term.fetch_max(term, Ordering::Relaxed);
         if is_transfer {
@@ -169,7 +171,8 @@ impl Leadership {
     /// a leader does not end the wait.
     pub(crate) async fn replaced(&self, leader: u64) {
         let mut latest = self.latest.subscribe();
-        // `latest` may not show `leader` yet, so openraft's metrics decide.
+        // Test openraft's metrics and use the `latest` channel only for wake-ups, because it may still
+        // name a leader from before `leader`.
         while self.server.borrow_watched().current_leader.is_none_or(|id| id == leader) {
             latest.changed().await.expect("the sender is a field of self");
         }

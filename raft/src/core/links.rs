@@ -9,7 +9,8 @@ use tokio::time::Instant;
 
 use crate::interface::vitals::{Link, LinkState, Vitals};
 
-/// The round trip is the shortest of this many pings, because one may include a dial or a queue.
+/// The number of recent pings whose minimum is taken as the round-trip time. A single ping may include
+/// time spent connecting or queuing.
 const ROUND_TRIPS_KEPT: usize = 4;
 
 /// A persistent connection. Each is pinged separately, because one may work while the other fails.
@@ -192,13 +193,15 @@ impl Topology {
         [self.state(one, other), self.state(other, one)] == [LinkState::Up; 2]
     }
 
-    /// Returns whether member `id` has sound links to each of the `voters` to which `other` has them.
+    /// Returns whether member `id` is at least as well connected as member `other`: it has working
+    /// links, in both directions, to each of the `voters` that `other` has them to.
     pub(crate) fn reaches_as_far(&self, id: u64, other: u64, voters: &[u64]) -> bool {
         voters.iter().all(|voter| self.is_sound(id, *voter) || !self.is_sound(other, *voter))
     }
 
-    /// Returns whether member `id` has sound links to a majority of each set of voters in `halves`: the
-    /// old and the new set during a joint change. It counts as linked to itself.
+    /// Returns whether member `id` has working links, in both directions, to a majority of each set of
+    /// voters in `halves`. During a joint change, these are the old and the new set. A member counts as
+    /// linked to itself.
     pub(crate) fn has_majority(&self, id: u64, halves: &[BTreeSet<u64>]) -> bool {
         let linked =
             |half: &BTreeSet<u64>| half.iter().filter(|it| self.is_sound(id, **it)).count();

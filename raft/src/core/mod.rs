@@ -64,7 +64,8 @@ use crate::store::state_machine::{Raft, meta_of};
 /// decides this many entries during one wait.
 const REQUESTED_AHEAD_MAX: u64 = 100_000;
 
-/// How often an idle node checks for work anyway, because its clock may have been set.
+/// How often an idle node checks for work even without a new log entry, because its clock may have been
+/// changed.
 pub(crate) const IDLE_PAUSE: Duration = Duration::from_secs(1);
 
 pub(crate) struct Core {
@@ -192,7 +193,7 @@ impl Core {
         })
     }
 
-    /// Notes in `node.json` why this node must not start again.
+    /// Records `state` in `node.json`, which prevents this node from starting again and says why.
     pub(crate) fn forbid_restart(&self, state: IdentityState) {
         if let Some(dir) = self.dir.lock().as_mut()
             && let Err(error) = dir.set_identity(Identity { state, ..self.identity.clone() })

@@ -17,14 +17,15 @@ impl Core {
         self.obstacles(activity).next().is_none()
     }
 
-    /// Returns those of this node's modes that forbid an activity. It tests no other mode, so a
-    /// request pays only for what matters to it.
+    /// Returns the modes that this node is currently in and that forbid `activity`. Modes that allow the
+    /// activity are not evaluated, which keeps the check cheap for a request.
     pub(crate) fn obstacles(&self, activity: Activity) -> impl Iterator<Item = Mode> {
         let forbidding = Mode::ALL.into_iter().filter(move |it| it.forbids().contains(&activity));
         forbidding.filter(|mode| self.is_in(*mode))
     }
 
-    /// Returns whether this node is in a mode now.
+    /// Returns whether `mode`, a restricting state such as `Leaderless` or `Drained`, currently applies
+    /// to this node.
     pub(crate) fn is_in(&self, mode: Mode) -> bool {
         match mode {
             Mode::Stopping => self.admission.is_draining(),

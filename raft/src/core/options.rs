@@ -57,7 +57,7 @@ pub struct ArchiveOptions {
     pub every: Duration,
     /// How long files are kept.
     pub keep: Duration,
-    /// Size of the log beyond which the purge no longer waits for the archive.
+    /// The log size in bytes above which entries are purged even if they have not been archived yet.
     pub backlog_bytes: u64,
 }
 
@@ -106,7 +106,8 @@ pub struct Options {
     /// Whether to form a new cluster of `peers` when all their data directories are empty. A node
     /// without peers forms a cluster by itself.
     pub bootstrap: bool,
-    /// With an empty directory, ask `peers` whether to form a cluster, to join one or to replace a member.
+    /// Whether a node with an empty data directory asks `peers` to find out if it should form a cluster,
+    /// join one or replace a member.
     pub forms_or_joins: bool,
     /// The feature level at which a new cluster begins, if all its nodes know it.
     pub first_level: Level,
@@ -176,7 +177,8 @@ pub struct Options {
     pub disk_low_bytes: u64,
     /// Mean duration of syncs above which a disk counts as slow.
     pub disk_slow: Duration,
-    /// Offset from the voters' median above which a clock is not used.
+    /// The largest offset from the median of the voters' clocks at which this node's clock is still
+    /// trusted.
     pub clock_max: Duration,
     /// Added to this node's clock, in ms; for tests of wrong clocks.
     pub clock_offset_ms: i64,

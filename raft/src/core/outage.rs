@@ -6,14 +6,14 @@ use firstcome_domain::Millis;
 use firstcome_storage::quorum::QuorumFile;
 use parking_lot::Mutex;
 
-/// A shorter interruption is not an outage: an election takes about as long.
+/// The shortest loss of quorum that counts as an outage. An ordinary election takes about this long.
 pub(crate) const OUTAGE_MIN: Duration = Duration::from_secs(2);
 
-/// How often a node saves to disk that there is a quorum.
+/// How often a node writes the time of its last contact with a quorum to disk.
 const SAVE_PERIOD: Duration = Duration::from_secs(2);
 
-/// How long a follower waits before it considers an outage over: by then the leader has told the
-/// application, or another node will.
+/// How long a follower waits after regaining a leader before it considers an outage over. By then the
+/// leader has reported the outage to the application, or another node will.
 const FOLLOWER_GRACE: Duration = Duration::from_secs(2);
 
 /// Tracks when this node last had a quorum, to detect outages.
@@ -25,7 +25,8 @@ pub(crate) struct Outage {
 struct LastQuorum {
     /// The last instant at which this node knew of a majority.
     at: Instant,
-    /// How much earlier than `at` the quorum really was. A node that has just started sets this.
+    /// How long before `at` the last quorum actually was. This is set at startup, when the last quorum
+    /// predates the process.
     before: Duration,
     /// When the time of the last quorum was last saved to disk.
     saved: Option<Instant>,

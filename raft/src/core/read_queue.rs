@@ -7,8 +7,9 @@ use tokio::sync::{mpsc, oneshot};
 
 use crate::interface::result::Failure;
 
-/// If at least this many readers shared a read index request, the next request is delayed to batch more
-/// of them: one takes about as much CPU time as ten responses. With fewer readers there is no delay.
+/// If at least this many readers shared the last read index request, the next one is delayed so that
+/// more readers can share it. A read index request takes about as much CPU time as ten responses. With
+/// fewer readers there is no delay.
 const CROWD_MIN: usize = 4;
 
 /// The delay before the next read index request when there are many readers, measured from the start of

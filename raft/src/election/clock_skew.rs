@@ -95,7 +95,8 @@ pub(crate) async fn run(core: Arc<Core>) {
 /// wrong clock, and since log time never goes back, only waiting fixes it.
 fn note_log_time(core: &Core, max_ms: i64) {
     let log_time = core.state.applied().now.get();
-    // The clock learns of the test clock's advances with a delay, so they are read from the rows.
+    // Read the test clock's offset from the stored rows, because `core.clock` only learns of changes to
+    // it after a delay.
     let advanced_ms = if core.options.follows_test_clock {
         let Ok(ms) = core.read(|rows| core.application.ahead_ms(rows)) else { return };
         ms

@@ -19,7 +19,8 @@ const PERIOD: Duration = Duration::from_secs(2);
 /// Periodically records the free disk space and the state's size, and creates the reserve file when
 /// there is room for it. A leader whose disk is almost full tries to transfer leadership.
 pub(crate) async fn run(core: Arc<Core>) {
-    // The first round does not create the reserve, because startup needs the disk's bandwidth.
+    // Do not create the disk reserve file in the first round, because startup needs the disk's
+    // bandwidth.
     let mut has_started = false;
     loop {
         let disk = Arc::clone(&core.options.disk);
@@ -28,7 +29,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         let state = core.state.clone();
         let measured = files::spawn_blocking(move || {
             let Some(free) = disk.free_bytes(&dir)? else { return Ok(None) };
-            // Creates the reserve only if that leaves the free space above the low mark.
+            // Create the reserve file only if the disk would not count as almost full afterwards.
             if has_started && free > enough.saturating_add(reserve::BYTES) {
                 reserve::keep(&*disk, &dir)?;
             }

@@ -37,8 +37,8 @@ async fn check(core: &Core) -> Option<()> {
     let leader = vote.leader_id.node_id;
     let seen = core.membership();
     let turn = seen.voter_ids().filter(|id| *id != leader).position(|id| id == core.id())?;
-    // After one heartbeat period, a live leader has been heard again, and a dying one has closed
-    // its port.
+    // Wait one heartbeat period. By then a live leader will have been heard from again, and a dying one
+    // will have closed its port.
     tokio::time::sleep(heartbeat).await;
     let is_silent = core.leadership.leader_within(heartbeat).is_none();
     if !is_silent || !core.pool.refuses(leader, seen.get_node(&leader)?).await {

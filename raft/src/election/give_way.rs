@@ -26,8 +26,8 @@ const HOLD_OFF: Duration = Duration::from_secs(10);
 /// How often a former leader checks during `HOLD_OFF` whether the others can elect a leader without it.
 const HOLD_OFF_PERIOD: Duration = Duration::from_millis(50);
 
-/// How many consecutive checks must find a fault in the leader's links before it steps down. They take
-/// longer than it takes to learn that a link has recovered.
+/// How many consecutive checks must find a fault in the leader's links before it steps down. Together
+/// they last longer than it takes to notice that a link has recovered.
 const LINK_CHECKS: u32 = 3;
 
 /// The most round trips that a new leader needs for its first commit: two dials and two appends.
@@ -102,14 +102,16 @@ fn situation(core: &Core) -> Situation {
     let seen = core.membership();
     let mut vitals = BTreeMap::from([(core.id(), core.vitals())]);
     for id in seen.voter_ids().filter(|id| core.links.is_heard(*id)) {
-        // A member whose release sends no vitals is presumed to be able to lead, and to hear every voter.
+        // A member on an older release sends no health report (vitals). Assume that it can lead and that
+        // it hears every voter.
         let mut told = core.links.vitals(id).unwrap_or_else(|| {
             let heard = Link { is_heard: true, ..Link::default() };
             let links = seen.voter_ids().map(|to| (to, heard)).collect();
             Vitals { may_lead: true, links, ..Vitals::default() }
         });
-        // Vitals arrive with pings, so those of a follower are older than the last commit of a busy
-        // leader. Judged by them alone, no follower would ever qualify as its successor.
+        // Also use the index that the follower has acknowledged. Its health report arrives only with
+        // pings, so it lags behind a busy leader's last commit, and by the report alone no follower
+        // would ever qualify as a successor.
         told.last = told.last.max(admin::matched(core, id).unwrap_or_default());
         vitals.insert(id, told);
     }
@@ -136,8 +138,9 @@ async fn hand_over(core: &Core, fault: Fault, successor: u64) {
     if fault != Fault::NotReplicating {
         tokio::time::sleep(core.options.election_min).await;
     }
-    // The successor may never get the rest of the log, and needs only what is committed, which the
-    // voters enforce. If it has taken over already, it ignores this request.
+    // Ask the successor to take over without the whole log, which it may never get. It needs only the
+    // committed entries, and the voters enforce that in the election. If it has taken over already, it
+    // ignores this request.
     let request = TransferRequest { from: (&vote).into(), to: successor, last: None };
     core.call(successor, Request::Transfer(request), core.options.rpc_timeout).await;
 }

@@ -43,8 +43,8 @@ impl Situation {
         if next.last < own.committed {
             return None;
         }
-        // If a majority has received the next entry, their disks are slow, and another leader would
-        // not help.
+        // If a majority has received the first uncommitted entry, a stalled commit is due to their slow
+        // disks, and another leader would not help.
         let has_arrived =
             self.is_majority(|id| self.vitals.get(&id).is_some_and(|it| it.last > own.committed));
         let fault = if self.is_commit_stalled && !has_arrived {
@@ -59,8 +59,8 @@ impl Situation {
         Some((fault, successor))
     }
 
-    /// Returns the voter with the longest log among those that could win an election without this
-    /// node's vote. The log of this node may be the longest, and it would then refuse that vote.
+    /// Returns the voter with the longest log among those that could win an election without this node's
+    /// vote. That vote cannot be counted on, because this node refuses it if its own log is longer.
     pub(super) fn successor(&self) -> Option<(u64, &Vitals)> {
         let can_win = |(candidate, own): &(u64, &Vitals)| {
             self.is_majority(|voter| {
@@ -111,9 +111,10 @@ impl Situation {
         groups.into_iter().flatten().collect()
     }
 
-    /// Returns whether two voters have sound links, and have been hearing each other for a while. A
-    /// node that has just started has found no fault with its links yet, even to a voter that is dead.
-    /// Two voters that this node does not hear from are presumed to be in touch.
+    /// Returns whether two voters have working links in both directions, and have been hearing each
+    /// other for a while. The link state alone is not enough, because a node that has just started
+    /// reports no faults yet, even for a link to a dead voter. Two voters that this node does not hear
+    /// from are presumed to be in touch.
     fn are_in_touch(&self, one: u64, other: u64) -> bool {
         let hears = |from: u64, to: u64| {
             let Some(vitals) = self.vitals.get(&from) else { return true };

@@ -11,7 +11,8 @@ use bytes::Bytes;
 /// the node that took the request. Cheap to clone.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Proposal {
-    /// The leader's clock, in ms; apply clamps it.
+    /// The leader's timestamp in ms. It is clamped when the entry is applied, so that log time never
+    /// goes back.
     pub(crate) now: i64,
     /// The encoded command. See [`crate::store::command`].
     pub(crate) command: Bytes,

@@ -41,7 +41,8 @@ enum Refusal {
     RemovedByOperator,
 }
 
-/// Answers a damaged node. `certified` is the member id in its certificate, if it has one.
+/// Handles a damaged node's repair request, and returns the list of members or a refusal. `certified` is
+/// the member id in that node's certificate, if it has one.
 pub(crate) async fn reply(
     core: &Arc<Core>,
     request: &RepairRequest,
@@ -80,9 +81,9 @@ async fn carry_out(
     }
 }
 
-/// Records the damage of member `id` for the alarm, and compares what that member remembers with this
-/// node's data. Returns `false` if this node is out of date, or has lost entries that the member has
-/// committed.
+/// Records the damage that member `id` reports, so that an alarm can show it. Also compares this node's
+/// data with what that member remembers of it. Returns `false` if this node is out of date, or has lost
+/// entries that the member has committed.
 fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
     let reported = request.reported.get(&core.id()).copied().unwrap_or_default();
     let is_current = core.memory.compare(id, &PeerState { reported, ..PeerState::default() });
@@ -102,8 +103,9 @@ fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
     is_current.is_ok() && conflict.is_none()
 }
 
-/// Returns `roster` with the caller's member id, or with none if the caller is not a member. It is
-/// also found by its name and address, because it may have lost its id or remember an earlier one.
+/// Returns `roster` with `node_id` set to the caller's member id, or to `None` if the caller is not a
+/// member. The caller is also matched by its name and address, because it may have lost its id or
+/// remember an earlier one.
 fn roster_for(roster: Roster, caller: &RepairRequest) -> Roster {
     let shares_history = caller.cluster.is_none() || caller.cluster == roster.cluster;
     let mut named =

@@ -20,7 +20,8 @@ use crate::network::protocol::{
 /// How long a node that is about to exit waits for its peers to hear why.
 const REPORT_TIME: Duration = Duration::from_secs(3);
 
-/// Returns where the other nodes may be reached, by the roster and by the settings.
+/// Returns the peer addresses of the other nodes, from both the member list `roster` and this node's
+/// settings.
 pub(crate) fn addresses(options: &Options, roster: &Roster) -> Vec<String> {
     let members = roster.members.values().map(|it| (&it.name, &it.peer));
     let all = members.chain(options.peers.iter().map(|it| (&it.name, &it.peer)));

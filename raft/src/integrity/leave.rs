@@ -27,8 +27,8 @@ const BAD_BLOCK_SEARCH_TIME: Duration = Duration::from_mins(1);
 /// Handles the fatal error of a running node. Returns whether the next start will repair it.
 pub(crate) async fn after_failure(core: &Core) -> bool {
     let is_due = record_failure(core).await;
-    // If an earlier repair was under way, the damage may have destroyed the record that this node
-    // should be a voter.
+    // Record again that this node should become a voter. An earlier repair was still under way, and the
+    // new damage may have destroyed that record.
     if is_due
         && core.is_in(Mode::Repairing)
         && let Err(error) = promotion::intend(&core.options, AwaitedVote::Regained)
@@ -91,7 +91,8 @@ pub(crate) async fn after_failed_start(options: &Options, error: StartError) -> 
         roster.cluster = Some((identity.cluster_uuid.clone(), identity.incarnation));
         roster.node_id = Some(identity.node_id);
     }
-    // A damaged `node.json` can look like another node's, and deleted files like no node at all.
+    // Treat two more errors as damage: an identity mismatch if `node.json` has a wrong checksum, and an
+    // empty directory if the node is known to have had data.
     let is_emptied =
         matches!(error, StartError::Storage(Error::Empty { .. })) && remembered.is_some();
     let is_damage =
@@ -134,8 +135,9 @@ async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
     if !options.repair {
         return false;
     }
-    // The cluster itself removes a learner whose joining was interrupted. Before the repair moves
-    // any file again, it asks the peers whether an operator did this instead.
+    // The node was removed while it was rejoining, so restart the repair. The cluster removes a learner
+    // whose joining was interrupted. In case an operator did it instead, the repair asks the peers
+    // before it moves any file again.
     if let Ok(Some(record)) = DamageRecord::read(&*options.disk, &options.data_dir)
         && record.stage == Stage::Joining
     {
@@ -151,8 +153,9 @@ async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
     may_repair(options, &record).await && save(options, &record)
 }
 
-/// Records the damage, and returns whether the next start will repair it. The record also keeps
-/// `recover` from counting the node, so it is left out only if no node's data is there anymore.
+/// Records the damage, and returns whether the next start will repair it. The record is written even
+/// without a repair, because it keeps `recover` from counting this node as a healthy survivor. It is
+/// skipped only if there is no repair and the directory has no readable node identity.
 async fn decide_repair(options: &Options, record: &DamageRecord) -> bool {
     let repairs = may_repair(options, record).await;
     let has_identity = dir::read_identity(&*options.disk, &options.data_dir).is_ok();
@@ -198,7 +201,8 @@ pub(crate) async fn why_not_repairable(
     }
 }
 
-/// Gives the peers the text for their alarm about this node, and returns the members that each knows.
+/// Reports this node's damage to its peers, with `text` as the message for their alarm. Returns the
+/// member list of each peer that responds.
 pub(crate) async fn report(options: &Options, record: &DamageRecord, text: String) -> Vec<Roster> {
     let damage = Some((record.kind, text));
     Call { options, roster: &record.roster, damage, committed: None }.report().await
@@ -223,7 +227,8 @@ fn save(options: &Options, record: &DamageRecord) -> bool {
     saved.inspect_err(|error| tracing::error!(?error, "cannot record the damage")).is_ok()
 }
 
-/// Returns the nodes of the settings as voters, for a node that remembers no members.
+/// Builds a member list from the nodes in the settings, all as voters. It is used by a node that
+/// remembers no members.
 fn configured_roster(options: &Options) -> Roster {
     let members = bootstrap::initial_members(options);
     Roster {

@@ -45,9 +45,9 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
         return Ok(Some(record));
     }
     let _lock = dir::take_lock(&*disk, &path)?;
-    // An operator may have removed the node while it was down, so ask the peers. That is not needed in
-    // the earlier stages, which ask anyway, or once the node has its new id and learns of a removal like
-    // any member.
+    // An operator may have removed this node while it was down, so ask the peers if it is moving its
+    // files or has yet to get its new id. Earlier stages ask the peers anyway, and a node with its new
+    // id learns of a removal like any member.
     let has_no_id = record.stage == Stage::Joining && DataDir::is_vacant_on(&*disk, &path)?;
     if record.stage == Stage::Moving || has_no_id {
         wait_for(RepairStep::Confirm, options, &record).await?;
@@ -57,8 +57,8 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
             if record.kind != DamageKind::Corrupt || dir::read_identity(&*disk, &path).is_err() {
                 return Err(StartError::Failed { code: exit::CORRUPT, reason: record.reason });
             }
-            // The operator may have fixed the damaged file, so drop the record. If not, this start finds
-            // the damage again.
+            // The node cannot repair itself, but an operator may have fixed the damaged file, so delete
+            // the damage record. If the file is still damaged, this start detects that again.
             DamageRecord::remove(&*disk, &path)?;
             return Ok(None);
         }
@@ -135,7 +135,8 @@ pub(crate) async fn catch_up(core: &Core) {
     }
 }
 
-/// Says why the copy of the shop's data has not begun, whenever no leader sends it. Never returns.
+/// Runs while a repaired node waits for its copy of the shop's data. Whenever no leader is in contact,
+/// reports that in the log and in the startup status. Never returns.
 async fn watch_copy(core: &Core) {
     let record = DamageRecord::read(&*core.options.disk, &core.options.data_dir).ok().flatten();
     let members = record.map_or_default(|it| it.roster.members);
@@ -186,7 +187,8 @@ async fn wait_for(
         }
         let damage = Some((record.kind, text));
         let call = Call { options, roster: &record.roster, damage, committed };
-        // Every peer must hear what this node remembers of it, before any of them confirms a step.
+        // Report to all peers first, so that each can compare its data with what this node remembers of
+        // it before any of them confirms a repair step.
         call.report().await;
         match call.confirmed(step).await {
             Ok(roster)

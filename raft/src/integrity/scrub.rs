@@ -43,8 +43,9 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Reads all files once. Returns `None` if the state has failed, which ends the node, or if a file is
-/// lost, in which case what is left of it in memory must stay readable.
+/// Verifies all of the node's database and log files once. Returns `None` early if the state has failed,
+/// which stops the node. Also does so if a file was deleted or replaced, because the data that is still
+/// in memory must then stay readable.
 async fn scrub(core: &Core) -> Option<()> {
     let mut step = Scrub::default();
     loop {

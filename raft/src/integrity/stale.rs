@@ -84,7 +84,8 @@ async fn search_repeatedly(core: &Arc<Core>) {
         tokio::time::sleep(pause).await;
         pause = (pause * 2).min(PAUSE_MAX);
         let Search { found, .. } = search(core).await;
-        // Another voter may have joined meanwhile, and be ahead of this one.
+        // Check again that this node is the only voter. Another may have joined during the search, and
+        // saved newer data than this node has.
         if !applies(core).await {
             return;
         }
@@ -152,7 +153,8 @@ fn close_if_lost(core: &Core, found: &[SavedState]) -> Result<(), Error> {
     record.write(&*options.disk, &options.data_dir)
 }
 
-/// Lists the saved states of this node's history. It may wait for a disk without a limit.
+/// Lists the backups and log archive files that belong to this node's cluster history. There is no
+/// timeout, so a hung disk can block this indefinitely.
 async fn search(core: &Arc<Core>) -> Search {
     let core = Arc::clone(core);
     let search = files::spawn_blocking(move || {

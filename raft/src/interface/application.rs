@@ -52,14 +52,14 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
-    /// Returns the command that raises a new cluster's feature level by one, to `to`. `None` once
-    /// the cluster is in use: from then on that is up to an operator.
+    /// Returns the command that raises a new cluster's feature level by one, to `to`. Returns `None`
+    /// once the cluster is in use, because only an operator may raise the level then.
     fn raise_new_cluster(&self, _rows: &ReadView, _to: Level) -> Option<Command> {
         None
     }
 
-    /// Returns whether the cluster is still unclaimed, as a shop is until it has an admin. An
-    /// unclaimed cluster stops if it turns out to have been formed in place of an existing one.
+    /// Returns whether nobody has taken ownership of the cluster yet; for a shop, that it has no admin.
+    /// Such a cluster stops if it turns out to have been formed by mistake in place of an existing one.
     fn is_unclaimed(&self, _rows: &ReadView) -> bool {
         false
     }
@@ -123,7 +123,7 @@ pub trait Application: Send + Sync + 'static {
     fn is_due_work(&self, command: &Command) -> bool;
 }
 
-/// An application without early answers and without work of its own.
+/// A test application that answers no command from local state and proposes none of its own.
 #[cfg(test)]
 pub(crate) struct Idle;
 

@@ -103,8 +103,8 @@ impl Mode {
             // Stale, on-hold and disputed nodes still take traffic, because admins must reach the shop
             // to reopen it.
             Self::Stale => &[Write, RunTimers, RunEffects, BackUp, DeleteBackups],
-            // On hold, the domain rules stop sales and timers instead of this table, so that all nodes
-            // decide the same.
+            // This table does not forbid writes or timers while on hold. The domain rules stop sales and
+            // timers instead, so that all nodes reach the same decisions.
             Self::OnHold => &[RunEffects, DeleteBackups],
             Self::Disputed => &[Write],
             Self::Comparing => &[RunTimers, RunEffects],

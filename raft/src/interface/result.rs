@@ -54,7 +54,7 @@ pub(crate) fn outcome_unknown() -> Failure {
     Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe }
 }
 
-/// An outcome and where it was decided.
+/// The outcome of a command, with the log position at which it was decided.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reply {
     /// The answer.

@@ -31,7 +31,7 @@ pub struct Member {
     pub peer: String,
     /// Voter or learner.
     pub role: MemberRole,
-    /// Entries it is behind the leader, as far as known here.
+    /// How many log entries the member is behind the leader, if this node knows that.
     pub lag: Option<u64>,
     /// How long ago the leader heard from it, if it ever has.
     pub last_contact: Option<Duration>,
@@ -53,15 +53,17 @@ pub const CLOCK_UNDECIDED: &str = "clock_undecided";
 /// The condition of a node that has found another process running as the same member, and so serves no
 /// requests.
 pub const CLONED: &str = "cloned";
-/// The condition of a node that has found one of the configured founding nodes outside its cluster, with
-/// the log of another shop or incarnation.
+/// The condition of a node that has found that a configured founding node is not a member of its
+/// cluster, but has the log of another shop or incarnation.
 pub const SECOND_SHOP: &str = "second_shop";
 
-/// The condition of a member that takes no part, because its data is damaged or out of date.
+/// The condition of a member that has stopped taking part in Raft, because its data is damaged or out of
+/// date.
 pub const DATA_DAMAGED: &str = "data_damaged";
 /// The condition of a member that has stopped, because its committed entries differ from the others'.
 pub const DATA_CONFLICT: &str = "data_conflict";
-/// The condition of a lone voter that is closed, because a backup or its log archive is ahead of its log.
+/// The condition of a cluster's only voter that has closed the shop, because a backup or its log archive
+/// is newer than its log.
 pub const STALE_DATA: &str = "stale_data";
 /// The condition of a node that has joined again after its repair, and has yet to get its vote back.
 pub const REPAIRING: &str = "repairing";
@@ -143,7 +145,8 @@ pub struct NodeReport {
     pub log_bytes: u64,
     /// The size of its state file.
     pub state_bytes: u64,
-    /// The revision at which a voter had another state hash, if one had at the last comparison.
+    /// The revision at which a voter's state hash differed from this member's in the last comparison, if
+    /// any did.
     pub differs_at: Option<u64>,
     /// Whether it refuses writes because no state hash has a majority.
     pub is_disputed: bool,
@@ -256,7 +259,7 @@ pub struct ApplicationStatus {
     pub backup_at: Option<Millis>,
     /// The time at which the node will have missed two scheduled backups; `None` if it has no schedule.
     pub backup_stale_at: Option<Millis>,
-    /// Its latest starts since its last clean shutdown.
+    /// The times of the node's latest starts since its last clean shutdown.
     pub starts: Vec<Millis>,
 }
 
@@ -286,7 +289,8 @@ pub struct ClusterStatus {
     /// The log time that a restore or recovery rolled the data back to, until an operator acknowledges
     /// it. See [`crate::Application::restored_to`].
     pub restored_to: Option<Millis>,
-    /// How far the test clock was advanced, if this node does not follow it; otherwise 0.
+    /// By how many ms the cluster's test clock was advanced, if this node is configured to ignore the
+    /// test clock; otherwise 0.
     pub ignored_ahead_ms: i64,
     /// How many voters may fail without losing the majority. During a joint change, that is the
     /// majority of both the old and the new voters.

@@ -33,8 +33,8 @@ pub struct Link {
     pub state: LinkState,
     /// The shortest round-trip time among the latest pings.
     pub round_trip: Option<Duration>,
-    /// Whether the other end has been heard from for a while, in either direction. A blocked link to
-    /// such a member is a fault of the network, not of the member.
+    /// Whether the member at the other end has been heard from continuously for a while, whichever side
+    /// opened the connection. If so, a blocked link is a fault of the network, not of that member.
     pub is_heard: bool,
 }
 

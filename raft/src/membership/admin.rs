@@ -83,7 +83,8 @@ async fn retry_until_done(core: &Arc<Core>, request: AdminRequest) -> Result<u64
 }
 
 async fn forward(core: &Core, leader: u64, request: AdminRequest) -> Result<u64, PeerError> {
-    // A new member hears from its leader before it learns the leader's address.
+    // The leader's address may be unknown, because a new member hears from its leader before it learns
+    // that address.
     let Some(address) = core.leadership.address(leader) else { return Err(PeerError::NotLeader) };
     let control = core.pool.control(leader, &address);
     match control.call(Request::Admin(request), REQUEST_TIMEOUT).await {
@@ -103,8 +104,9 @@ pub(crate) async fn execute(core: &Arc<Core>, request: AdminRequest) -> Result<u
     if !core.leadership.has_quorum() {
         return Err(PeerError::NoQuorum);
     }
-    // Most requests have several steps, and stopping between two would leave a member without its
-    // identity, or a transfer that stops all writes. So a request outlives the peer that sent it.
+    // Run the request in its own task, so that it finishes even if the calling peer disconnects. Most
+    // requests have several steps. Stopping midway could leave a member without its identity, or an
+    // unfinished leadership transfer that blocks all writes.
     let task = Arc::clone(core);
     let executed = core.pool.spawn(async move {
         match request {
@@ -267,7 +269,8 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
         }
         Err(error) => return Err(silent(error)),
     };
-    // The ids of former members are known only once their entries are applied.
+    // Before choosing a new id, wait until the current membership is applied, because the ids of former
+    // members are known only from applied entries.
     let seen_index = seen.log_id().as_ref().map_or(0, |id| id.index);
     core.wait_index(seen_index, REQUEST_TIMEOUT).await.map_err(|_| PeerError::NoQuorum)?;
     let largest = seen.nodes().map(|(id, _)| *id).max().unwrap_or(0);

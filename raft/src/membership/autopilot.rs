@@ -22,7 +22,8 @@ const PERIOD: Duration = Duration::from_millis(500);
 /// a short stall does not move leadership.
 const SYNCS_MIN: u32 = 20;
 const SYNC_WINDOW: Duration = Duration::from_secs(5);
-/// An idle node forgets the speed of its disk after this long, so that an alarm can end.
+/// How long an idle node keeps its last measurement of the disk's speed. It is then discarded, so that a
+/// slow-disk alarm can end.
 const SYNC_MEMORY: Duration = Duration::from_mins(1);
 
 /// Runs the leader's periodic upkeep: removes dead learners, and hands leadership over if this node
@@ -97,7 +98,8 @@ pub(crate) async fn watch_disk(core: Arc<Core>) {
         };
         let voters = status.members.iter().filter(|member| member.role == MemberRole::Voter);
         let mut faster: Vec<u64> = voters.filter(is_faster).map(|member| member.id).collect();
-        // A voter that reaches fewer of the others would hand leadership straight back.
+        // Skip voters that reach fewer of the other voters than this node, because they would transfer
+        // leadership straight back.
         let topology = core.links.topology(core.id());
         let voter_ids: Vec<u64> = core.membership().voter_ids().collect();
         faster.retain(|id| topology.reaches_as_far(*id, core.id(), &voter_ids));

@@ -39,7 +39,7 @@ use crate::store::state_machine::Raft;
 /// Pause between two rounds of asking all nodes.
 const ROUND_PAUSE: Duration = Duration::from_millis(150);
 
-/// Every this many rounds the log says which nodes are missing.
+/// The number of probing rounds between two log messages about the nodes that have not answered yet.
 const ROUNDS_PER_LINE: u32 = 20;
 
 /// The marker file of a node that has bootstrapped a second cluster by mistake. It says why the node
@@ -69,8 +69,9 @@ fn create(
     Ok(DataDir::create_on(Arc::clone(&options.disk), &options.data_dir, &identity)?)
 }
 
-/// Takes the identity that a caller offers, and returns the reply. Unless the identity is meant for
-/// another node, `made` gets the new data directory or the reason why it could not be created.
+/// Accepts the identity that another node assigns to this empty one, and returns the reply to send.
+/// Refuses an identity that is meant for another node. Otherwise stores the new data directory, or the
+/// error from creating it, in `made`.
 pub(super) fn adopt(
     options: &Options,
     identity: &Identity,
@@ -308,11 +309,12 @@ pub(super) async fn call(
     Ok((reader.expect(HELLO_MAX).await?, reader.certified))
 }
 
-/// Who has called a node that has no identity yet.
+/// The kind of caller that has connected to a node that has no identity yet.
 pub(super) enum Contact {
     /// The caller had a bootstrap request, and got its reply.
     Answered,
-    /// The member with this id expects another member here, and got no reply.
+    /// The caller is the member with this id, and expected one of its cluster's members at this address.
+    /// It got no reply.
     Member(u64),
 }
 
@@ -462,12 +464,13 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
     }
 }
 
-/// Stops this node, and writes a marker file that prevents its restart, if it has bootstrapped a
-/// second cluster by mistake: its cluster has no admin yet, and `hello` is from another cluster.
-/// That peer has proved that it has this node's key or authority, and expects one of its own
-/// members at this address. A restored or recovered cluster is never stopped, because it was made
-/// on purpose. Does nothing unless a linearizable read confirms that there is no admin. The node
-/// stops even if the marker cannot be written.
+/// Stops this node if it has bootstrapped a second cluster by mistake, and writes a marker file that
+/// prevents its restart. It stops even if the marker cannot be written.
+///
+/// The mistake shows when this node's cluster has no admin yet, as confirmed by a linearizable read, and
+/// `hello` comes from another cluster. That peer has proved that it shares this node's key or
+/// certificate authority, and expects one of its own members at this address. A restored or recovered
+/// cluster is never stopped, because it was created on purpose.
 pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     let own = &core.identity;
     // A restored or recovered cluster was created on purpose, so it does not count as formed twice.

@@ -18,7 +18,7 @@ use crate::membership::bootstrap;
 use crate::network::protocol::{BootstrapReply, BootstrapRequest};
 use crate::network::tls::PeerKeys;
 
-/// How often a lone member calls its own address.
+/// How often a cluster's only member probes its own address, to detect whether it is a clone.
 const PERIOD: Duration = Duration::from_secs(3);
 /// How often a node that has just started looks whether Raft has loaded the list of members.
 const START_PERIOD: Duration = Duration::from_millis(5);
@@ -43,7 +43,8 @@ pub(crate) async fn run(core: Arc<Core>, has_peer_port: bool) {
     let (mut found, ()) = tokio::join!(probe(), search_of_application);
     if found.is_none() && core.leadership.is_suspended() {
         core.leadership.set_suspended(false);
-        // Suspend again if the application has found the original node, possibly at this very moment.
+        // Bar this node from leading again if the application has found that it is a clone. That may
+        // have happened just as the bar was lifted.
         if core.health.conditions().contains_key(CLONED) {
             core.leadership.set_suspended(true);
         }
@@ -62,7 +63,8 @@ pub(crate) async fn run(core: Arc<Core>, has_peer_port: bool) {
     }
 }
 
-/// Bars this node from leading until it restarts, and raises the alarm.
+/// Bars this node from leading until it restarts, because it is a clone of another host. `why` becomes
+/// the text of the alarm.
 pub(crate) fn stop(core: &Core, why: String) {
     tracing::error!(
         "{why}. To add it to the shop, move its data and settings away, and run `firstcome join`: \

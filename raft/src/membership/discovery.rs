@@ -50,7 +50,8 @@ enum Round {
     Wait(String),
 }
 
-/// What the founders have answered.
+/// The conclusion drawn from probing the founding nodes, which the settings list for forming a new
+/// cluster.
 enum Founders {
     /// One of the founding nodes is a member of a running shop.
     Shop,
@@ -94,9 +95,10 @@ struct EmptyNode<'a> {
     options: &'a Options,
     /// When a member of a shop last called this node, and that member's id.
     called: Mutex<Option<(Instant, u64)>>,
-    /// When a shop that does not count this node among its members last called it, and from which address.
+    /// When a running shop that this node is not a member of last announced itself here, and from which
+    /// peer address.
     announced: Mutex<Option<(Instant, String)>>,
-    /// Since when all founders have answered that they are empty.
+    /// Since when every probe of the founding nodes has found all their data directories empty.
     vacant_since: Mutex<Option<Instant>>,
     /// The id of a member that called while all founding nodes were empty. It is not a founding node, so
     /// the probes cannot tell whether it has stopped since.
@@ -106,7 +108,8 @@ struct EmptyNode<'a> {
 }
 
 impl EmptyNode<'_> {
-    /// Answers callers until the first founder or the leader of a shop gives this node its identity.
+    /// Answers incoming bootstrap requests until the first founding node or the leader of a shop gives
+    /// this node its identity.
     async fn answer(&self, listener: &mut Listener) -> Result<(), StartError> {
         loop {
             let mut made = None;
@@ -164,7 +167,8 @@ impl EmptyNode<'_> {
         if at.elapsed() < EMPTY_TIME { Some(id) } else { *self.survivor.lock() }
     }
 
-    /// Remembers a member that has called between two rounds in which all founders were empty.
+    /// Tracks since when all founding nodes have been empty. If a shop's member has called in that time,
+    /// records it as `survivor`, because it cannot be one of the founding nodes.
     fn note_survivor(&self, are_all_vacant: bool) {
         let mut vacant_since = self.vacant_since.lock();
         if !are_all_vacant {
@@ -179,7 +183,8 @@ impl EmptyNode<'_> {
         }
     }
 
-    /// Returns whether this id comes from the forming of a new shop, and not from a running one.
+    /// Returns whether the member `id` offered to this node comes from forming a new shop, rather than
+    /// from joining a running one.
     fn is_founding_id(&self, id: u64) -> bool {
         let founders = bootstrap::initial_members(self.options);
         !*self.has_seen_shop.lock()
@@ -278,7 +283,8 @@ impl EmptyNode<'_> {
         ))
     }
 
-    /// Forms the shop if this is the first founder, and all founders have been empty for long enough.
+    /// Forms a new shop if this is the first founding node, and all founding nodes have been without
+    /// data for long enough.
     async fn form(
         &self,
         empty_since: Instant,
@@ -300,15 +306,16 @@ impl EmptyNode<'_> {
         }
     }
 
-    /// Joins the shop, or replaces its member of this name. `silent_since` says which member has been
-    /// silent without a break, and since when.
+    /// Joins the running shop, or replaces the member that has this node's name. `silent_since` tracks,
+    /// between calls, that member's id and since when it has been continuously silent.
     async fn enter_shop(
         &self,
         silent_since: &mut Option<(u64, Instant)>,
     ) -> Result<Round, StartError> {
         let options = self.options;
         let silent_before = silent_since.take();
-        // A certificate names a new member id, so its holder cannot replace a member.
+        // A node certificate is issued for a new member id, so a node that has one can only join, and
+        // cannot replace a member.
         if options.peer_keys.has_certificate() {
             return self.join().await;
         }
@@ -333,7 +340,8 @@ impl EmptyNode<'_> {
                 ))),
             };
         };
-        // This node's own joining was interrupted. The leader replaces the learner that is left of it.
+        // An earlier attempt by this node to join was interrupted. Join again, and the leader replaces
+        // the learner that the attempt left behind.
         if roster.is_learner() && promotion::intention(options).is_some() {
             return self.join().await;
         }
@@ -409,7 +417,8 @@ impl EmptyNode<'_> {
         Ok(Round::Done)
     }
 
-    /// Waits while `backup restore` fills the data directory beside this process.
+    /// Waits until a `backup restore` that runs in another process has finished filling the data
+    /// directory.
     async fn wait_for_restore(&self) -> Result<(), StartError> {
         let Options { disk, data_dir, starting, .. } = self.options;
         starting.waits_for("another process is filling its data directory");

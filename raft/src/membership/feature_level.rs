@@ -58,7 +58,8 @@ async fn is_settled(core: &Arc<Core>, wanted: Level) -> bool {
         );
         return true;
     }
-    // A member that does not answer may run an earlier release.
+    // Raise the level only if all members have answered, because a silent one may run an earlier
+    // release.
     if reports.iter().all(Option::is_some) {
         propose::propose_first(core, &raise).await;
     }

@@ -22,7 +22,8 @@ use crate::network::protocol::AdminRequest;
 
 /// A file in the data directory of a learner that is meant to be a voter.
 const FILE: &str = "awaits-vote";
-/// The content of that file at a node that has never been a voter. After a repair, it is empty.
+/// The content of the `awaits-vote` file on a node that has never been a voter. On a node that is
+/// waiting to become a voter again after a repair, the file is empty.
 const FIRST: &[u8] = b"first";
 
 /// Time between two checks.

@@ -75,7 +75,8 @@ pub(crate) async fn compare(core: &Core) {
             let why = format!(
                 "the state hash of this node differs from that of the majority at revision {revision}"
             );
-            // Not every supervisor knows that it must not start the node again.
+            // Record that the node must not start again, because some process supervisors would restart
+            // it regardless of its exit code.
             core.forbid_restart(IdentityState::Diverged);
             return core.fatal.set(exit::CORRUPT, why);
         }

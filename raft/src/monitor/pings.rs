@@ -1,8 +1,9 @@
-//! Link monitoring: every node pings every other member, and swaps vitals with it.
+//! Link monitoring: every node pings every other member, and exchanges health reports with it.
 //!
-//! Pings cross the connections that requests use. That keeps those open, so a new leader is called
-//! without a dial, and it shows their faults before a buyer finds them. A probe finds what small
-//! messages on an open connection cannot: it dials anew, and sends a large one.
+//! Pings use the same connections as requests. That keeps them open, so a new leader can be called
+//! without connecting first, and it reveals their faults before a buyer's request does. A separate probe
+//! opens a new connection and sends a large message, to find the faults that small messages on an open
+//! connection cannot.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

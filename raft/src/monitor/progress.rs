@@ -25,8 +25,8 @@ pub(crate) async fn run(core: Arc<Core>) {
         let topology = core.links.topology(core.id());
         let halves = seen.membership().get_joint_config();
         core.leadership.set_connected(topology.has_majority(core.id(), halves));
-        // A leader is briefly unready after its election too, so its links must also show that it
-        // lacks a majority.
+        // A leader also reports itself as not ready just after its election. So conclude that it has
+        // lost its majority only if its links show that too.
         let lacks_majority = |leader: u64| {
             core.links.vitals(leader).is_some_and(|vitals| !vitals.is_ready)
                 && !topology.has_majority(leader, halves)

@@ -24,7 +24,8 @@ use crate::network::protocol::{Request, Response};
 /// Timeout of one status request to a member, on top of the round trip.
 pub(crate) const STATUS_MAX: Duration = Duration::from_millis(500);
 
-/// How long a plan waits for members that are about to be ready, and how often it checks.
+/// How long the planning of a membership change waits for members that are about to become ready, and
+/// how often it checks on them.
 const SETTLE_MAX: Duration = Duration::from_secs(2);
 const SETTLE_PERIOD: Duration = Duration::from_millis(50);
 

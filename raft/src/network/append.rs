@@ -17,11 +17,11 @@ use crate::format::type_config::{AppendRequest, AppendResult};
 /// Appends in flight on one connection.
 const PIPELINE_MAX: usize = 64;
 
-/// How many full appends' worth of bytes may be in flight.
+/// The limit on bytes in flight, as a multiple of the current size limit for one append.
 const WINDOW_APPENDS: usize = 4;
 
-/// Bounds on the bytes of entries in a full append. The minimum is also what the slowest supported
-/// link carries within one RPC timeout.
+/// The bounds of the adaptive size limit for one append, in bytes of entries. The minimum is what the
+/// slowest supported link carries within one RPC timeout.
 const APPEND_BYTES_MIN: usize = 16 << 10;
 const APPEND_BYTES_MAX: usize = 1 << 20;
 

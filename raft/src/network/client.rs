@@ -36,7 +36,8 @@ use crate::network::snapshot_transfer::SnapshotTransfers;
 use crate::store::state_machine::Snapshot;
 use crate::store::state_machine::{SnapshotData, block_in_place};
 
-/// Makes a [`PeerNetwork`] for each purpose openraft has.
+/// Creates the [`PeerNetwork`] clients that openraft uses for replication, heartbeats and its other
+/// calls to a member.
 pub(crate) struct NetworkFactory {
     pub(crate) dialer: Dialer,
     pub(crate) pool: Arc<ConnectionPool>,
@@ -264,7 +265,8 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
                 }
                 _ => result,
             });
-            // openraft backs off from a peer that is unreachable, but not after one timeout.
+            // Report a timeout as such, because openraft backs off from an unreachable peer but not
+            // after a single timeout.
             let output = results.map_err(move |error| match error.kind() {
                 io::ErrorKind::TimedOut => timeout.clone(),
                 _ => unreachable(&error),

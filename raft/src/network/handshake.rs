@@ -50,7 +50,8 @@ impl fmt::Display for PeerVersion {
     }
 }
 
-/// A version, and a payload that only a peer with a common protocol decodes.
+/// A handshake message: the sender's release and protocol versions, and a payload that is decoded only
+/// if both sides share a protocol.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct Handshake<T> {
     version: PeerVersion,

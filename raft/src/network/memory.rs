@@ -1,10 +1,10 @@
 //! What a node remembers of the other members, so that a member that has lost data is stopped.
 //!
 //! Raft assumes that a node keeps its votes and the entries that it has acknowledged. A host that is
-//! rolled back to a snapshot breaks that, and cannot tell by itself. But it has to reconnect, and both
-//! ends of each new connection first say what they remember of the other. Each member does the
-//! comparison for itself, because only it knows its current position: its reports may arrive late and
-//! out of order.
+//! rolled back to a disk snapshot breaks that assumption, and cannot detect it alone. But it has to
+//! reconnect, and both ends of each new connection first send what they remember of the other. Each
+//! member compares that with its own data, because only it knows its current position: its reports to
+//! others may arrive late and out of order.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -68,7 +68,8 @@ impl Remembered {
     }
 }
 
-/// This node's memory of its peers, and its own log and state to compare their memory with.
+/// What this node remembers of its peers. It also holds this node's log and state, to check them against
+/// what the peers remember of this node.
 pub(crate) struct PeerMemory {
     pub(crate) log: Log,
     state: State,

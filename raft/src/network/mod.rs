@@ -63,7 +63,8 @@ pub(crate) struct Dialer {
     pub(crate) silence_max: Duration,
     pub(crate) keys: PeerKeys,
     pub(crate) fatal: FatalErrorSlot,
-    /// Weak, so that an open connection does not keep the files of a stopped node locked.
+    /// What this node remembers of its peers. The reference is weak, so that an open connection does not
+    /// keep the files of a stopped node locked.
     pub(crate) memory: Weak<PeerMemory>,
     /// Members that this node cannot talk to.
     pub(crate) incompatible_peers: IncompatiblePeers,

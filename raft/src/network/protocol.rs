@@ -29,8 +29,8 @@ pub(crate) const PROTOCOL: u16 = 4;
 /// The oldest protocol version that this release still supports.
 pub(crate) const PROTOCOL_OLDEST: u16 = 1;
 
-/// The text of [`BootstrapReply::Refused`] that ends a repair for good. After any other text the caller
-/// asks again, and so does release 0.6.0 after this one.
+/// The text of [`BootstrapReply::Refused`] that ends a repair for good. After any other refusal, the
+/// damaged node retries. Release 0.6.0 retries after this one too.
 pub(crate) const REMOVED_BY_OPERATOR: &str = "an operator has removed this node";
 
 /// What a connection is for; each kind has its own, so that none waits behind another.
@@ -355,14 +355,15 @@ pub(crate) enum BootstrapRequest {
     Announce { peer: String },
 }
 
-/// The call of a node that has stopped taking part. It may no longer know its cluster or its id.
+/// A request from a damaged node that has stopped taking part in Raft. That node may no longer know its
+/// cluster or its member id.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct RepairRequest {
     pub(crate) name: String,
     pub(crate) peer: String,
     pub(crate) cluster: Option<(String, u32)>,
     pub(crate) node_id: Option<u64>,
-    /// What the receiver's alarm should say.
+    /// The kind of damage, and the text for the alarm that the receiver raises about it.
     pub(crate) damage: Option<(DamageKind, String)>,
     pub(crate) step: RepairStep,
     /// The highest position that each member had reported to the caller.
@@ -371,14 +372,14 @@ pub(crate) struct RepairRequest {
     pub(crate) committed: Option<LogId>,
 }
 
-/// What must be done before the answer to a [`RepairRequest`].
+/// What the receiver of a [`RepairRequest`] must do before it answers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum RepairStep {
     /// Only reports. The receiver answers from its local state, without a majority.
     Report,
-    /// A majority without the caller confirms the answer.
+    /// The answer must be confirmed by a majority that does not include the caller.
     Confirm,
-    /// That majority also removes the caller, if it is still a member.
+    /// Like `Confirm`, but also removes the caller from the cluster if it is still a member.
     Remove,
 }
 

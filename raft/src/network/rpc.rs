@@ -24,7 +24,8 @@ const BATCH_BYTES_MAX: usize = 4 << 20;
 /// If writing a frame takes longer, the peer is stuck: reconnect.
 const WRITE_MAX: Duration = Duration::from_secs(5);
 
-/// Frames of requests that wait for the socket; more stay in the queue.
+/// The most request frames that may wait to be written to the socket. Further requests stay in the
+/// queue.
 const FRAMES_MAX: usize = 4;
 
 /// Why there is no answer.

@@ -36,7 +36,7 @@ async fn dial(address: &str, limit: Duration) -> io::Result<TcpStream> {
     let stream = tokio::time::timeout(limit, TcpStream::connect(address))
         .await
         .map_err(|_| io::Error::new(io::ErrorKind::TimedOut, "no connection in time"))??;
-    // Otherwise Nagle's algorithm holds back the end of a frame.
+    // Disable Nagle's algorithm, which would hold back the end of a frame.
     stream.set_nodelay(true)?;
     Ok(stream)
 }

@@ -24,7 +24,8 @@ pub(super) struct Backlog {
 }
 
 impl Backlog {
-    /// Waits briefly while the backlog is too large, and then adds an append that ends at index `last`.
+    /// Waits briefly while the backlog of unapplied appends is too large, and then adds to it an append
+    /// of `bytes` that ends at index `last`.
     pub(super) async fn admit(&mut self, applied: &AppliedIndex, last: u64, bytes: usize) {
         let deadline = tokio::time::Instant::now() + WAIT_MAX;
         while let Some(&(oldest, size)) = self.appends.front() {

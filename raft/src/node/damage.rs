@@ -1,4 +1,4 @@
-//! The part of a node's handle that is about damaged or outdated data.
+//! The methods of `Node` that deal with damaged or outdated data.
 
 use firstcome_storage::Error;
 use futures_util::future::BoxFuture;

@@ -1,5 +1,5 @@
-//! The part of a node's handle with which the application keeps a copy of the log elsewhere, and
-//! compares the node with that copy.
+//! The methods of `Node` with which the application keeps a copy of the log elsewhere, and compares the
+//! node with that copy.
 
 use std::io;
 use std::ops::RangeInclusive;
@@ -21,9 +21,10 @@ use crate::store::command;
 use crate::store::counters::Counters;
 
 impl Node {
-    /// Packs applied entries from `next` on as one file of the log archive. The file begins later if
-    /// that entry was purged. Its name has the time of its newest command, by which
-    /// [`Self::differs_from_log_file`] recognises it. Returns `None` if nothing can be packed now.
+    /// Packs the applied entries from index `next` on as one log archive file, and returns its name and
+    /// bytes. If entry `next` was purged, the file starts at a later one. The name includes the time of
+    /// the newest command, by which [`Self::differs_from_log_file`] recognises the file. Returns `None`
+    /// if nothing can be packed now.
     pub async fn pack_log_file(&self, next: u64) -> io::Result<Option<(FileName, Vec<u8>)>> {
         self.on_disk_thread(move |core| {
             let Some(source) = AppliedLog::of(core)? else { return Ok(None) };

@@ -527,7 +527,8 @@ impl Node {
         self.core.may(activity)
     }
 
-    /// Returns whether this node is in a mode. To learn whether it may act, use [`Self::may`].
+    /// Returns whether `mode`, a restricting state such as `Leaderless` or `Drained`, currently applies
+    /// to this node. To learn whether the node may perform an activity, use [`Self::may`].
     pub fn is_in(&self, mode: Mode) -> bool {
         self.core.is_in(mode)
     }
@@ -716,7 +717,7 @@ impl Node {
         if let Ok(Err(error)) = closed {
             tracing::error!(%error, "the last checkpoint failed; the log still has everything");
         }
-        // Last, so that the next owner of the lock finds both files closed.
+        // Release the directory's lock last, so that its next owner finds the log and the state closed.
         drop(core.dir.lock().take());
     }
 
@@ -772,12 +773,13 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         election_timeout_min: ms(options.election_min),
         election_timeout_max: ms(options.election_max),
         enable_pre_vote: Some(true),
-        // Disabled, because one lost packet would silence a distant leader.
-        // `give_way` handles quorum loss instead.
+        // openraft's own check for quorum loss is disabled, because one lost packet would silence a
+        // distant leader. `give_way` handles quorum loss instead.
         quorum_loss_probe_interval: None,
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),
-        // Switched on by the clock check: a node whose clock is off must not lead.
+        // Elections stay off until the clock check has passed, because a node whose clock is wrong must
+        // not lead.
         enable_elect: false,
         max_payload_entries: 2048,
         max_append_entries: Some(4096),

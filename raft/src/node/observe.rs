@@ -12,7 +12,7 @@ use crate::node::Node;
 /// one, one after the other.
 pub type Leader = (u64, u64);
 
-/// Where an entry stands: who wrote it, and its index.
+/// The position of a log entry: the leader that wrote it, and its index.
 pub type Position = (Leader, u64);
 
 /// An entry of the log: index, who wrote it, hash of the stored bytes.

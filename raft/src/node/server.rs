@@ -46,9 +46,9 @@ const APPENDS_BYTES_MAX: u32 = 1 << 20;
 /// 22 KiB, and this many of those stay below the frame limit of 16 MiB.
 const RESPONSES_MAX: usize = 512;
 
-/// How many keep-alives a node sends after each part of a snapshot: enough for 50 minutes by
-/// default. After that its disk is presumed hung, and the leader may purge the log that the node
-/// would need.
+/// The most keep-alives that a node sends while it processes one part of a received snapshot: enough for
+/// 50 minutes by default. After that its disk is presumed hung, and the leader may purge the log that
+/// the node would need.
 const BUSY_MAX: u32 = 100;
 
 /// If writing a response takes longer, the caller is presumed gone.
@@ -230,7 +230,8 @@ async fn serve_append(
 ) -> io::Result<()> {
     let (tx, rx) = mpsc::channel::<AppendRequest>(APPENDS_MAX);
     let room = &Semaphore::new(usize::try_from(APPENDS_BYTES_MAX).map_err(io::Error::other)?);
-    // Queues the semaphore permits of the appends, in the same order.
+    // Each append's semaphore permit waits in this channel until its reply is written, in the same
+    // order.
     let (due, mut next_due) = mpsc::unbounded_channel();
     let protocol = reader.protocol;
     let reading = async move {
@@ -482,9 +483,9 @@ async fn serve_snapshot(
     let silence = Arc::<AtomicU32>::default();
     let replying = reply_to_snapshot(writer, limit / 4, reply, Arc::clone(&silence));
     let replying = tokio::spawn(replying);
-    // A bad stream only closes the connection. A disk error stops the node, and so do rows that only a
-    // later release can read. If the leader runs an earlier release, such rows can only be damage, so
-    // the snapshot is just discarded.
+    // A bad stream only closes the connection. A disk error stops the node, and so do rows in a format
+    // that only a later release can read. But a leader on an earlier release cannot have written such
+    // rows, so in that case they count as damage and the snapshot is just discarded.
     let may_be_later = reader.protocol == PROTOCOL;
     let refused = |error: firstcome_storage::Error| {
         use firstcome_storage::Error;
@@ -506,7 +507,7 @@ async fn serve_snapshot(
         block_in_place(|| rows.write_chunk(&chunk)).map_err(refused)?;
         silence.store(0, Ordering::Relaxed);
     }
-    // Raft stops at any error of an install, so it gets only what is known to be intact.
+    // Verify the snapshot before handing it to Raft, because Raft stops on any error during an install.
     if !armed(Bug::SnapshotTakenUnchecked) {
         rows.verify()
             .and_then(|()| check_head(&head.meta.snapshot_meta(), rows.applied().as_ref()))

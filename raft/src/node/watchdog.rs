@@ -67,7 +67,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             Some(_) => {}
             None => has_other_key = false,
         }
-        // The metrics also change with each append, which is of no interest here.
+        // Wait for a change of vote, leader or members. Ignore the changes to the metrics that every
+        // append causes.
         let differs = |next: &ServerMetrics| {
             let key = |it: &ServerMetrics| {
                 let members =

@@ -35,7 +35,8 @@ fn writer(core: &Core) -> Result<Option<BackupWriter>, Error> {
     let state = &core.state;
     // Reads the key versions before and after the snapshot, because a rotation may be in progress.
     let keys_before = state.read(|rows| versions_in_use(rows))?;
-    // Checkpoints first: soon after a start, a snapshot alone is as old as the last checkpoint.
+    // Save a checkpoint first. Otherwise, soon after a start, the snapshot would only be as recent as
+    // the previous checkpoint.
     let rows = state.checkpoint().and_then(|_| state.snapshot())?;
     let (listed, keys_after, encryption) = state.read(|rows| {
         let listed = rows.rows::<ArchiveFile>(0, usize::MAX);

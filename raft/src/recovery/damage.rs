@@ -83,7 +83,7 @@ impl DamageRecord {
         !matches!(Self::read(disk, dir), Ok(None))
     }
 
-    /// Writes the record durably, and first the directory if that was deleted.
+    /// Writes the damage record durably. First recreates the data directory if it was deleted.
     pub(crate) fn write(&self, disk: &dyn Disk, dir: &Path) -> Result<(), Error> {
         let path = dir.join(FILE);
         let write = || {

@@ -124,7 +124,8 @@ pub(crate) struct AppliedLog<'c> {
 }
 
 impl<'c> AppliedLog<'c> {
-    /// Returns `None` while the encryption keys are missing, or the log lacks the last applied entry.
+    /// Returns the node's applied log as a source of archive files, or `None` while the encryption keys
+    /// are missing or the log lacks the last applied entry.
     pub(crate) fn of(core: &'c Core) -> Result<Option<Self>, Error> {
         let applied = core.state.applied();
         let Some(end) = meta_of(&applied)?.last else { return Ok(None) };
@@ -149,7 +150,8 @@ impl<'c> AppliedLog<'c> {
     }
 }
 
-/// Whether the log has this very entry, and therefore the same entries before it as its leader.
+/// Returns whether the log contains the entry with exactly this log id. If so, all earlier entries also
+/// match those of the leader that wrote it.
 fn holds(log: &Log, id: LogId) -> Result<bool, Error> {
     let found = offline::decode(log.read(id.index()..id.index() + 1, BATCH_BYTES_MAX)?)?;
     Ok(found.iter().any(|entry| entry.log_id == id.into_raft()))

@@ -14,7 +14,8 @@ use crate::recovery::offline::{self, OfflineNode, undecodable};
 use crate::store::command;
 use crate::store::counters::Counters;
 
-/// Where the rows are copied to, inside the directory that is restored.
+/// The subdirectory of the restored data directory that holds a scratch copy of the state, on which
+/// later commands are replayed.
 const SCRATCH: &str = "look-ahead";
 
 /// Actions that a restore leaves out.
@@ -22,8 +23,8 @@ const SCRATCH: &str = "look-ahead";
 pub struct LaterActions {
     /// Those that took effect, oldest first.
     pub done: Vec<Action>,
-    /// The actions that come after the point that replay can reach. They were requested, but may have
-    /// been refused.
+    /// The actions that replay cannot reach, as after a gap in the archive. They were requested, but it
+    /// is unknown whether they took effect.
     pub asked: Vec<Action>,
     /// Errors of unreadable files, which may hide more actions.
     pub unreadable: Vec<Error>,

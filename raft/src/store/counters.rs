@@ -5,7 +5,7 @@ use prometheus_client::metrics::counter::Counter;
 use crate::store::stages::Stages;
 use firstcome_storage::metrics::DurationHistogram;
 
-/// One number per event; nothing reads them but [`crate::monitor::metrics`].
+/// A counter for each kind of event on this node. Only [`crate::monitor::metrics`] reads them.
 #[derive(Default)]
 pub(crate) struct Counters {
     pub(crate) proposed: Counter,

@@ -65,7 +65,8 @@ impl History {
         self.first_conflict([id]).is_some() || self.starts().iter().any(|it| replaces(it, &id))
     }
 
-    /// Records that the rule of the entry at `index` has failed, and that it changed nothing.
+    /// Records that the command at `index` was skipped, and so changed nothing, because its rule
+    /// panicked.
     pub(crate) fn set_skipped(&self, index: u64) {
         self.0.lock().last_skipped = Some(index);
     }

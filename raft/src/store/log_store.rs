@@ -102,7 +102,8 @@ impl LogStore {
         if self.log.is_cached(start) { read() } else { block_in_place(read) }
     }
 
-    /// Decodes the entries of a read. An error of either is fatal.
+    /// Decodes the entries that were read from the log. A read error or a decoding error is fatal to the
+    /// node.
     fn decoded(&self, read: Result<Vec<Entry>, Error>) -> io::Result<Vec<entry::Entry>> {
         let read = read.inspect_err(|error| self.fatal.set_storage(error));
         let read = read.map_err(io::Error::other)?;
@@ -208,7 +209,8 @@ impl RaftLogStorage<TypeConfig> for LogStore {
     async fn purge(&mut self, upto: types::LogId) -> io::Result<()> {
         let bytes = Bytes::from(codec::encode(&stored::LogId::from(&upto)));
         let mark = Mark { index: upto.index, bytes };
-        // Not awaited: a purge takes small steps, and a crash in between only keeps more entries.
+        // Do not wait for the purge. It proceeds in small steps, and a crash in between only leaves more
+        // entries in the log.
         self.log.purge(mark, Box::new(|_| ()));
         Ok(())
     }

@@ -18,11 +18,12 @@ use firstcome_storage::metrics::DurationHistogram;
 use parking_lot::Mutex;
 use prometheus_client::metrics::family::Family;
 
-/// Batches in the log that are not applied yet. A node that catches up may have more, and measures
-/// only these.
+/// The most batches whose latency is tracked between being logged and being applied. A node that is
+/// catching up may have more, which are not measured.
 const BATCHES_MAX: usize = 1024;
 
-/// The stages of the commands on one node.
+/// Latency histograms for the stages that commands pass through on this node: queued, logged, committed
+/// and applied.
 pub(crate) struct Stages {
     pub(crate) all: Family<[(&'static str, &'static str); 1], DurationHistogram>,
     queued: DurationHistogram,

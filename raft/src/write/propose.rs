@@ -86,7 +86,8 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
             _ => {}
         })?;
     core.counters.decisions.observe(began.elapsed());
-    // Keep the key in flight for `EARLY_AGE_MAX`. After that, any early answer is sure to see its receipt.
+    // Keep the idempotency key marked as in flight for another `EARLY_AGE_MAX`. After that, any answer
+    // from local state is sure to see the command's stored outcome.
     if let Some(guard) = &mut guard {
         guard.decided(EARLY_AGE_MAX);
     }
@@ -97,7 +98,8 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
     Ok(Reply { outcome, decided: decision.decided, replayed: decision.replayed, early: false })
 }
 
-/// Which outcomes a caller takes as an early answer.
+/// A predicate that selects which outcomes a caller accepts as an early answer, one given from local
+/// state without a log entry.
 pub(crate) type Wanted = fn(&Outcome) -> bool;
 
 /// Answers a command from local rows, as [`propose`] would, without writing to the log. `None` if
@@ -273,7 +275,8 @@ async fn append(
     answer: impl FnOnce(Result<Decided, PeerError>) + Send + 'static,
 ) {
     if core.awaits_first_level.load(Ordering::Acquire) {
-        // Callers try again until their deadline.
+        // The new cluster is still raising its feature level. Answer `NotLeader`, which callers retry
+        // until their deadline.
         return answer(Err(PeerError::NotLeader));
     }
     if core.leadership.is_leader() && core.outage.is_unreported() {
@@ -357,8 +360,8 @@ async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option
     let is_fresh =
         armed(Bug::EarlyRefusalTooOld) || known_at.is_some_and(|at| at.elapsed() < EARLY_AGE_MAX);
     if !is_fresh || matches!(found.0, EarlyAnswer::FromCurrent(_)) {
-        // The read index is requested after the command has arrived. So the next answer is linearizable,
-        // however long a busy node takes to get to it.
+        // This read index is requested after the command arrived, so the answer computed next is
+        // linearizable, however long a busy node takes to compute it.
         crate::read_index::linearize(core).await.ok()?;
         found = answer()?;
     }

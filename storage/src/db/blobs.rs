@@ -55,7 +55,7 @@ pub(crate) fn name(table: TableId, key: &[u8], row: &[u8]) -> Bytes {
 /// The blob file of a directory, whether or not it exists yet.
 pub(crate) struct BlobFile {
     pub(crate) path: PathBuf,
-    /// Held during each write.
+    /// The open database, if the file exists. The lock is held during each write.
     db: Mutex<Option<Database>>,
     /// Whether there may be blobs that the state no longer refers to, and that should be deleted.
     wants_sweep: AtomicBool,
@@ -263,7 +263,8 @@ fn names_in(state: &Database) -> Result<BTreeSet<Vec<u8>>, redb::Error> {
 
 /// The blobs at one instant.
 pub(crate) struct BlobReader {
-    /// Declared before the file: a transaction must not outlive it.
+    /// This field is declared before `file` so that it is dropped first, because a transaction must not
+    /// outlive its database file.
     blobs: Option<ReadRows>,
     file: Arc<BlobFile>,
 }

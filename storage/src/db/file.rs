@@ -17,14 +17,15 @@ use crate::db::panics;
 use crate::disk::DiskFile;
 use crate::error::Error;
 
-/// Every table has bytes for keys and values: the codec and the key builders give them a form.
+/// The definition of a redb table. All tables store keys and values as raw bytes, which the key builders
+/// and the codec interpret.
 pub(crate) type Definition = redb::TableDefinition<'static, &'static [u8], &'static [u8]>;
 
-/// A table that says whose file this is.
+/// The table that records which cluster and node the file belongs to.
 pub(crate) const IDENTITY: Definition = Definition::new("identity");
 const IDENTITY_KEY: &[u8] = b"identity";
 
-/// What a redb file says about itself.
+/// The format, cluster and node that a redb file belongs to, as stored in its identity table.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct FileIdentity {
     /// Format of the directory.

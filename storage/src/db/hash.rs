@@ -1,4 +1,5 @@
-//! The hash of a row: a term of the state hash, and part of the name of a blob.
+//! The hash of a row. These hashes are summed to form the state hash, and one is part of each blob's
+//! name.
 
 use firstcome_domain::kernel::row::TableId;
 use xxhash_rust::xxh3::xxh3_128;

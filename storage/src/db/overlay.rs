@@ -15,12 +15,13 @@ const BLOCK_BYTES: u64 = 4096;
 #[derive(Debug)]
 struct Layer {
     len: u64,
-    /// Bytes below this offset still come from the file; truncating lowers it for good.
+    /// The offset below which unwritten bytes are read from the underlying file. Truncating lowers it,
+    /// and growing the file does not raise it again.
     below: u64,
     blocks: BTreeMap<u64, Vec<u8>>,
 }
 
-/// The file below, and what was written over it.
+/// A read-only file, with an in-memory layer that holds the writes made to it.
 #[derive(Debug)]
 pub(crate) struct Overlay {
     file: Arc<dyn DiskFile>,

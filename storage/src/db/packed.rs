@@ -14,7 +14,7 @@ use firstcome_domain::kernel::key::Key;
 
 use crate::db::table::Table;
 
-/// Keys in one row of the file at most: a page holds about that many.
+/// The most index keys that are packed into one stored row. A page holds about that many.
 const ROW_KEYS_MAX: usize = 128;
 
 /// Groups ascending index keys that share their first `term_bytes` bytes into stored rows of at

@@ -8,7 +8,7 @@ use std::ops::Range;
 
 use xxhash_rust::xxh3::xxh3_128;
 
-/// The header with both commit slots.
+/// The size of redb's file header, including both commit slots.
 pub(super) const HEADER_BYTES: usize = 320;
 
 const FORMAT_VERSION: u8 = 3;
@@ -18,7 +18,7 @@ const TWO_PHASE_FLAG: u8 = 4;
 const LEAF: u8 = 1;
 const BRANCH: u8 = 2;
 
-/// A page as its parent describes it.
+/// A reference to a B-tree page, with the checksum that its parent stores for it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) struct Page {
     number: u64,

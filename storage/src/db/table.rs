@@ -23,9 +23,9 @@ pub(crate) struct Table {
 /// What a table holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Kind {
-    /// Rows.
+    /// Primary rows, which commands write.
     Rows,
-    /// Keys derived from rows.
+    /// Index keys, which are derived from primary rows.
     Index(IndexKind),
 }
 

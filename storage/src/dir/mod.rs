@@ -56,20 +56,22 @@ const NODE_JSON_NEW: &str = "node.json.new";
 const CHECKSUM: &str = "checksum";
 const LOCK: &str = "LOCK";
 const CREATING: &str = "CREATING";
-/// In the root of a fresh ext4 volume. A directory with only this counts as empty.
+/// The directory that a fresh ext4 volume has at its root. A data directory that contains only this
+/// counts as empty.
 const LOST_FOUND: &str = "lost+found";
 pub(crate) const STATE_FILE: &str = "state.redb";
-/// A snapshot being received is `state.new.N.redb`: each receiver has a file of its own, so that
-/// one that was given up can never touch the file of another.
+/// The name prefix of `state.new.N.redb`, the file for a snapshot that is being received. Each transfer
+/// has its own file, so that an abandoned one can never touch another's.
 const STATE_NEW_PREFIX: &str = "state.new.";
 pub(crate) const INDEX_FILE: &str = "live-indexes";
 pub(crate) const INDEX_FILE_NEW: &str = "live-indexes.new";
-/// Release 0.1.0 marks a clean stop with this file, and would trust a stale one.
+/// The marker file with which release 0.1.0 records a clean shutdown. That release would trust the
+/// marker even if it were out of date.
 const CLOSED: &str = "CLOSED";
 pub(crate) const BLOBS_FILE: &str = "blobs.redb";
 pub(crate) const BLOBS_FILE_NEW: &str = "blobs.redb.new";
 
-/// Only identity rows are read through this cache: 1 MiB.
+/// The page cache size for checking a database's identity: 1 MiB, because only the identity row is read.
 const CHECK_CACHE_BYTES: usize = 1024 * 1024;
 
 /// The identity of the node that owns a data directory, as stored in `node.json`.
@@ -110,8 +112,8 @@ pub enum IdentityState {
     Diverged,
 }
 
-/// What the log, the state and the directory handle share; the lock is released with the last of
-/// them.
+/// The locked data directory, shared by the log, the state and the directory handle. The lock is
+/// released when the last of them is dropped.
 #[derive(Debug)]
 pub(crate) struct LockedDir {
     pub(crate) disk: Arc<WatchedDisk>,
@@ -121,7 +123,8 @@ pub(crate) struct LockedDir {
     _lock: Box<dyn DiskLock>,
 }
 
-/// The file of one snapshot being received; removed unless it became the state file.
+/// The temporary file of a snapshot that is being received. It is deleted on drop, unless it has become
+/// the state file.
 #[derive(Debug)]
 pub(crate) struct NewState {
     locked: Arc<LockedDir>,
@@ -172,7 +175,7 @@ impl LockedDir {
 pub struct DataDir {
     locked: Arc<LockedDir>,
     identity: Identity,
-    /// The log as [`DataDir::open`] read it, until it is opened.
+    /// The log that [`DataDir::open`] loaded, kept here until `take_log` hands it out.
     log: Mutex<Option<chain::LoadedLog>>,
     check: PageCheck,
 }
@@ -392,8 +395,8 @@ pub fn take_lock(disk: &dyn Disk, path: &Path) -> Result<Box<dyn DiskLock>, Erro
         .ok_or(Error::InUse { path: file })
 }
 
-/// Creates a vacant data directory if it is missing, and marks it so that it still counts as vacant with
-/// other files in it.
+/// Creates the data directory if it is missing, and adds a marker file so that it counts as holding no
+/// node's data even if other files are put in it.
 pub fn keep_vacant(disk: &dyn Disk, path: &Path) -> Result<(), Error> {
     let mark = || {
         disk.make_dir(path)?;

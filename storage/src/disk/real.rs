@@ -24,8 +24,8 @@ pub struct RealDisk;
 #[derive(Debug)]
 struct RealFile(File);
 
-/// flock: the kernel releases it when the process ends, however it ends. The file may be absent on
-/// a read-only disk, where no node can run.
+/// A lock taken with `flock`, which the kernel releases however the process ends. The file may be absent
+/// on a read-only disk, where no node can run.
 #[derive(Debug)]
 struct RealLock {
     _file: Option<File>,

@@ -36,7 +36,7 @@ enum Call {
     SyncDir(PathBuf),
 }
 
-/// Which unsynced calls survive a crash.
+/// Selects which unsynced disk operations survive a simulated crash.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Policy {
     /// All unsynced calls survive.
@@ -130,7 +130,7 @@ struct Inner {
     image: Image,
     dirs: BTreeSet<PathBuf>,
     locked: BTreeSet<PathBuf>,
-    /// Content at the beginning of the journal; all durable.
+    /// The disk's contents before the first operation in `journal`. All of it is durable.
     origin: Image,
     journal: Vec<Call>,
     /// Whether operations are dropped from the journal once they are durable.
@@ -233,9 +233,9 @@ impl SimDisk {
         Self { inner: Arc::new(Mutex::new(next)) }
     }
 
-    /// Ensures that unsynced writes never become durable, although readers still see them: after a
-    /// failed sync, Linux may mark the written pages clean, and no later sync writes them. For a
-    /// disk that is [`SimDisk::running`].
+    /// Simulates a failed sync: unsynced writes stay visible to readers, but never become durable. Linux
+    /// may mark the written pages clean after such a failure, so that no later sync writes them. Use
+    /// this on a disk from [`SimDisk::running`].
     pub fn lose_unsynced(&self) {
         self.inner.lock().journal.retain(Call::is_of_name);
     }

@@ -30,7 +30,8 @@ use parking_lot::Mutex;
 
 use super::{Disk, DiskFile, DiskLock};
 
-/// Memory keeps pages of this size; one that was not written whole is read first.
+/// The size of the pages in which unsynced writes are buffered. A page that is only partly overwritten
+/// is read from the file first.
 const PAGE_BYTES: usize = 4096;
 /// Disks write sectors whole: a page is torn at a multiple of this.
 const SECTOR_BYTES: usize = 512;
@@ -205,7 +206,7 @@ impl Content {
             let cut = (rng.below(PAGE_BYTES / SECTOR_BYTES) * SECTOR_BYTES).min(end);
             pieces.extend([(0, cut), (cut, end)].map(|(from, to)| Some((*number, from, to))));
         }
-        // The change of length goes at a random position among the pieces.
+        // `None` stands for setting the file's length, which is shuffled in among the page writes.
         pieces.push(None);
         rng.shuffle(&mut pieces);
         for piece in pieces {
@@ -477,7 +478,8 @@ impl Disk for VolatileDisk {
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
         firstcome_fault::disk_call(File::Other)?;
         let mut names = self.names.lock();
-        // In order, so that a kill in between leaves a prefix of the changes.
+        // Apply the directory's pending changes in order, so that a kill in between leaves a prefix of
+        // them.
         while let Some(position) = names.waiting.iter().position(|change| change.is_in(path)) {
             if let Some(change) = names.waiting.get(position) {
                 self.settle(change)?;

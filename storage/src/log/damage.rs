@@ -25,7 +25,8 @@ impl Damage {
 }
 
 impl Shared {
-    /// Remembers that the frame at this place is damaged. Other kinds of error are ignored.
+    /// Records that the log frame at `offset` in `segment` is damaged. Does nothing unless `error` is a
+    /// corruption error.
     pub(super) fn record_damage(&self, segment: u64, offset: u64, error: &Error) {
         if !matches!(error, Error::Corrupt { .. }) {
             return;
@@ -73,8 +74,8 @@ impl Log {
         Some(index.last_upto(segment, u64::MAX).unwrap_or(0))
     }
 
-    /// Reads the first segment from number `from` on past the kernel's cache, and records any damage.
-    /// Returns its number and size, or `None` if there is no such segment.
+    /// Verifies the first segment whose number is at least `from`, bypassing the kernel's cache, and
+    /// records any damage. Returns its number and size, or `None` if there is no such segment.
     pub(crate) fn scrub(&self, from: u64) -> Result<Option<(u64, u64)>, Error> {
         let index = self.shared().index.lock();
         let Some(segment) = index.segments.iter().find(|it| it.number >= from).cloned() else {

@@ -79,7 +79,7 @@ struct Shared {
     queue: Mutex<Queue>,
     /// The locations of the durable entries in the segment files.
     index: Mutex<Index>,
-    /// Called when the log is poisoned.
+    /// The hook that is called when the log fails permanently.
     hook: Mutex<Option<FailureHook>>,
     /// Signalled when the log thread has work to do, or should stop.
     work: Condvar,
@@ -89,7 +89,7 @@ struct Shared {
     damage: Mutex<damage::Damage>,
 }
 
-/// Who does the writing.
+/// Which thread writes the log's queued operations to disk.
 enum Worker {
     Thread(Mutex<Option<JoinHandle<()>>>),
     /// The calling thread: deterministic, for simulation and crash tests.
@@ -189,8 +189,8 @@ impl Log {
         Ok((shared, writer))
     }
 
-    /// Sets the hook that is called when the log is poisoned; it is called at once if it already
-    /// is.
+    /// Sets the hook that is called when the log fails permanently. If it has already failed, the hook
+    /// is called at once.
     pub fn on_failure(&self, hook: FailureHook) {
         let shared = self.shared();
         let mut slot = shared.hook.lock();
@@ -200,8 +200,8 @@ impl Log {
         *slot = Some(hook);
     }
 
-    /// Returns what tells whether this log's directory has lost a file. Nothing that is written after
-    /// such a loss may be acknowledged.
+    /// Returns a detector for files that were deleted, replaced or truncated in this log's directory.
+    /// Nothing that is written after such a loss may be acknowledged.
     pub fn loss_detector(&self) -> LossDetector {
         LossDetector(Arc::clone(&self.shared().locked.disk))
     }

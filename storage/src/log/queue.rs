@@ -41,7 +41,8 @@ impl Op {
     }
 }
 
-/// An entry of this size is a chunk of a picture, or something equally rare.
+/// The size from which a log entry counts as large. Only chunks of pictures and similarly rare entries
+/// are this big.
 const LARGE_ENTRY_BYTES: usize = 32 << 10;
 
 /// Returns the bytes that an entry counts against the cache limit: its size, or 16 times that for a
@@ -58,7 +59,7 @@ struct Pending {
     last: u64,
 }
 
-/// Everything behind the log's one lock.
+/// The log's in-memory state, including its write queue and its entry cache, all protected by one lock.
 pub(super) struct Queue {
     pub(super) ops: VecDeque<Op>,
     /// Number of ops ever queued, and of those that are durable.

@@ -89,7 +89,8 @@ impl Writer {
         };
         shared.settled.notify_all();
         reach(Point::FlushCallback);
-        // Only now does Raft learn that the entries are stored. It acknowledges them on that basis.
+        // Run the callbacks only now, because they tell Raft that the entries are stored, and it then
+        // acknowledges them.
         for (done, _) in done {
             done(error.as_ref().map_or(Ok(()), |error| Err(crate::error::same_io_error(error))));
         }

@@ -17,7 +17,8 @@ use parking_lot::RwLock;
 use super::cached_rows::{CachedRow, Entries};
 use super::memtable::RowKey;
 
-/// Room for more than 100 000 buyers. Those who signed in or renewed longest ago leave first.
+/// The cache's memory limit, enough for more than 100 000 buyers. Those who signed in or renewed their
+/// session longest ago are evicted first.
 const BYTES_MAX: usize = 256 * 1024 * 1024;
 
 /// The cached sessions, users and default addresses of signed-in buyers. A default address, or the

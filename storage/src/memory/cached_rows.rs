@@ -76,8 +76,8 @@ impl Entries {
     }
 }
 
-/// Makes hashers with seeds that nobody outside this process knows: customers choose the keys that
-/// are looked up here.
+/// Builds hashers with secret, per-process seeds, because customers choose the keys that are looked up
+/// in the cache and could otherwise force collisions.
 struct KeyHashBuilder {
     seed: u64,
     factor: u64,
@@ -98,8 +98,9 @@ impl BuildHasher for KeyHashBuilder {
     }
 }
 
-/// Hashes keys of a few dozen bytes faster than the standard hasher would. Both halves of each
-/// product count, so without the seeds nobody knows which keys collide.
+/// A hasher that is faster than the standard one for keys of a few dozen bytes. It uses both the high
+/// and the low half of each multiplication's result, so collisions cannot be predicted without the
+/// seeds.
 struct KeyHasher {
     state: u64,
     factor: u64,

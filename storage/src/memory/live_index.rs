@@ -138,11 +138,11 @@ impl LiveIndex {
     }
 }
 
-/// A walk over the keys of an index between two bounds, as a reader at some revision sees them.
+/// A cursor over the keys of an in-memory index between two bounds, as of a reader's revision.
 ///
-/// Each step looks at a bounded number of undo records and keys under the lock. Undo records later
-/// than the reader are read first, and each only once: a key that none of them mentions is
-/// unchanged since the reader began.
+/// Each step examines a bounded number of undo records and keys under the lock. It first reads the undo
+/// records that are newer than that revision, each only once. A key that none of them mentions has not
+/// changed since the reader began.
 pub(crate) struct IndexCursor {
     table: TableId,
     low: Bound<Key>,

@@ -40,7 +40,7 @@ struct Version {
     slot: Slot,
 }
 
-/// A row: its newest version, and earlier ones that are still asked for, oldest first.
+/// A row's newest version, and the earlier versions that open readers may still need, oldest first.
 #[derive(Debug)]
 struct Row {
     newest: Version,

@@ -31,7 +31,8 @@ impl<K: Ord + Copy, V> SortedMap<K, V> {
     /// Returns the position of the first entry whose key does not satisfy `is_before`, or the end
     /// if all do.
     fn position(&self, is_before: impl Fn(&K) -> bool) -> Position {
-        // Keys that roughly ascend are at the end, or in the last leaf.
+        // Check the end and the last leaf before a binary search, because keys mostly arrive in
+        // ascending order.
         let leaf = match self.fences.as_slice() {
             [] => return Position(0, 0),
             [.., last] if is_before(last) => return Position(self.leaves.len(), 0),

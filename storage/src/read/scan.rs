@@ -176,7 +176,8 @@ impl Layers {
         value.map(|value| RowBytes::stored(&self.base.blobs, table, key, value)).transpose()
     }
 
-    /// All live rows between the bounds, in order, as a reader at `revision` sees them.
+    /// Starts a scan over the rows between the bounds, in order, as of `revision`. Deleted rows are
+    /// skipped.
     pub(crate) fn scan(
         &self,
         table: Table,

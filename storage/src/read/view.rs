@@ -149,7 +149,8 @@ impl RowReader<'_> {
     }
 }
 
-/// Hashes of the rows that a decision read. Writing its changes needs the hashes of the old rows.
+/// The hashes of the rows that a command read. When its changes are written, the hashes of the old rows
+/// are needed to update the state hash.
 #[derive(Default)]
 pub(crate) struct ReadSet(Vec<(TableId, Key, u128)>);
 

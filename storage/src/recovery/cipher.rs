@@ -22,7 +22,7 @@ pub trait Cipher: Debug + Send + Sync {
 pub struct Place<'a> {
     /// The version of the master key.
     pub version: u32,
-    /// What identifies the file.
+    /// A string that identifies the file that the part belongs to.
     pub file: &'a str,
     /// The number of the part within its file, counted from 0.
     pub part: u64,

@@ -61,7 +61,7 @@ pub(crate) struct Tail {
     segment: Arc<Segment>,
     /// The offset at which the next frame begins.
     at: u64,
-    /// Up to here the file holds zeros, synced.
+    /// The offset up to which the file has been pre-filled with zeros and synced.
     reserved: u64,
     /// The number of the next frame.
     frame: u64,
@@ -75,8 +75,8 @@ impl Tail {
         let segment = Arc::clone(&self.segment);
         let at = self.at;
         let end = at + frame.size();
-        // Also grows if the frame fills the file exactly. Otherwise only the next frame would
-        // record the new length, and a truncation at this point would go unnoticed.
+        // Grow the file even if the frame fits exactly. Otherwise the new length would be recorded only
+        // by the next frame, and a truncation at the end of this one would go unnoticed.
         if end >= self.reserved {
             let growth = self.reserved.clamp(GROWTH_MIN, GROWTH_MAX);
             let reserved =
@@ -233,10 +233,10 @@ impl LoadedLog {
             let dir = path.parent().unwrap_or(Path::new(""));
             disk.sync_dir(dir).map_err(|error| Error::io(path, error))?;
         }
-        // The previous process may have been killed before it synced its last write, or may have
-        // exited because the sync failed. Then what was read may not be on disk, and a sync alone
-        // may not put it there, so it is written again. The last write was a frame, the zeros after
-        // it, or a seal.
+        // Write the end of the log again. The previous process may have been killed before it synced its
+        // last write, or may have exited because the sync failed. What was just read may then not be on
+        // disk, and a sync alone may not put it there. That last write was a frame, the zeros after it,
+        // or the frame that seals a segment.
         self.tail.segment.zero(self.tail.at, self.len)?;
         for FramePosition { segment, at, len } in self.last_frames.iter().rev().take(2) {
             segment.write(*at, &segment.read(*at, *len)?)?;
@@ -261,7 +261,8 @@ pub(crate) fn load(disk: &dyn Disk, dir: &Path, open: Open) -> Result<LoadedLog,
     numbers.sort_unstable();
     let mut replay = Replay::default();
     let abandoned = replay.segments(disk, dir, open, &numbers)?;
-    // The first segment is deleted only after a purge, so without one its absence is damage.
+    // The first segment is deleted only after a purge. So if the log was never purged, a missing first
+    // segment is damage.
     if replay.marks.purged.is_none() && numbers.first().is_some_and(|first| *first > FIRST) {
         return Err(missing(&dir.join(name(FIRST))));
     }
@@ -429,8 +430,8 @@ impl Replay {
                     });
                 }
                 Record::Sealed => self.is_sealed = true,
-                // Entries of earlier segments are needed until they are purged or truncated, so a
-                // missing segment must show up as a gap.
+                // Add a placeholder extent for the entries in earlier segments. They are needed until
+                // they are purged or truncated, so a missing segment must show up as a gap.
                 Record::Earlier { first, count }
                     if self.index.segments.len() == 1 && self.resumes_at.is_none() =>
                 {

@@ -29,8 +29,9 @@ impl Segment {
         Ok(bytes)
     }
 
-    /// Reads the file past the kernel's cache, and returns the offset of the first damaged frame. The
-    /// frames must reach the seal, or the offset `end` in a segment that is still being written.
+    /// Verifies the segment's frames, bypassing the kernel's cache, and returns the offset of the first
+    /// damaged one. Valid frames must continue up to the one that seals the segment, or up to the offset
+    /// `end` if it is still being written.
     pub(crate) fn first_damage(&self, end: Option<u64>) -> Result<Option<u64>, Error> {
         self.file.evict(0, self.size());
         let bytes = self.read_all()?;

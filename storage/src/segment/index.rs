@@ -81,7 +81,8 @@ impl Index {
         Some(self.extents.get(count.checked_sub(1)?)?.end() - 1)
     }
 
-    /// The segment in which the first entry is.
+    /// Returns the number of the segment file that holds the log's first entry, or `None` if there are
+    /// no entries.
     pub(crate) fn first_segment(&self) -> Option<u64> {
         self.extents.front().map(|extent| extent.segment)
     }

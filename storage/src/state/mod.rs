@@ -96,7 +96,7 @@ const BACKLOG_FACTOR: usize = 4;
 pub struct Committed {
     /// Revision and the leader's time; `now` is clamped so that log time never goes back.
     pub stamp: Stamp,
-    /// `None` for Raft's own entries: only the revision moves.
+    /// The entry's command. It is `None` for Raft's own entries, which only advance the revision.
     pub command: Option<Command>,
 }
 
@@ -125,8 +125,9 @@ impl Decided {
     }
 }
 
-/// Stops the node; called once, with the error that poisoned the state. It is called under the
-/// state's locks: it must not call back, only wake the thread that ends the process.
+/// A hook that stops the node. It is called once, with the error that made the state fail permanently.
+/// It runs under the state's locks, so it must not call back into the state, only wake the thread that
+/// ends the process.
 pub use crate::error::FailureHook;
 
 /// The data that all clones of a [`State`] handle share.
@@ -154,7 +155,8 @@ pub(crate) struct Shared {
     wake: Mutex<Wake>,
     /// Signalled when the checkpoint thread has something to do.
     wanted: Condvar,
-    /// Signalled when a checkpoint has taken the active memtable, or the state is poisoned.
+    /// Signalled when a checkpoint has taken over the active memtable's rows, or the state has failed
+    /// permanently.
     taken: Condvar,
 }
 
@@ -224,8 +226,8 @@ impl State {
         let seen =
             file::catch_corruption(&path, || load_meta(&pages.peek(&*locked.disk, &path)?, &path))?;
         let blobs = BlobFile::open(&locked, &seen)?;
-        // The last process may have died right after it renamed a snapshot to this file. Peers will
-        // be told that its position is durable.
+        // Sync the directory, because the last process may have died right after renaming a snapshot to
+        // this file. Peers will be told that the file's log position is durable.
         locked.disk.sync_dir(&locked.path).map_err(|error| Error::io(&locked.path, error))?;
         let handle = locked.disk.open(&path).map_err(|error| Error::missing(&path, error))?;
         let db = pages.open(CoalescingBackend::new(handle), &path, options.cache_bytes)?;
@@ -276,8 +278,8 @@ impl State {
         self.shared().checkpointed.lock().clone()
     }
 
-    /// Sets the hook that is called when the state is poisoned; it is called at once if it already
-    /// is.
+    /// Sets the hook that is called when the state fails permanently. If it has already failed, the hook
+    /// is called at once.
     pub fn on_failure(&self, hook: FailureHook) {
         let mut failure = self.shared().failure.lock();
         if let Some(error) = &failure.error {

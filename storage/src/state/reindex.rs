@@ -149,7 +149,8 @@ fn delete_unknown(txn: &redb::WriteTransaction, path: &Path) -> Result<(), Error
     Ok(())
 }
 
-/// A max-heap of the lowest keys that come after those of the previous pass.
+/// Builds a stored index from the primary rows, and writes it in `txn`. Keeps at most `keys_max` keys in
+/// memory, so a larger index takes several passes over the rows.
 pub(crate) fn build_index(
     layers: &Layers,
     txn: &redb::WriteTransaction,
@@ -159,7 +160,7 @@ pub(crate) fn build_index(
     let nothing = Bytes::new();
     let mut last = None;
     loop {
-        // The lowest keys after those of the last pass; the greatest of them is on top.
+        // A max-heap of the lowest keys that come after those of the previous pass.
         let mut keys = BinaryHeap::new();
         let mut is_all = true;
         for rows in table::all().filter(|table| table.is_primary()) {

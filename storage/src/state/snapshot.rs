@@ -48,7 +48,8 @@ const CHUNK_BYTES: usize = 1000 * 1024;
 const HEADER: u8 = b'H';
 const ROW: u8 = b'R';
 const TRAILER: u8 = b'T';
-/// Format and sequence before the records, checksum after them.
+/// The size of a chunk's header, which holds its format and sequence number. The records follow, and
+/// then a checksum of `SUM_BYTES`.
 const HEAD_BYTES: usize = 9;
 const SUM_BYTES: usize = 8;
 
@@ -68,7 +69,8 @@ type Position = (Table, Option<Vec<u8>>);
 
 /// A snapshot going out.
 pub struct SnapshotReader {
-    /// Declared before the file: a transaction must not outlive it.
+    /// This field is declared before `_db` so that it is dropped first, because a transaction must not
+    /// outlive its database.
     txn: ReadTransaction,
     blobs: BlobReader,
     /// Keeps the file open even if another snapshot is installed meanwhile.
@@ -232,7 +234,8 @@ fn put_row(chunk: &mut Vec<u8>, table: Table, key: &[u8], value: &[u8]) {
 /// snapshot is installed.
 pub struct SnapshotWriter {
     path: PathBuf,
-    /// Declared before the database: a transaction must not outlive it.
+    /// This field is declared before the database so that it is dropped first, because a transaction
+    /// must not outlive its database.
     txn: Option<WriteTransaction>,
     db: Database,
     sequence: u64,
@@ -243,7 +246,8 @@ pub struct SnapshotWriter {
     hash: u128,
     scratch: Vec<u8>,
     blobs: BlobReceiver,
-    /// Declared last: the file goes when nothing writes to it any more.
+    /// This field is declared last, so that the temporary file is deleted only after everything that
+    /// writes to it has been dropped.
     file: NewState,
 }
 

@@ -31,7 +31,8 @@ use crate::read::scan::Layers;
 use crate::read::view::{OpenViews, Published, ReadSet, RowReader};
 use crate::state::index_file::Changes;
 
-/// Hashes remembered for comparing nodes: a few seconds at full speed, a few megabytes.
+/// How many recent state hashes are kept for comparison with other nodes. They cover a few seconds at
+/// full speed, and take a few megabytes.
 const HASHES_MAX: usize = 100_000;
 
 /// New rows are allocated together in blocks of this size, because the next checkpoint frees them all at
@@ -51,9 +52,9 @@ pub(crate) struct Applier {
     pub(crate) open: OpenViews,
     hashes: VecDeque<(Revision, u128)>,
     scratch: Vec<u8>,
-    /// The unused rest of the block that new rows are cut from.
+    /// The unused remainder of the memory block from which new rows are allocated.
     arena: BytesMut,
-    /// Empty between entries; kept to reuse its capacity.
+    /// A buffer for one log entry's writes. It is empty between entries, and kept to reuse its capacity.
     writes: Writes,
 }
 
@@ -216,8 +217,8 @@ impl Applier {
     fn encode(&mut self, row: &AnyRow, level: Level, is_new: bool) -> Bytes {
         self.scratch.clear();
         row.visit(Encode(level, &mut self.scratch));
-        // Only small new rows share a block. An updated row may change again at once, and would
-        // leave a hole each time.
+        // Allocate only small new rows from the shared memory block. An updated row may change again
+        // soon, and would leave a hole in the block each time.
         if !is_new || self.scratch.len() > ARENA_BYTES / 8 {
             return Bytes::copy_from_slice(&self.scratch);
         }
@@ -232,8 +233,8 @@ impl Applier {
         if let Some(hash) = read_set.hash(table, key) {
             return Ok(hash);
         }
-        // Read the row again to hash it. This happens when retention removes rows, which it finds
-        // through a list that records no hashes.
+        // The row's hash was not recorded, so read the row to hash it. This happens when expired rows
+        // are deleted, because they are found by a scan that records no hashes.
         let found = self.layers.get(table, key, NEWEST)?.ok_or_else(|| {
             Error::Invariant(format!("a change names row {key:?} of table {}", table.0))
         })?;

@@ -35,7 +35,7 @@ pub(super) enum Origin {
     Mapped,
 }
 
-/// Reads the cells of one file. Each function gives `None` for a cell that is empty or wrong.
+/// Parses the cells of one import file. Its methods return `None` for an empty or invalid cell.
 pub(super) struct Reader<'a> {
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
@@ -153,7 +153,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Returns an entry with only the stock of a line, or the reason why that cannot be read.
+    /// Parses the line's stock cell into an otherwise empty `Entry`. If the cell is invalid, the entry
+    /// holds the error in `stock_fault` instead.
     pub(super) fn stock(&self, line: &Line) -> Entry {
         match self.units(line) {
             Ok(stock) => Entry { stock, ..Entry::default() },

@@ -1,4 +1,5 @@
-//! How an entry differs from the product that it names, and the product after the import.
+//! Compares an imported line with the stored product that it refers to, and computes the updated
+//! product.
 
 use firstcome_api_types::product_flag::{PRODUCT_FLAGS, ProductFlag};
 use firstcome_domain::command::ProductUpdate;
@@ -12,10 +13,10 @@ use super::entry::Entry;
 /// The fields that a variant does not inherit.
 const OWN_FIELDS: [&str; 3] = ["price", "sku", "options"];
 
-/// The update that makes a product match an entry, apart from stock and status.
+/// The update that makes a stored product match an imported line, apart from stock and status.
 pub(super) struct Changes {
     pub(super) update: ProductUpdate,
-    /// The columns that it changes.
+    /// The names of the columns whose values the update changes.
     pub(super) columns: Vec<&'static str>,
     /// Whether a variant's entry differs in an inherited field. The update leaves such fields out.
     pub(super) differs_from_parent: bool,

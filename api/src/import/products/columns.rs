@@ -112,7 +112,8 @@ macro_rules! layout {
 }
 
 pub(super) const BY_NAME: Layout = layout!([NAME, PRICE], [ID, SKU]);
-/// A file of updates needs only the columns that change.
+/// The layout of a file that updates products by id. Apart from the id, it needs only the columns that
+/// change.
 pub(super) const BY_ID: Layout = layout!([ID], [NAME, PRICE, SKU]);
 pub(super) const BY_SKU: Layout = layout!([SKU], [NAME, PRICE, ID]);
 

@@ -15,7 +15,7 @@ use super::entry::Family;
 use super::visibility;
 use crate::request::sheet::{Line, Table};
 
-/// What a title says about its column.
+/// What an unrecognised column is probably about, judging by its title.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Topic {
     Hides,

@@ -1,4 +1,4 @@
-//! What a file says about a product, whatever its format.
+//! A product or variant as parsed from an import file, independent of the file's format.
 
 use std::collections::BTreeMap;
 
@@ -15,11 +15,12 @@ use crate::request::fields::Fields;
 use crate::request::sheet;
 use crate::series::key_of;
 
-/// A product or a variant. `None` means the default for a new one, and no change for an existing one.
+/// A product or variant as parsed from an import file. A field that is `None` gets its default in a new
+/// product, and stays unchanged in an existing one.
 #[derive(Clone, Default)]
 pub(super) struct Entry {
     pub(super) line: usize,
-    /// An error was reported for one of its cells.
+    /// Whether an error was reported for any cell of this product's line.
     pub(super) is_wrong: bool,
     pub(super) id: Option<ProductId>,
     pub(super) sku: Option<String>,
@@ -28,7 +29,8 @@ pub(super) struct Entry {
     pub(super) image_url: Option<String>,
     pub(super) price: Option<Money>,
     pub(super) stock: Option<u64>,
-    /// Another shop's export has no stock count for it, so a new product gets no units.
+    /// Whether the line comes from another shop's export and has no stock count. A new product then gets
+    /// no units.
     pub(super) is_stock_unknown: bool,
     /// Why the stock cell cannot be parsed. That is an error only for a new product, because an import
     /// never changes the stock of an existing one.

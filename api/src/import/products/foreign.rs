@@ -52,8 +52,8 @@ impl Reader<'_> {
         text
     }
 
-    /// Cleans and shortens an option from another shop's file. A long option loses its middle, and
-    /// gets a number if it would then equal another.
+    /// Cleans and shortens a variant option's text from another shop's file. A long text is cut in the
+    /// middle, and gets a numeric suffix if the result would equal another shortened text.
     pub(super) fn fitted_option(&mut self, line: &Line, text: &str) -> String {
         let text = self.fitted(line, text, usize::MAX, false);
         let chars: Vec<char> = text.chars().collect();
@@ -106,8 +106,9 @@ impl Reader<'_> {
         }
     }
 
-    /// Returns an entry with only the stock of a line from another shop's export. Negative, missing
-    /// or untracked stock is marked as unknown. Any other number that cannot be read is a fault.
+    /// Parses the stock cell of a line from another shop's export into an otherwise empty `Entry`.
+    /// Negative, missing or untracked stock is marked as unknown. Any other unreadable number sets
+    /// `stock_fault`.
     pub(super) fn foreign_stock(&mut self, line: &Line) -> Entry {
         let cell = line.cell("stock");
         let is_negative =

@@ -20,7 +20,7 @@ use super::changes;
 use super::entry::{Entry, Family};
 use crate::request::fields::Fields;
 
-/// Products that are read at a time.
+/// The number of products read per page while scanning the catalogue.
 const PAGE_ROWS: usize = 200;
 /// The maximum number of stored products with the same name that a line is compared with, which keeps
 /// the work linear.
@@ -34,7 +34,7 @@ pub(super) enum SameName {
     Create,
 }
 
-/// The product that a family refers to.
+/// The result of matching an imported product and its variants against the stored products.
 pub(super) enum Target {
     /// A product to create, with this id.
     New(ProductId),
@@ -102,7 +102,7 @@ pub(super) fn targets(
     targets
 }
 
-/// The product that has the id of an entry, or else its SKU.
+/// Returns the stored product with the imported entry's id, or else the one with its SKU.
 pub(super) fn product_of(rows: &ReadView, entry: &Entry) -> Option<Arc<Product>> {
     entry.id.and_then(|id| rows.get(id)).or_else(|| rows.get(owner_of(rows, entry.sku.as_ref()?)?))
 }

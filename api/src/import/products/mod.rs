@@ -127,8 +127,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
             unread::columns(&table).for_each(|column| report.note_values(column));
         }
         drop(table);
-        // Report unreadable stock on lines that already have errors. Those lines never reach the
-        // planner, so it stays unknown whether they are new products, which need stock.
+        // Report unreadable stock cells now for lines that already have other errors. Stock is normally
+        // checked later and only for new products, but these lines are dropped before that check.
         for entry in families.iter().flat_map(Family::entries) {
             if entry.is_wrong {
                 entry.require_stock(&mut fields);

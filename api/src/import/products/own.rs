@@ -19,7 +19,7 @@ use super::entry::{Entry, Family};
 use super::{html, sums};
 use crate::request::sheet::{Line, MAPPING_HINT, Table};
 
-/// The columns of a product's optional values.
+/// The columns of the product fields that are optional.
 const REMOVABLE: [&str; 6] =
     ["cancel_until", "description", "image_url", "ships_from", "sku", "tax_basis_points"];
 

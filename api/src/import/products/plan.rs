@@ -37,10 +37,13 @@ pub(super) fn rounds(
 }
 
 /// Adds to `planner` the commands that create or update one product and its variants, and decides
-/// whether the product is a draft. For `Target::Repeated`, edits made since the earlier import are
-/// kept, and so they are if staff repeat the same lines to publish them. Sale prices that may have
-/// ended do not replace an existing product's prices, unless the same lines created it. Plans
-/// nothing if the target is unclear, or if the variants refer to a parent that does not exist,
+/// whether the product is a draft.
+///
+/// Edits made since an earlier import are kept for `Target::Repeated`, and also when staff import the
+/// same lines again to publish them. Sale prices that may have ended do not replace an existing
+/// product's prices, unless the same lines created it.
+///
+/// Plans nothing if the target is unclear, or if the variants refer to a parent that does not exist,
 /// which is reported as an error.
 fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: Publish) {
     for entry in family.entries() {

@@ -28,9 +28,9 @@ pub(super) struct Planner<'a> {
     /// The file line that uses each product id, and each SKU, for detecting duplicates.
     ids: BTreeMap<ProductId, usize>,
     skus: BTreeMap<String, usize>,
-    /// The parents that the file changes, as they will be.
+    /// The parent products that the file changes, in their state after the import.
     planned: BTreeMap<ProductId, Arc<Product>>,
-    /// The commands of the current family.
+    /// The commands planned so far for the current product and its variants.
     steps: Vec<Work>,
 }
 

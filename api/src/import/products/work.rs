@@ -25,7 +25,7 @@ const ATTEMPTS_MAX: usize = 5;
 /// One command for a product.
 pub(super) struct Work {
     pub(super) summary: ImportedLine,
-    /// The feature level that it needs.
+    /// The lowest cluster feature level that supports this command.
     pub(super) since: Level,
     pub(super) task: Task,
 }

@@ -83,7 +83,8 @@ fn usual_currency(rows: &ReadView) -> Option<Currency> {
     rows.shop().profile.currency.or_else(|| Some(newest()?.currency))
 }
 
-/// Records the confirmed lines. Those of one order go one after the other.
+/// Records the confirmed statement lines as bank transfers. Lines for the same order are recorded
+/// sequentially.
 async fn record_all(call: &Call, lines: &mut [Line]) -> Result<(), Problem> {
     let mut by_order: BTreeMap<_, Vec<&mut Line>> = BTreeMap::new();
     for line in lines {

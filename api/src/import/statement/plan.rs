@@ -57,7 +57,7 @@ const TEXT_CHARS_MAX: usize = 600;
 /// An incoming transfer in a bank statement.
 pub(super) struct Line {
     pub(super) body: StatementLineBody,
-    /// Present if the line is to be recorded.
+    /// The command that records this transfer, or `None` if it is not to be recorded.
     pub(super) command: Option<StatementRecord>,
 }
 
@@ -146,8 +146,8 @@ impl<'r> Planner<'r> {
         for credit in credits {
             let words = format!("{} {}", credit.payer, credit.text);
             let words: String = words.chars().take(2 * TEXT_CHARS_MAX).collect();
-            // The text hashed for `line` has no colon, so its digest never
-            // equals the `from:` digest in `gist`.
+            // The text hashed for `line` has no colon, so the `from:` prefix keeps the `gist` digest
+            // from ever equalling the `line` digest.
             let named = numbers::named(self.rows, &words).pop_first();
             let source = named.map_or_else(|| letters_of(&credit.payer), |order| order.to_string());
             let gist = if source.is_empty() {
@@ -290,8 +290,9 @@ impl<'r> Planner<'r> {
         latest_order(self.rows, id).ok_or(if is_known { "archived" } else { "no_such_order" })
     }
 
-    /// Returns the end of a day in the shop's time zone, or the present if that is earlier. So money never
-    /// seems to arrive before an order of the same day.
+    /// Returns the arrival time of a transfer dated `day`: the end of that day in the shop's time zone,
+    /// or now if that is earlier. A transfer thus never predates an order placed on the same day. Fails
+    /// if the day is too far in the past or future.
     fn arrival(&self, day: Date) -> Result<Millis, &'static str> {
         let end_in_utc = day.start().plus(DAY_MS - 1);
         let instant = Timestamp::from_millisecond(end_in_utc.get()).unwrap_or_default();
@@ -307,8 +308,9 @@ impl<'r> Planner<'r> {
     }
 
     /// Reserves an order for a statement line. Fails if an earlier line of this file is for the same
-    /// order, because each line was validated without the other. Only assigned partial payments and
-    /// money to be paid back can share an order, and an equal amount must be marked as a repeat.
+    /// order, because the two lines were validated independently. The exceptions are partial payments
+    /// assigned by staff and money to be paid back, where a second line with the same amount must be
+    /// marked as a repeat.
     fn claim(&mut self, command: &StatementRecord) -> Result<(), &'static str> {
         let can_share = |purpose: &Purpose| matches!(purpose, Purpose::Pay | Purpose::PayBack);
         let claims = self.claims.entry(command.order).or_default();

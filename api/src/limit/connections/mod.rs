@@ -29,17 +29,17 @@ use crate::limit::turns::Turns;
 
 /// Slots beyond the limit, for health checks and metrics.
 pub(crate) const SPARE_SLOTS: usize = 64;
-/// The most evicted connections that may still be closing while a busy node accepts new ones. Each of them
-/// holds a file, which storage might need.
+/// The maximum number of evicted connections that may still be closing while a busy node accepts new
+/// ones. Each holds a file descriptor, which storage might need.
 const CLOSING_MAX: usize = 512;
 /// How often a busy node checks whether it has room again.
 const ROOM_PAUSE: Duration = Duration::from_millis(2);
 /// How long a node counts as full after a connection found no slot. The current count alone is
 /// unreliable, because slots are freed and taken all the time.
 const FULL_TIME: Duration = Duration::from_secs(1);
-/// Paces the polling clients that had to disconnect: in each such period, as many may reconnect as the
-/// node has connection slots. A TLS handshake costs as much as twelve polls, so these clients then cost
-/// about as much as those that stay connected.
+/// The period over which polling clients that had to disconnect are spread out: in each period, one may
+/// reconnect per connection slot of the node. A TLS handshake costs as much as twelve polls, so at this
+/// rate they cost about as much as clients that stay connected.
 const RECONNECT_PERIOD: Duration = Duration::from_mins(5);
 /// The longest poll interval for a client that does not keep its connection open.
 const RECONNECT_WAIT_MAX: Duration = Duration::from_mins(10);
@@ -275,7 +275,7 @@ pub(crate) struct Slot {
     pub(crate) scope: Scope,
     address: Option<IpAddr>,
     eviction: Arc<Notify>,
-    /// `None` once the slot is known to be evicted.
+    /// Whether the connection is busy, idle or stalled. `None` once it is known to be evicted.
     activity: Option<Activity>,
     /// The connection's key in the list of evictable connections, while it is idle or stalled.
     number: Option<u64>,

@@ -33,7 +33,7 @@ pub(super) enum Inactivity {
 pub(super) struct Evictable {
     pub(super) why: Inactivity,
     pub(super) since: Instant,
-    /// `None` for a client that is exempt from limits.
+    /// The client's IP address, or `None` if the client is exempt from limits.
     pub(super) address: Option<IpAddr>,
     pub(super) eviction: Arc<Notify>,
 }

@@ -123,8 +123,8 @@ impl Call {
         Ok(key)
     }
 
-    /// Returns the data key of a user whom this request creates. It is the key that has already sealed
-    /// some of their data in this request, or else a new one.
+    /// Returns the encryption key for the personal data of a user whom this request creates. Reuses the
+    /// key if this request has already encrypted data for them, and otherwise creates one.
     pub(crate) fn key_of_newcomer(&self, id: UserId) -> Result<DataKey, Problem> {
         let data_key =
             self.newcomer.lock().as_ref().filter(|it| it.id == id).map(|it| it.data_key.clone());

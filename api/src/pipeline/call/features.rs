@@ -25,7 +25,8 @@ impl Call {
         let operation = self.route.operation;
         let node = &self.app.node;
         let missing = || operation.missing_feature(node.level(), &is_used);
-        // The feature level only rises, so a stale read can only cause a false refusal. Catch up only then.
+        // The feature level only rises, so a stale local read can wrongly refuse but never wrongly
+        // allow. Catch up with the cluster only if a feature seems to be missing.
         if operation.features.is_empty() || missing().is_none() {
             return Ok(());
         }

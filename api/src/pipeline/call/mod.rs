@@ -50,14 +50,14 @@ pub(crate) struct Call {
     pub(crate) address: Option<ClientAddress>,
     /// The id in the path; empty if the route has none.
     pub(crate) path_id: String,
-    /// The second id in the path, of something that belongs to the first.
+    /// The second id in the path, which names a sub-resource of the first.
     pub(crate) inner_id: String,
     pub(crate) headers: HeaderMap,
     pub(crate) query: Query,
     pub(crate) body: Bytes,
     pub(crate) key: Option<String>,
-    /// Whether the request comes from a page of this node, which accepts a typed object instead of
-    /// JSON.
+    /// Whether the caller is one of this node's own web pages, which can take the response as a Rust
+    /// value instead of JSON.
     pub(crate) accepts_typed: bool,
     /// Whether the method is `HEAD`, so that the response will have no body.
     pub(crate) is_head: bool,
@@ -108,7 +108,8 @@ impl Call {
     }
 
     pub(super) fn fingerprint_key(&self) -> Result<Mac, Problem> {
-        // The pipeline loads the keyring before a write gets here.
+        // The key should be available, because the request pipeline loads the keyring before it runs the
+        // handler of a write.
         self.app.keys.fingerprint().ok_or_else(|| Problem::new(Code::NotReady))
     }
 
@@ -131,7 +132,7 @@ impl Call {
         let Some(key) = self.key.as_deref() else { return Ok(None) };
         let mac = self.fingerprint_key()?;
         let fingerprint = self.fingerprint.get_or_init(|| {
-            // The handler did not read the body, but it is still part of the request.
+            // The handler did not parse the body, so parse it here: the fingerprint must still cover it.
             let tree = serde_json::from_slice(&self.body).unwrap_or(Json::Null);
             self.fingerprint_with(mac, &tree)
         });

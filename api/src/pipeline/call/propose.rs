@@ -1,4 +1,4 @@
-//! Proposes commands as the caller, and turns refusals into problems.
+//! Proposes commands to the cluster on behalf of the caller, and turns refusals into error responses.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -31,8 +31,8 @@ impl Call {
     /// Proposes an action to the cluster as the caller, with the request's idempotency key, and
     /// waits for the reply. A refusal is returned as an error.
     pub(crate) fn propose(&self, action: Action) -> impl Future<Output = Result<Reply, Problem>> {
-        // Outside /v1/admin everyone acts as a customer: staff reach other customers' rows only
-        // there.
+        // Outside `/v1/admin` every caller acts with the customer role, so staff can reach other
+        // customers' rows only through the admin routes.
         let role =
             if self.route.permission == Permission::Own { Role::Customer } else { Role::Admin };
         let command = self.caller().and_then(|caller| {
@@ -95,8 +95,8 @@ impl Call {
         self.decide(self.command(Actor::Anyone, None, action)).await
     }
 
-    /// Proposes one of a request's many actions, at most once per `part`: a retry gets the first
-    /// outcome.
+    /// Proposes one of the several actions that a request consists of. `part` is the action's
+    /// idempotency key, so a retry gets the first outcome.
     pub(crate) async fn propose_part(
         &self,
         part: [u8; 32],
@@ -145,8 +145,9 @@ impl Call {
         Stamp { revision: Revision::new(next), now: self.now() }
     }
 
-    /// Builds a command, with the request's pending new customer if there is one. It is boxed
-    /// because it is large, and each future that it passes through would hold a copy.
+    /// Builds a command, and attaches the data key and name of a new customer if this request has yet to
+    /// store them. The command is boxed because it is large, and each future that it passes through
+    /// would hold a copy.
     fn command(&self, actor: Actor, receipt: Option<ReceiptKey>, action: Action) -> Box<Command> {
         let newcomer = self.newcomer.lock().take();
         Box::new(Command { actor, receipt, newcomer, if_version: None, action })

@@ -51,7 +51,8 @@ impl Call {
         {
             return Ok(kept);
         }
-        // Cursors need the signing key, and this response may be cached.
+        // Refresh the keyring first: paging cursors need its signing key, and this response may be
+        // cached.
         self.app.keyring.follow()?;
         let time = ReadTime::new(now);
         let Read { value, revision } = self.read_applied(|view| build(view, &time))?;

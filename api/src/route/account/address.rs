@@ -1,7 +1,8 @@
 //! The caller's saved addresses. Another customer's address gives the same 404 as a missing one.
 //!
-//! The log carries sealed bodies only: a change of single fields opens the body on this node and
-//! proposes a new one for the version that was opened, so that no other change is lost.
+//! The log holds only whole, encrypted addresses. To change single fields, this node decrypts the
+//! address and proposes a new one on the condition that its version is unchanged, so that no concurrent
+//! change is lost.
 
 use std::time::Duration;
 
@@ -93,7 +94,8 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
         Ok(Action::AddressAdd(AddressAdd { id, body, country: call.country_of(&address) }))
     });
     let reply = reply.await?;
-    // A new customer's key is stored with the address. This node needs both to show the address.
+    // Wait until this node has applied the write: a new customer's data key is stored along with the
+    // address, and is needed to decrypt it for the response.
     let applied = call.app.node.wait_applied(reply.decided.revision, APPLY_MAX).await;
     applied.map_err(|_| Problem::outcome_unknown())?;
     let (address, answer) = answer(&call, &reply)?;

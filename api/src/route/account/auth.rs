@@ -56,7 +56,7 @@ routes! {
         key: KeyRule::Lenient, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
     } => verify;
 
-    /// Exchanges the code from the mail for a token that signs up with its address.
+    /// Exchanges the mailed code for a token with which the verified e-mail address can sign up.
     confirm_email_verification {
         key: KeyRule::Stored, status: 200, codes: &[EmailCodeInvalid],
     } => confirm;
@@ -66,8 +66,9 @@ routes! {
 
     with { tag: TAG, permission: AuthPublic, budget: Auth, key: KeyRule::Unused }
 
-    /// Opens a session. A user has at most 10; the oldest one ends. An account with a second factor
-    /// needs `code`; such a login can be repeated for 5 minutes if it has an `Idempotency-Key`.
+    /// Logs in and opens a session. A user has at most 10 sessions; a further login ends the oldest. An
+    /// account with a second factor must also send `code`; such a login can be retried for 5 minutes if
+    /// it has an `Idempotency-Key`.
     log_in {
         status: 200,
         codes: &[
@@ -76,11 +77,12 @@ routes! {
         ],
     } => log_in;
 
-    /// Renews a session. The same token gives the same successor for 5 minutes, while that is
-    /// unused (30 seconds at feature level 1); later, it ends the session.
+    /// Renews a session and returns a new refresh token. Retrying with the old token returns the same
+    /// new one for 5 minutes (30 seconds at feature level 1), as long as the new one is unused. After
+    /// that, sending the old token ends the session.
     refresh_session { budget: Session, status: 200, codes: &[TokenInvalid, TokenRevoked, SessionReuse] } => refresh;
 
-    /// Ends the session of the access token, on every node. Repeatable.
+    /// Ends the access token's session on every node. Logging out twice is not an error.
     log_out {
         budget: Session, key: KeyRule::Lenient,
         status: 204, body_optional: true, codes: &[TokenMissing, TokenInvalid, TokenExpired],

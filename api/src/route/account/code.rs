@@ -18,10 +18,11 @@ use uuid::Uuid;
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 
-/// What a code is valid for. Its MAC covers the whole scope.
+/// What a one-time code is valid for, such as its purpose and e-mail address. The code's MAC covers all
+/// of these fields.
 pub(super) struct CodeScope {
     purpose: CodePurpose,
-    /// The e-mail index under which requests for the code are counted.
+    /// The keyed hash of the e-mail address under which requests for the code are counted.
     email: EmailIndex,
     address: EmailIndex,
     context: String,

@@ -21,8 +21,8 @@ use crate::problem::{Code, Problem};
 use crate::request::fields::{Fields, refused};
 use crate::response::success::ApiResponse;
 
-/// Runs `work` under the rate limit of the e-mail address that the request names. The request is
-/// refunded if the node was too busy.
+/// Runs `work` under the rate limit of the e-mail address that the request names. If it fails because
+/// the node is too busy, the request does not count against that limit.
 pub(super) async fn limited(
     call: &Call,
     (email, device): (EmailIndex, Device),
@@ -183,7 +183,7 @@ pub(super) fn require_strong(
     fields.finish()
 }
 
-/// Seals the hash of a password.
+/// Encrypts a password hash with the user's data key.
 pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem> {
     Ok(key.seal(AccountField::Password, hash.as_bytes())?)
 }

@@ -45,9 +45,9 @@ routes! {
 
 /// Maximum number of orders in an export.
 const EXPORTED_ORDERS_MAX: usize = 1_000;
-/// An export has all sessions: this is the most that a user can have.
+/// The most sessions that a user can have, so that an export includes all of them.
 const SESSIONS_MAX: usize = SessionKind::Login.most() + SessionKind::Issued.most();
-/// Rows that are read at a time.
+/// The number of rows read at a time while building an export.
 const EXPORT_STEP: usize = 100;
 
 async fn export(call: Call) -> Result<ApiResponse, Problem> {
@@ -122,7 +122,7 @@ async fn orders_of(call: &Call, customer: UserId) -> Result<Vec<Arc<Order>>, Pro
     let filter = OrderFilter { customer: Some(customer), ..OrderFilter::default() };
     let mut orders = Vec::new();
     let mut after = None;
-    // In steps, so that other requests are served in between.
+    // Read a page at a time, so that other requests are served in between.
     loop {
         let page = |rows: &ReadView| rows.orders(filter, Direction::Descending, after, EXPORT_STEP);
         let page = call.app.node.read(page)?;

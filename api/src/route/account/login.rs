@@ -62,8 +62,8 @@ async fn open(
         rehashed,
         device,
     };
-    // A missing code is refused through the log too, because only the rules know whether password
-    // attempts were throttled.
+    // Propose the login even if a required second-factor code is missing, and let the domain rules
+    // refuse it: only they know whether password attempts are throttled.
     let action = match (code, user.second_factor()) {
         (Some(typed), factor @ Some(_)) => {
             // The code is used up even if the response is lost, so a retry needs the idempotency key.

@@ -1,6 +1,8 @@
-//! Lets a client check, before it sends a token, that this node belongs to its session's cluster.
+//! Lets a client check, before it sends a token, that this node belongs to the cluster that issued its
+//! session.
 //!
-//! No row is read, so it works without a leader, and tells nobody whether a session exists.
+//! The check reads no stored rows, so it works without a leader and does not reveal whether a session
+//! exists.
 
 use firstcome_api_types::auth::{NodeProofBody, NodeProofRequest};
 use firstcome_api_types::health::ServingProofBody;
@@ -28,8 +30,8 @@ routes! {
     /// Proves to the command line that this node belongs to the cluster of a session.
     prove_node { key: KeyRule::Unused, status: 200, body_bytes_max: 1024 } => prove;
 
-    /// Proves that this node serves the shop. A lone node asks for that at the shop's name when it
-    /// starts, to learn whether it is the clone of a running host.
+    /// Proves that this node serves the shop. At startup, a single-node shop sends this request to its
+    /// own domain name, to detect whether it is a copy of a host that is still running.
     prove_serving {
         reads: Reads::None,
         query: &[parameter("nonce", Form::Sample("9f86d081884c7d65"), "Random text, new for each request.")],

@@ -30,10 +30,10 @@ use crate::route::table::routes;
 routes! {
     with { tag: TAG, permission: AuthPublic, budget: SignIn }
 
-    /// Mails a code that signs in, whether or not the address has an account. Staff and accounts
-    /// with a second factor are told by mail to use their password. While the last code is unsent,
-    /// nothing more is queued. All spellings of a mailbox share a limit; an existing account gets its
-    /// code despite that 429, so ask for the code anyway.
+    /// Mails a sign-in code, whether or not the address has an account. Staff and accounts with a second
+    /// factor get a mail that tells them to use their password instead. No further mail is queued while
+    /// the previous code is unsent. All spellings of an address share one rate limit. An existing
+    /// account still gets its code when that limit causes a 429, so prompt the user for the code anyway.
     request_sign_in_code {
         key: KeyRule::Unused,
         status: 202,
@@ -88,7 +88,8 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     let keys = &call.app.keys;
     let ring = call.ring()?;
     let user = UserId::new(Uuid::now_v7().as_u128());
-    // Prepare a new account in any case: only the rules can tell whether one exists.
+    // Always prepare a new account, because only the domain rules can tell whether the address already
+    // has one.
     let key = DataKey::draw(keys, user)?;
     let profile = Profile { name: String::new(), phone: String::new() };
     let ask = SignIn {
@@ -105,7 +106,8 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     if reply.replayed && call.now() > reply.decided.now.plus(CODE_LIFE_MS) {
         return Err(Problem::new(Code::EmailCodeInvalid));
     }
-    // The per-IP rate limit is meant for wrong codes, so refund this request.
+    // The per-IP rate limit is meant for wrong codes, so do not count this successful sign-in against
+    // it.
     call.refund_address();
     call.count_unused_codes(-1);
     let tokens = tokens_of(&call, decided_session(&reply)?)?;

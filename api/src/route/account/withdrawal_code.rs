@@ -66,7 +66,8 @@ async fn withdraw(call: Call) -> Result<ApiResponse, Problem> {
     let code = OneTimeCode::parse(&code, scope.digits())
         .ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
     let mac = scope.typed_mac(&call, &code).await?;
-    // An unknown order or account gets a placeholder, so that the rules check the code before they refuse.
+    // Use id 0 for an unknown order or account instead of failing here, so that the domain rules check
+    // the mailed code before they refuse.
     let id = call.find_order(&code::id(&order)).await?.unwrap_or(OrderId::new(0));
     let account =
         call.read_current(|rows| by_email(rows, email)).await?.value.unwrap_or(UserId::new(0));

@@ -20,8 +20,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: sales", permission: SalesWrite, budget: Admin }
 
-    /// Makes access codes for a sale. Only this response shows them, and a repeat with the same
-    /// `Idempotency-Key`.
+    /// Creates access codes for a sale. They are shown only in this response, and in a retry with the
+    /// same `Idempotency-Key`.
     create_access_codes { codes: &[PartOfSale, SaleClosed, IdInUse] } => create;
 
     /// Revokes access codes. Existing orders and waitlist entries that used them are kept.
@@ -42,7 +42,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let hashes = codes(keys, batch, count).filter_map(|code| hash(keys, &code)).collect();
     let add = AccessCodesAdd { sale, batch, hashes, uses };
     let reply = call.propose(Action::AccessCodesAdd(add)).await?;
-    // Take the batch from the outcome, so that a retry returns the same codes as the first request.
+    // The codes are derived from the random `batch` value. Use the one in the outcome, so that a retry
+    // returns the same codes as the first request.
     let Outcome::Done(Done::AccessCodes { batch, .. }) = reply.outcome else {
         return Err(unexpected(&reply));
     };

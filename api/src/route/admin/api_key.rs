@@ -38,12 +38,12 @@ routes! {
 
     /// Creates a key for a program. The response is the only one that shows it.
     create_api_key {
-        // This route checks a password.
+        // Use the limits for logins, because this route checks a password.
         budget: Auth,
         codes: &[LoginRefused, LoginThrottled, AuthBusy, IdInUse],
     } => create;
 
-    /// Lists API keys, newest first by default; expired ones for 30 days.
+    /// Lists API keys, newest first by default. Expired keys stay listed for 30 days.
     list_api_keys { sortable: true } => list;
 
     /// Returns an API key, without its secret.

@@ -23,7 +23,7 @@ routes! {
     advance_test_clock { codes: &[TestClockOff] } => advance;
 }
 
-/// How long to wait for due work to finish.
+/// How long a request waits for the work that became due when the clock was advanced.
 const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(5);
 

@@ -50,7 +50,7 @@ fn place(text: &str) -> Result<EventPosition, Problem> {
     event_position(text).ok_or_else(|| wrong("after", "invalid", POSITION_FORMAT))
 }
 
-/// Events after a position.
+/// One page of the events that follow a given position.
 #[derive(Default)]
 struct EventPage {
     items: Vec<(EventPosition, EventBody)>,
@@ -161,7 +161,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
 
 /// Maximum number of events in one batch.
 const BATCH: usize = 100;
-/// Events within this time are sent together.
+/// The time over which new events are collected and then sent to a stream together.
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// Streams events as they happen, starting after `Last-Event-ID`, or else after `after`, or else

@@ -116,13 +116,14 @@ pub(super) const LEDGER_COLUMNS: [ExportColumn; 12] = [
 routes! {
     with { ..EXPORT }
 
-    /// Returns orders as a CSV file, oldest first, with a line for each line of an order. Paid
-    /// orders with addresses, the list for labels, leave out refunded units, and orders that
-    /// wait for a decision of staff. In production, sandbox orders are left out.
+    /// Returns orders as a CSV file, oldest first, with one row per order line. An export of paid orders
+    /// with addresses is meant for shipping labels, so it leaves out refunded units and orders that
+    /// await a staff decision. In production, sandbox orders are left out.
     export_orders { query: &ORDER_QUERY } => orders;
 
-    /// Returns the paid orders that wait to be shipped as a CSV file for a courier, with one line
-    /// for each parcel. This marks those that are due as being packed. It needs `pii:reveal` as well.
+    /// Returns the paid orders that are waiting to be shipped as a CSV file for a courier, with one row
+    /// per parcel. Orders that are due to ship are marked as being packed. Also requires the permission
+    /// `pii:reveal`.
     export_parcels {
         query: &[
             parameter("sale_id", Form::Id("sale"), "Only orders with a line of this sale."),
@@ -132,8 +133,8 @@ routes! {
         ],
     } => parcels;
 
-    /// Returns who has paid for a sale as a CSV file, with their names and the units that they have
-    /// left. It needs `pii:reveal` as well.
+    /// Returns a sale's paid buyers as a CSV file, with their names and their remaining units. Also
+    /// requires the permission `pii:reveal`.
     export_door_list {
         query: &[parameter("sale_id", Form::Id("sale"), "The sale. Required."), REASON],
     } => door_list;
@@ -189,8 +190,8 @@ fn stream_file<P: Send + 'static>(
     ApiResponse::stream(route, sheet::MEDIA, Body::from_stream(yielding(parts))).at(until)
 }
 
-/// Lets other requests run after each part. Pages without a match send nothing, so the socket alone would
-/// never make an export wait.
+/// Yields to other tasks after each part of an export. Backpressure from the socket is not enough,
+/// because a page with no matching rows sends nothing.
 fn yielding<S: Stream>(parts: S) -> impl Stream<Item = S::Item> {
     parts.then(|part| async {
         tokio::task::yield_now().await;
@@ -354,7 +355,8 @@ fn audit_entry(call: &Call, search: OrderSearch) -> Result<AddressExport, Proble
         "placed_after",
         "placed_before",
     ];
-    // The export of parcels sets the status itself, so the query does not have it.
+    // The parcel export filters by status without a query parameter, so take the status from the search
+    // instead.
     let value = |name: &str| match call.query.get(name) {
         None if name == "status" => search.filter.status.map(Status::as_str),
         given => given,

@@ -15,9 +15,10 @@ use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::route::shop::payment::when;
 
-/// Requests the status of the order's payment links from the external shop if its payment was
-/// interrupted, and waits briefly for the result. The lookup changes the order's version, so if the
-/// payment is still interrupted afterwards, an `If-Match` header that matched before is removed.
+/// Queries the external shop for the status of the order's payment links if its payment was interrupted,
+/// and waits briefly for the result. The query changes the order's version. So if the payment is still
+/// interrupted afterwards, this removes the request's `If-Match` header, which matched before and would
+/// now fail.
 pub(super) async fn read_again(call: &mut Call, id: OrderId) -> Result<(), Problem> {
     let is_interrupted = |it: &Order| {
         it.payment.extra.review == Some(Review::PaymentInterrupted)

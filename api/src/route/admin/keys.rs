@@ -173,7 +173,7 @@ async fn retire(call: Call) -> Result<ApiResponse, Problem> {
     answer(&call, &reply)
 }
 
-/// Rows looked at in one step.
+/// The number of rows scanned per batch when counting the uses of a key version.
 const STEP: usize = 256;
 
 /// Counts the rows of table `R`, from key `first` on, whose data is encrypted with master key
@@ -199,7 +199,7 @@ async fn sealed_with<R: Declared>(
     Ok(count)
 }
 
-/// Keys of an index looked at in one step.
+/// The number of index keys scanned per batch when counting the uses of a key version.
 const INDEX_STEP: usize = 4096;
 
 /// Counts the users whose data key is encrypted with this version of the master key.

@@ -31,7 +31,7 @@ routes! {
         codes: &[CursorExpired],
     } => list;
 
-    /// Returns the sums of a pool's archived movements, from which its ledger continues.
+    /// Returns the opening balance of a stock pool's ledger: the sums of its archived movements.
     get_opening_balance => opening;
 }
 

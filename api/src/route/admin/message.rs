@@ -26,7 +26,7 @@ use crate::response::success::ApiResponse;
 use crate::route::cluster::checklist::{mailer, tested};
 use crate::route::table::routes;
 
-/// Orders that are read at a time.
+/// The number of orders read per page while scanning for a message's recipients.
 const PAGE_ROWS: usize = 200;
 
 routes! {

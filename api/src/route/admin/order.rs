@@ -39,13 +39,13 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: orders", permission: OrdersRead, budget: Admin }
 
-    /// Lists the orders of all customers by ticket, newest first by default.
+    /// Lists the orders of all customers, sorted by when they were placed, newest first by default.
     list_all_orders { sortable: true, query: &FILTERS } => list;
 
     with { tag: "staff: orders", permission: OrdersCreate, budget: Admin, ..PLACE_ORDER }
 
-    /// Places an order for a customer, by the same rules as their own. With `lost`, an admin instead
-    /// enters an order again that a restore has lost.
+    /// Places an order on behalf of a customer, under the same rules as if they had placed it. With
+    /// `lost`, an admin instead re-enters an order that was lost in a restore from backup.
     create_order_for => create;
 
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin }
@@ -54,7 +54,7 @@ routes! {
     get_any_order { permission: OrdersRead } => get;
 
     /// Records that an unpaid order was paid outside the shop, for example by bank transfer. With
-    /// `late`, records money that came too late, as owed back.
+    /// `late`, records money that arrived too late and must be paid back.
     settle_order {
         key: KeyRule::Required,
         body_optional: true,

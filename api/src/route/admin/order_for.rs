@@ -1,4 +1,5 @@
-//! Staff place an order for a customer, or enter one again that a restore has lost.
+//! Lets staff place an order for a customer, or re-enter an order that was lost in a restore from
+//! backup.
 
 use firstcome_api_types::order::{NewOrder, NewOrderFor};
 use firstcome_domain::command::{LostAccount, OrderCreateFor, OrderReenter};

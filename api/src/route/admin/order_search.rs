@@ -28,9 +28,9 @@ use crate::route::table::routes;
 
 /// The most orders that one search compares.
 const SEARCHED_MAX: u32 = 5_000;
-/// By default, a search stops once it has found this many.
+/// The default number of matching orders after which a search stops.
 const FOUND_MAX: usize = 30;
-/// Orders that are compared before other requests get their turn.
+/// The number of orders that a search compares before it yields to other requests.
 const PAGE_ROWS: usize = 100;
 
 routes! {

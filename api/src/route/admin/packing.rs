@@ -16,9 +16,9 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin }
 
-    /// Marks paid orders as being packed, so that their buyers can no longer have them refunded without
-    /// staff. It skips orders without a parcel, pre-orders that are not due, and orders that wait for a
-    /// decision. No version changes. Exporting parcels has the same effect.
+    /// Marks paid orders as being packed, so that their buyers can no longer get a refund without staff.
+    /// Skips orders without a parcel, pre-orders that are not due, and orders that await a staff
+    /// decision. The orders' versions do not change. Exporting parcels has the same effect.
     pack_orders { status: 204, codes: &[NotFound] } => pack;
 
     /// Removes the mark that an order is being packed. Its version does not change.

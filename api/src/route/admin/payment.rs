@@ -29,7 +29,7 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: payments", budget: Admin }
 
-    /// Lists the payments that need attention, by the ticket of their order.
+    /// Lists the payments that need attention, sorted by when their orders were placed.
     list_payments {
         permission: PaymentsRead,
         sortable: true,

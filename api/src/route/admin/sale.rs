@@ -36,8 +36,8 @@ routes! {
     /// variant. The response has `warnings` about what you have probably not intended.
     create_sale { codes: &[NotFound, ProductDiscontinued, NotEnoughUnits, IdInUse] } => create;
 
-    /// Changes a sale. Once it is open, its opening is fixed, and its price unless it is paused.
-    /// People in line get a notice of new terms.
+    /// Changes a sale. Once it is open, its opening cannot be changed, and its price only while it is
+    /// paused. People on the waitlist are notified of new terms.
     update_sale { codes: &[SaleOpen, SaleClosed, PartOfSale] } => update;
 
     /// Pauses new orders for a sale. Payments and timers continue.
@@ -55,8 +55,8 @@ routes! {
         body_optional: true, codes: &[SaleClosed, PartOfSale, VersionMismatch],
     } => |call| step(call, |id, if_version| Action::SaleClose(SaleClose { id, if_version }));
 
-    /// Calls a sale off: closes it, ends its line, cancels its unpaid orders, refunds its units in
-    /// orders that are not shipped, and mails everybody the reason.
+    /// Cancels a sale: closes it, ends its waitlist, cancels its unpaid orders, refunds its units in
+    /// unshipped orders, and mails the reason to everybody affected.
     call_off_sale {
         permission: PaymentsResolve, key: KeyRule::Required, codes: &[SaleClosed, PartOfSale],
     } => call_off;
@@ -187,7 +187,8 @@ fn respond(call: &Call, reply: &Reply, sale: &SaleBody) -> Result<ApiResponse, P
     Ok(if created { answer.located(format!("/v1/sales/{}", sale.id)) } else { answer })
 }
 
-/// Returns the sale in the outcome of a command, as a row and as staff see it.
+/// Extracts the sale from a command's outcome, and returns both its stored row and the response body for
+/// staff.
 fn decided(reply: &Reply) -> Result<(&Sale, SaleBody), Problem> {
     let (sale, pool, discontinued, variants) = match &reply.outcome {
         Outcome::Done(Done::Sale(sale, pool, discontinued)) => (sale, pool, discontinued, &[][..]),

@@ -78,8 +78,9 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
             let lines =
                 || order.lines.iter().filter(|it| it.is_from(pool) && order.units_of(it) > 0);
             let is_left = lines().any(|it| is_with_shop(order, it, level));
-            // Count the unshipped tickets of a shipped order only while the sale's call-off is still
-            // processing orders. Below feature level 4, a call-off never refunded them.
+            // A shipped order can still contain unshipped event tickets. Count it as left to refund only
+            // while the sale's cancellation is still processing orders, because below feature level 4 a
+            // cancellation never refunded such tickets.
             let is_left = is_left && (order.is_unshipped() || is_undoing);
             orders_left += u64::from(is_left);
             orders_shipped += u64::from(!is_left && lines().next().is_some());

@@ -21,8 +21,8 @@ routes! {
     /// Returns the replicated settings.
     get_settings => get;
 
-    /// Changes settings. They apply to statuses that orders enter from then on; a timer that is
-    /// switched off stops at once.
+    /// Changes settings. A change applies to an order from its next change of status, except that a
+    /// timer that is switched off stops at once.
     update_settings => update;
 }
 

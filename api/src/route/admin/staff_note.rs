@@ -16,7 +16,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin }
 
-    /// Replaces the note that staff keep on an order. Its buyer never gets it, and erasing them removes it.
+    /// Replaces the staff's private note on an order. The buyer never sees it, and erasing the buyer
+    /// removes it.
     set_staff_note => set;
 }
 

@@ -21,7 +21,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: orders", permission: OrdersRead, budget: Admin }
 
-    /// Returns what people call up to 200 orders, products, sales and users. Other ids are left out.
+    /// Returns the display titles of up to 200 orders, products, sales and users. Other ids are left
+    /// out.
     get_titles {
         query: &[parameter("id", Form::Texts, "An id. Repeat it for each.")],
     } => titles;

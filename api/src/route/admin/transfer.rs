@@ -23,8 +23,9 @@ const AWAITED_DEFAULT: usize = 100;
 routes! {
     with { tag: "staff: orders", permission: OrdersRead, budget: Admin }
 
-    /// Lists the orders that await a bank transfer, those that expire soonest first: they are unpaid and
-    /// binding, and their buyer was shown the bank details or has sent a part. Without `limit`, a page has 100.
+    /// Lists the orders that await a bank transfer, those that expire soonest first. These are unpaid,
+    /// binding orders whose buyer was shown the bank details or has paid in part. The default `limit` is
+    /// 100.
     list_awaited_transfers => awaited;
 
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin, key: KeyRule::Required }
@@ -47,7 +48,8 @@ routes! {
         codes: &[NotReversible, RefundLimitExceeded, TooManyTransfers, TooManyRefunds],
     } => reverse;
 
-    /// Accepts the transfers so far as the full payment of an unpaid order, within `refund_limit`.
+    /// Accepts the transfers received so far as full payment of an unpaid order. The waived amount must
+    /// be within `refund_limit`.
     waive_rest {
         body_optional: true,
         codes: &[OrderNotPayable, NothingReceived, AddressRequired, RefundLimitExceeded],

@@ -36,7 +36,7 @@ const TAG: &str = "staff: users";
 routes! {
     with { tag: TAG, permission: UsersManage, budget: Admin, key: KeyRule::Lenient }
 
-    /// Lists users, newest first by default. Users without a row are not listed.
+    /// Lists users, newest first by default. Users for whom nothing has been stored yet are not listed.
     list_users {
         sortable: true,
         query: &[
@@ -49,8 +49,8 @@ routes! {
         ],
     } => list;
 
-    /// Returns a user. An unknown ID is an active customer: a shop's own users have no row at
-    /// first.
+    /// Returns a user. An unknown ID is shown as an active customer, because nothing is stored at first
+    /// for users whom a shop manages in its own system.
     get_user => get;
 
     /// Changes a user's role, or blocks or unblocks them. Blocking ends their sessions on every
@@ -68,14 +68,14 @@ routes! {
     /// Ends one of a user's sessions, and with it its token, on every node.
     end_user_session { if_match: IfMatch::Unused } => end_session;
 
-    /// Creates the first admin. Needs a token of `firstcome token --role admin`, which takes the
-    /// master key. Refused once there is an admin.
+    /// Creates the first admin. Needs a token from `firstcome token --role admin`, a command that
+    /// requires the master key. Refused once there is an admin.
     create_first_admin {
         master_key: MasterKey::Accepted,
         codes: &[AdminExists, EmailTaken, IdInUse, AuthBusy],
     } => bootstrap;
 
-    /// Makes a short-lived token for a customer, so that a shop's own server needs no keys.
+    /// Issues a short-lived token for a customer, so that a shop's own server needs no signing keys.
     issue_token { permission: TokensIssue, codes: &[IdInUse] } => issue;
 }
 

@@ -225,8 +225,8 @@ async fn replay(call: Call) -> Result<ApiResponse, Problem> {
     let body: Replay = call.json()?;
     let after = event_position(&body.after);
     let after = after.ok_or_else(|| Problem::field("/after", "invalid", POSITION_FORMAT))?;
-    // Only an applied revision needs this check: the domain rule itself refuses one that the shop has
-    // not reached.
+    // Check that the revision belongs to this shop's history only if this node has applied it. The
+    // domain rules themselves refuse a revision that the shop has not reached.
     if after.revision <= call.app.node.applied().revision {
         call.require_in_history(after.revision).await?;
     }

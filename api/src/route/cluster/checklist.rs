@@ -22,7 +22,8 @@ use crate::request::query::Consistency;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// Longer than the default of `mail.smtp.timeout`, and shorter than a request may take.
+/// How long to wait for the mail relay when sending a test mail. This is longer than the default of
+/// `mail.smtp.timeout`, and shorter than the request's time limit.
 const RELAY_TIMEOUT: Duration = Duration::from_secs(12);
 
 routes! {

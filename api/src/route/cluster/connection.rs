@@ -102,7 +102,8 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
     let service = service(&call)?;
     let change: ConnectionChange = call.json()?;
     let all = current(&call).await?;
-    // Checked here too, so that a service is not tested for a change that the rules would refuse.
+    // Check the feature level here as well as in the domain rules, so that the external service is not
+    // tested for a change that would be refused.
     let has_new_setting = service == Service::Stripe
         && change.methods.as_ref().is_some_and(|it| it.trim() == "automatic");
     let since = if has_new_setting { Feature::ProviderSetup.level() } else { service.since() };

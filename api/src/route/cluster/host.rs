@@ -30,8 +30,9 @@ routes! {
 
     with { master_key: MasterKey::Required, body_optional: false, ..CHANGE }
 
-    /// Lets the holder of a key pair fetch the master key and join, once, within an hour. Needs a
-    /// token of the master key: otherwise a stolen session could obtain that key.
+    /// Creates an invitation with which the holder of a key pair can fetch the master key and join the
+    /// cluster, once and within an hour. Needs a token signed with the master key, because otherwise a
+    /// stolen session could obtain that key.
     create_invitation => invite;
 
     with { master_key: MasterKey::Accepted, ..READ }

@@ -34,7 +34,8 @@ routes! {
 
     with { names: &[MEMBER], ..CHANGE }
 
-    /// Removes a member, or gives up a node that is `rejoining`. Its ID is never used again.
+    /// Removes a member, or stops a node that is `rejoining` from coming back. Its ID is never used
+    /// again.
     remove_member { status: 204, master_key: MasterKey::Accepted } => remove;
 
     /// Makes a learner that is in sync a voter.
@@ -57,7 +58,8 @@ routes! {
 
     with { ..READ }
 
-    /// A dry run: counts the voters before and after a change, or refuses it.
+    /// Previews a membership change without making it. Returns the number of voters before and after, or
+    /// the reason why the change would be refused.
     plan_member_change {
         reads: Reads::None,
         names: &[MEMBER, parameter("change", Form::Words(CHANGES), "What would be done.")],

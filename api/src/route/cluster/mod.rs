@@ -133,7 +133,8 @@ fn rejected(why: String) -> Problem {
     Problem::new(Code::ClusterChangeRejected).detail(why)
 }
 
-/// Records a request in the audit log before it is carried out, so that none can be missed.
+/// Records a cluster operation in the audit log. Call this before carrying it out, so that no operation
+/// goes unrecorded.
 async fn record(call: &Call, request: ClusterRequest) -> Result<(), Problem> {
     call.propose(Action::ClusterChange(ClusterChange { request })).await.map(drop)
 }

@@ -41,7 +41,7 @@ routes! {
     /// of the master key.
     use_name { names: NAME } => promote;
 
-    /// Removes any name but the first. Needs a token of the master key.
+    /// Removes a DNS name other than the shop's primary one. Needs a token of the master key.
     remove_name { names: NAME, if_match: IfMatch::Unused, status: 204 } => remove;
 }
 

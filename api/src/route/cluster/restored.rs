@@ -36,11 +36,13 @@ const BODY_BYTES_MAX: usize = 4 << 20;
 routes! {
     with { tag: "cluster", permission: ClusterAdmin, budget: Admin, time_max: TIME_MAX }
 
-    /// Asks the payment providers and the bucket, and returns what a reopening would do. Changes nothing.
+    /// Checks the payment providers and the backup bucket, and returns what reopening the restored shop
+    /// would do. Changes nothing.
     get_reopening_plan { reads: Reads::None, codes: &[ClusterChangeRejected] } => plan;
 
-    /// Opens the shop after a restore or a recovery, and releases the payments, mail and webhooks
-    /// that are held. It checks and claims the bucket as a reopening does, but resumes no sale or product.
+    /// Opens the shop after a restore or a recovery, and releases the payments, mail and webhooks that
+    /// were held back. Like a full reopening, it checks the backup bucket and takes ownership of it, but
+    /// it does not resume stopped sales or products.
     clear_restored_alarm {
         if_match: IfMatch::Unused,
         query: &[parameter("force", Form::Flag, "Open the shop in spite of the plan's obstacles.")],
@@ -49,8 +51,8 @@ routes! {
 
     with { tag: "cluster", permission: ClusterAdmin, budget: Admin }
 
-    /// Lets refunds that nobody asked for go out, although the bucket has not answered since the shop
-    /// started.
+    /// Releases the automatic refunds that are held back because the backup bucket has not responded
+    /// since the shop started.
     clear_refunds_alarm { if_match: IfMatch::Unused } => release_refunds;
 
     with { status: 200, time_max: TIME_MAX, body_bytes_max: BODY_BYTES_MAX, budget: Admin, ..CHANGE }
@@ -79,7 +81,8 @@ fn require_current_data(call: &Call) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Checks the shop, claims its bucket, carries out the operator's choices, and releases the hold.
+/// Reopens a restored shop: checks it, takes ownership of its backup bucket, applies the operator's
+/// `choices`, and ends the pause of sales and effects.
 async fn open(
     call: &Call,
     choices: &Choices,

@@ -28,7 +28,7 @@ routes! {
     /// once there is an admin.
     set_up { key: KeyRule::Stored, codes: &[SetupLinkInvalid, AdminExists, EmailTaken, AuthBusy] } => create;
 
-    /// Checks that the token of such a link still works, and changes nothing.
+    /// Checks that the token of the setup link for the first admin is still valid. Changes nothing.
     check_setup_token { status: 204, codes: &[SetupLinkInvalid, AdminExists] } => check;
 }
 

@@ -13,7 +13,7 @@ use crate::route::table::routes;
 routes! {
     with { tag: "cluster", permission: ClusterAdmin, budget: Admin }
 
-    /// Forgets that the test clock was advanced. Log time does not go back.
+    /// Clears the alarm that the test clock was advanced. The cluster's clock does not go back.
     clear_test_clock_alarm { if_match: IfMatch::Unused } => clear;
 }
 

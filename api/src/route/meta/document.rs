@@ -87,7 +87,8 @@ async fn errors(call: Call) -> Result<ApiResponse, Problem> {
     static_file!(call, HTML, errors_page(include_str!("../../../../docs/reference/errors.md")))
 }
 
-/// The page of error codes. Each code is an anchor: the `type` of a problem document leads there.
+/// Renders the page of error codes. Each code has an anchor, which the `type` URL of an error response
+/// links to.
 fn errors_page(markdown: &str) -> String {
     let mut text = String::new();
     for line in markdown.lines() {

@@ -26,7 +26,8 @@ routes! {
     /// Whether the node is ready for traffic; otherwise 503 lists what it is waiting for.
     ready { codes: &[NotReady] } => ready;
 
-    /// Responds with 503 while an alarm has lasted long enough to be mailed, and gives no details.
+    /// Responds with 503 while any alarm has lasted long enough to trigger a mail. Gives no details
+    /// about the alarm.
     alarm_free { codes: &[NotReady] } => alarm_free;
 
     /// Returns metrics as Prometheus text.
@@ -93,7 +94,8 @@ pub(crate) async fn metrics_text(call: &Call) -> Result<String, Problem> {
     if let Some(mailer) = &app.options.mailer {
         mailer.register_metrics(registry);
     }
-    // Rate limits do not apply, so the request came from this machine or to the health port.
+    // `call.address` is `None` only for requests that are exempt from rate limits: those from this
+    // machine or to the health port.
     let is_inside = call.address.is_none();
     app.node.read(|rows| {
         app.options.webhooks.register_metrics(rows, now, registry);

@@ -1,5 +1,5 @@
-//! Routes that only the build with the feature `next` has, for tests that mix both releases in one
-//! cluster.
+//! Routes that exist only in a build with the Cargo feature `next`, which simulates the next release for
+//! tests of mixed-version clusters.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_domain::command::{FeatureLevelRaise, OrderAnnotate};
@@ -33,7 +33,7 @@ routes! {
     raise_feature_level { permission: ClusterAdmin } => raise;
 }
 
-/// A note.
+/// A request to add a note to an order.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Note {
@@ -47,7 +47,7 @@ async fn note(call: Call) -> Result<ApiResponse, Problem> {
     answer(&call, &reply, "/v1/admin/orders")
 }
 
-/// A feature level.
+/// A request to raise the cluster's feature level.
 #[derive(Clone, Copy, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub(super) struct Raise {

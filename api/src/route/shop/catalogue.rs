@@ -47,7 +47,7 @@ pub(super) const READ: Spec = Spec {
 routes! {
     with { ..READ }
 
-    /// Returns log time, for countdowns.
+    /// Returns the cluster's current time, for countdowns.
     get_time { is_cacheable: false, is_direct: true } => time;
 
     /// Lists the currencies that prices can have, with their number of decimals. All are on one

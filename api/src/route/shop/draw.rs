@@ -35,7 +35,7 @@ use crate::route::table::routes;
 /// The maximum number of Merkle leaves in a page, or in a chunk of the downloaded file. That is about as
 /// many bytes as a chunk of a picture.
 const LEAVES_MAX: u32 = 1_000;
-/// A leaf in hex, and a line feed.
+/// The length of one line in the download: a Merkle leaf hash in hex, and a line feed.
 const LINE_BYTES: u32 = 65;
 const TEXT: &str = "text/plain";
 
@@ -47,15 +47,15 @@ pub(super) const DRAW: Spec = Spec { tag: "waitlists", codes: &[Code::VariantReq
 routes! {
     with { ..DRAW }
 
-    /// Returns the draw of a sale or of one variant: its state, root, randomness and signature.
+    /// Returns the draw of a sale or of one variant: its state, Merkle root, randomness and signature.
     /// Once drawn, it never changes.
     get_draw { is_polled: true, is_direct: true } => draw;
 
-    /// Lists the leaves of a draw, oldest first.
+    /// Lists the Merkle leaves (entry hashes) of a draw, oldest first.
     list_draw_leaves { query: &[LIMIT] } => leaves;
 
-    /// Returns all leaves of a draw as one file: one in hex on each line, oldest first. Once
-    /// frozen, it never changes.
+    /// Returns all Merkle leaves (entry hashes) of a draw as one file, one per line in hex, oldest
+    /// first. Once the list of entries is frozen, the file never changes.
     download_draw_leaves => file;
 
     /// Returns the progress of a sale's waitlists, which is the same for every buyer. The ID of a
@@ -174,7 +174,7 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
     let place = call.app.streams.enter(call.caller, call.address)?;
     let holder = request_state::holder(call.caller);
     let chunks = stream::iter(0..entries.div_ceil(LEAVES_MAX)).then(move |number| {
-        // The stream holds its slot until it is dropped.
+        // Move the stream's slot into the closure, so that it is held until the stream is dropped.
         let _ = &place;
         let first = number * LEAVES_MAX;
         chunk(Arc::clone(&app), holder, sale, first..first.saturating_add(LEAVES_MAX).min(entries))

@@ -40,7 +40,7 @@ use crate::response::order::{add_actions, add_details};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// What the routes that place an order share.
+/// The base spec shared by all routes that place an order.
 pub(crate) const PLACE_ORDER: Spec = Spec {
     is_direct: true,
     tag: "orders",
@@ -88,7 +88,7 @@ routes! {
 
     with { tag: "orders" }
 
-    /// Lists the caller's orders by ticket, newest first by default.
+    /// Lists the caller's orders, sorted by when they were placed, newest first by default.
     list_orders {
         sortable: true, query: &[parameter("status", STATUS, "Only orders in this status.")],
     } => list;
@@ -96,9 +96,9 @@ routes! {
     /// Returns one of the caller's orders, with its address and what they may do with it.
     get_order => get;
 
-    /// Commits the buyer to a reservation without a payment: a free order is completed, and the buyer of
-    /// any other is asked for a bank transfer, if the shop takes those. An order that already binds its
-    /// buyer stays as it is.
+    /// Makes a reservation binding without a payment. A free order is completed. For any other, the
+    /// buyer is asked for a bank transfer, if the shop accepts those. An order that is already binding
+    /// stays as it is.
     commit_order {
         body_optional: true,
         codes: &[OrderNotPayable, AddressRequired, PaymentInProgress, PriceChanged],
@@ -125,8 +125,8 @@ routes! {
     /// Withdraws a return. The order goes back to its earlier status and deadline.
     withdraw_return => |call| step(call, |id| Action::ReturnWithdraw(ReturnWithdraw { id }));
 
-    /// Confirms a delivered order; it can no longer be returned. With the withdrawal function, it stays
-    /// `delivered` until its return window ends.
+    /// Confirms a delivered order, after which it can no longer be returned. If the shop offers
+    /// withdrawal from the contract, the order stays `delivered` until its return window ends.
     confirm_order => |call| step(call, |id| Action::OrderConfirm(OrderConfirm { id }));
 }
 

@@ -23,8 +23,8 @@ use crate::route::table::routes;
 routes! {
     with { key: KeyRule::Accepted, codes: &[WrongStatus, CountryNotServed, CurrencyMixed, PriceChanged, PaymentInProgress] }
 
-    /// Sets or changes an order's address, until it is shipped. For an unpaid order the shipping
-    /// fee is recalculated, and a changed total voids the chosen payment.
+    /// Sets or changes an order's address, until it is shipped. For an unpaid order the shipping fee is
+    /// recalculated, and if the total changes, the payment that the buyer chose is discarded.
     set_order_address { tag: "orders" } => set_own;
 
     /// Sets or changes the address of any customer's order, until it is shipped. A paid order keeps

@@ -21,8 +21,8 @@ use crate::route::table::routes;
 routes! {
     with { ..DRAW }
 
-    /// Returns what became of the units and places of a draw, signed. In a crowd it may be a second
-    /// old, unless the request names a consistency or a `Min-Revision`.
+    /// Returns a signed report of what happened to a draw's units and places. Under heavy traffic it may
+    /// be up to a second old, unless the request sets `consistency` or `Min-Revision`.
     get_draw_outcome { codes: &[VariantRequired, NotDisclosed] } => outcome;
 
     /// Lists the result of each place that has had its turn, in draw order. It contains no personal

@@ -45,8 +45,8 @@ routes! {
     with { tag: "payments" }
 
     /// Chooses how an unpaid order is paid. No money moves before the payment is confirmed. If the
-    /// provider has to prepare the payment, this waits up to 8 seconds for it, and up to 6
-    /// more for a slow bucket.
+    /// provider has to prepare the payment, this waits up to 8 seconds for it, and up to 6 more if the
+    /// upload to the backup bucket is slow.
     create_payment {
         budget: Payment,
         key: KeyRule::Required,
@@ -57,7 +57,7 @@ routes! {
     get_payment => get;
 
     /// Confirms a payment, so that the provider captures it. Waits up to 8 seconds for the result, and
-    /// up to 6 more for a slow bucket.
+    /// up to 6 more if the upload to the backup bucket is slow.
     confirm_payment {
         budget: Payment,
         key: KeyRule::Required,
@@ -163,9 +163,11 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 /// Asks the chosen provider whether it has canceled the order's prepared but unused payment. If so,
-/// records the cancellation, so that a new payment is prepared. A buyer may choose the same
-/// provider again because its form failed to load for that reason. The provider's callback reports
-/// this too, but may be late or not configured.
+/// records the cancellation, so that a new payment is prepared.
+///
+/// A canceled payment makes the provider's form fail to load, and the buyer may then choose the same
+/// provider again. The provider's callback also reports the cancellation, but it may be late or not
+/// configured.
 async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     if let Some(provider) = provider_of(&call.json::<NewPayment>()?.provider)
@@ -373,7 +375,8 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
                 .detail("The order ended before the provider took the money. None was taken.");
             Err(problem.member("order_status", order.status.as_str()).at(revision))
         }
-        // Declined for good, or another attempt is possible or under way.
+        // Report a decline. It may be final, or another payment attempt may be possible or already under
+        // way.
         PaymentStatus::Pending
         | PaymentStatus::Confirming
         | PaymentStatus::Failed

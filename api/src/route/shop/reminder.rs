@@ -19,9 +19,9 @@ use crate::route::table::routes;
 routes! {
     with { tag: "reminders", if_match: IfMatch::Unused }
 
-    /// Books a mail for about an hour before the sale opens, and keeps the caller's session open until
-    /// after the opening. With the id of a variant's sale, the mail shows that variant. `status` says
-    /// whether a mail will be sent.
+    /// Books a reminder mail for about an hour before the sale opens, and keeps the caller's session
+    /// open until after the opening. If the id is that of a variant's sale, the mail shows that variant.
+    /// `status` says whether a mail will be sent.
     book_reminder { codes: &[SaleOpen, SaleClosed, ProductDiscontinued] } => book;
 
     /// Returns the caller's reminder. It is deleted when the sale opens or closes.
@@ -30,9 +30,9 @@ routes! {
     /// Cancels the caller's reminder.
     cancel_reminder => cancel;
 
-    /// Asks to hear of the next sale of a product that becomes public, which a draft or a sale with access
-    /// codes is not. The request then turns into a reminder of that sale, or into one mail if it opens within
-    /// an hour. With the id of a variant, the mail shows that variant.
+    /// Asks to be notified of a product's next public sale. Drafts and sales with access codes do not
+    /// count as public. The request then becomes a reminder of that sale, or a single mail if the sale
+    /// opens within an hour. If the id is that of a variant, the mail shows that variant.
     ask_for_next_drop { codes: &[ProductDiscontinued] } => ask;
 
     /// Returns the caller's request to hear of a product's next sale.

@@ -42,8 +42,8 @@ const TAG: &str = "waitlists";
 routes! {
     with { tag: TAG, budget: Purchase, is_direct: true }
 
-    /// Enters the draw of a sale before its opening, or takes a place in its line. When its turn
-    /// comes, it becomes an unpaid order.
+    /// Enters a sale's draw before the opening, or joins its waitlist. When the entry's turn comes, it
+    /// becomes an unpaid order.
     join_sale_waitlist {
         codes: &[
             WaitlistOff, CurrencyMixed, VariantRequired, SaleOnly, CountryNotServed,
@@ -63,8 +63,8 @@ routes! {
 
     with { tag: TAG, if_match: IfMatch::Unused }
 
-    /// Returns one of the caller's places with its position and address, and after a draw with its
-    /// place and proof. Ended ones are kept for 30 days.
+    /// Returns one of the caller's waitlist entries with its position and address. After a draw, it also
+    /// has its drawn place and proof. Ended entries are kept for 30 days.
     get_waitlist_entry { is_direct: true } => get;
 
     /// Lowers the quantity of an entry, which keeps its place.
@@ -73,7 +73,7 @@ routes! {
     /// Gives up a place in line.
     leave_waitlist => leave;
 
-    /// Lists the caller's places, newest first by default.
+    /// Lists the caller's waitlist entries, newest first by default.
     list_waitlist_entries {
         sortable: true,
         query: &[parameter(

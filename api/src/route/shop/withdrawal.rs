@@ -32,7 +32,7 @@ routes! {
         codes: &[WithdrawalOff, NothingToWithdraw, RefundLimitExceeded],
     } => record;
 
-    /// Accepts or rejects the withdrawals of an order that were left to staff.
+    /// Accepts or rejects those withdrawals of an order that await a staff decision.
     decide_withdrawal {
         tag: "staff: orders",
         permission: OrdersAct,

@@ -58,7 +58,8 @@ const LINGER_TIME: Duration = Duration::from_secs(5);
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
 /// An oversized upload still gets its error response if it declares at most this length.
 const LINGER_BYTES_ANNOUNCED: usize = 256 * 1024 * 1024;
-/// Well above the 8 KiB URI limit, so that an overlong URI still gets a problem document.
+/// The maximum size of a request head. It is well above the 8 KiB URI limit, so that an overlong URI
+/// still gets a proper error response.
 const HEAD_BYTES_MAX: usize = 64 * 1024;
 pub(crate) const FULL: &str = "Too many connections are open.";
 
@@ -106,7 +107,8 @@ pub(crate) async fn serve(
         let serving = poll_fn(|cx| {
             let served = connection.as_mut().poll(cx);
             slot.set(phase.activity());
-            // A connection that only waits is never woken, so a crowd of them costs no CPU time.
+            // Poll the timer only if the connection has a timeout to check. Idle connections are then
+            // never woken, so they cost no CPU time.
             if served.is_pending() && phase.has_deadline() {
                 return look.poll_tick(cx).map(|_| None);
             }
@@ -154,7 +156,7 @@ pub(crate) async fn serve(
 /// What happens to a connection besides its requests.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Event {
-    /// Another connection needs its slot.
+    /// The connection was evicted, because another connection needs its slot.
     Evicted,
     /// The node is stopping. Holds `true` if the server asked for a graceful shutdown, and `false` if it
     /// has already ended.
@@ -169,11 +171,11 @@ enum Event {
 /// after `born`, plus 1; 0 means that the connection is not in that phase.
 struct Phase {
     born: Instant,
-    /// The client has started to send a request head.
+    /// When the client started to send the current request head.
     head_since: AtomicU64,
-    /// The client has stopped reading the pending output.
+    /// When the client stopped reading the pending output.
     unread_since: AtomicU64,
-    /// A handler is working on a request, so what arrives now is its body.
+    /// Whether a handler is working on a request, in which case incoming bytes are that request's body.
     in_flight: AtomicBool,
     /// Requests so far.
     requests: AtomicU64,
@@ -188,7 +190,7 @@ struct Phase {
     leaves_body: AtomicBool,
     /// How many bytes of an unread request body are read and discarded before closing.
     linger_bytes: AtomicUsize,
-    /// The server has closed its side.
+    /// When the server closed its side of the connection.
     closed_since: AtomicU64,
 }
 
@@ -279,7 +281,7 @@ impl Phase {
 struct Requests {
     gate: StartupGate,
     scope: Scope,
-    /// `None` on a port that customers do not reach.
+    /// The client's IP address, or `None` on a port that customers do not reach.
     peer: Option<IpAddr>,
     phase: Arc<Phase>,
 }
@@ -374,7 +376,7 @@ struct MonitoredStream<S> {
     /// The error response that replaces hyper's bodyless one for a malformed request, and how many of
     /// its bytes have been sent.
     refusal: Option<(Vec<u8>, usize)>,
-    /// Bytes that came after this side was closed.
+    /// The number of bytes that were received and discarded after the server closed its side.
     thrown_away: usize,
 }
 

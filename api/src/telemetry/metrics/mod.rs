@@ -25,7 +25,8 @@ const CLASSES: [&str; 5] = ["1xx", "2xx", "3xx", "4xx", "5xx"];
 
 type Labels = [(&'static str, String); 3];
 
-/// The series of one route. Each is created on first use, because there would otherwise be thousands.
+/// The Prometheus time series of one route. Each is created on first use, because there would otherwise
+/// be thousands.
 struct Route {
     path: &'static str,
     method: &'static str,

@@ -1,4 +1,4 @@
-//! The master key, compared with the versions that a backup needs.
+//! Checks a master key file against the key versions that a backup needs.
 
 use std::path::PathBuf;
 use std::sync::Arc;

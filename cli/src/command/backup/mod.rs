@@ -44,14 +44,14 @@ enum Verb {
         #[command(flatten)]
         remote: Box<Remote>,
     },
-    /// Show what a backup is of, and which versions of the master key it needs.
+    /// Show which cluster and revision a backup is from, and which versions of the master key it needs.
     Inspect {
         /// The backup, or - for standard input.
         file: PathBuf,
         #[command(flatten)]
         key: KeyArgs,
     },
-    /// Check every row of a backup and its key, as if it were restored; without a key, its checksums.
+    /// Check a backup's key and every row, as a restore would; without a key, check only its checksums.
     Verify(SourceArgs),
     /// Create a data directory from a backup, for a one-node cluster; add the other nodes afterwards.
     Restore(RestoreArgs),

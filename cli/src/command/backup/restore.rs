@@ -74,7 +74,7 @@ pub(crate) enum Connections {
 
 /// The operator's choices for a restore.
 pub(crate) struct Choices {
-    /// The name that becomes the shop's address, in place of the one in the backup.
+    /// The domain name that becomes the shop's primary address, in place of the one in the backup.
     pub(crate) address: Option<String>,
     pub(crate) connections: Option<Connections>,
     pub(crate) no_reapply: bool,
@@ -274,10 +274,10 @@ fn what_is_paused(purpose: RestorePurpose, rows: &ReadView) -> Option<&'static s
     }
 }
 
-/// Returns at most one warning about changes after the restore point that the restored node lacks.
-/// With a log archive, warns only if the archive holds later history that was left out. Without
-/// one, always warns, and adds that later members may have used `chosen_id`, the id that the
-/// restored node takes, if that is given.
+/// Returns at most one warning about changes after the restore point that the restored node lacks. With
+/// a log archive, warns only if the archive holds later history that was left out. Without one, always
+/// warns. If the restored node's id `chosen_id` is given, that warning adds that members who joined
+/// later may have used the same id.
 fn left_out(source: &Source, reached: &Applied, chosen_id: Option<u64>) -> Vec<String> {
     let Some(archive) = &source.archive else {
         let more = chosen_id.map_or_else(String::new, |id| {

@@ -82,14 +82,15 @@ pub(crate) struct Args {
     /// Number of sales at once; each connection buys from one of them.
     #[arg(long, default_value_t = 1, value_parser = parse::between::<u64>(1, 1000))]
     sales: u64,
-    /// Make each sale one over this many variants; each connection buys one of them.
+    /// Give each sale this many variants; each connection buys one of them.
     #[arg(long, value_name = "N", value_parser = parse::between::<u64>(1, 100))]
     variants: Option<u64>,
     /// Give buyers random ids, like customers who signed up over years; without it, ids ascend.
     #[arg(long)]
     random_buyers: bool,
-    /// First create this many accounts with random ids, a saved address and a session. Each buys once,
-    /// from a sale over 10 variants unless --variants says otherwise; the run ends with the last.
+    /// First create this many accounts with random ids, a saved address and a session. Each account buys
+    /// once, and the run ends after the last purchase. The sale has 10 variants unless --variants is
+    /// given.
     #[arg(long, value_name = "N", value_parser = parse::between::<u64>(1, 1_000_000),
         conflicts_with_all = ["url", "tls", "ceiling", "draw", "sold_out"])]
     real_buyers: Option<u64>,
@@ -116,13 +117,13 @@ pub(crate) struct Args {
     /// purchases are measured.
     #[arg(long, default_value_t = 0, value_parser = parse::between::<u64>(0, 10_000))]
     readers: u64,
-    /// What the readers read; `{sale}` stands for the sale's id. If given more than once, purchases are measured beside each path in
-    /// turn, and compared with those beside the first.
+    /// The path that the readers request; `{sale}` stands for the sale's id. If repeated, purchases are
+    /// measured once for each path, and compared with the result for the first.
     #[arg(long, value_name = "PATH", requires = "readers", value_parser = parse_path,
         default_values_t = [op::live().target(), op::list_products().query("q", "zzzz").target()])]
     read_path: Vec<String>,
-    /// After a round beside readers of /livez, let the readers misuse the API, in one way after the
-    /// other: searches, waits, responses that are not read, slow bodies, orders for nothing, and a
+    /// After a baseline round in which the readers request /livez, let them misuse the API in each of
+    /// these ways in turn: searches, waits, unread responses, slow bodies, orders for nothing, and a
     /// connection per request.
     #[arg(long, requires = "readers", conflicts_with = "read_path")]
     abuse: bool,

@@ -60,7 +60,8 @@ pub(super) struct Args {
     program: Option<PathBuf>,
 }
 
-/// Parses the length of a phase. The buyers' tokens last for an hour, which limits it.
+/// Parses the duration of a benchmark phase. It is limited to 30 minutes, because the buyers' tokens
+/// expire after an hour.
 fn phase(text: &str) -> Result<Duration, String> {
     let time = parse::span(text)?;
     if time > Duration::from_mins(30) {

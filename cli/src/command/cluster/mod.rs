@@ -1,4 +1,5 @@
-//! `firstcome cluster ...`: status and membership of a cluster, and one on this machine.
+//! `firstcome cluster ...`: shows a cluster's status, changes its membership, and runs a trial cluster
+//! on this machine.
 
 mod grow;
 mod start;

@@ -16,7 +16,7 @@ use tempfile::TempDir;
 
 use super::usage;
 
-/// Files that are not in their place yet. Dropping it removes them.
+/// Generated files in a temporary directory, not yet moved to their target. Dropping this deletes them.
 pub(super) struct Draft {
     temporary: TempDir,
     target: PathBuf,
@@ -88,7 +88,7 @@ impl Draft {
     }
 }
 
-/// Fails if the directory has one of these entries.
+/// Fails if `dir` already contains a file or directory with one of these names.
 pub(super) fn require_free(dir: &Path, names: &[impl AsRef<str>]) -> Result<(), ExitError> {
     if dir.exists() && !dir.is_dir() {
         return Err(usage(format!("{} is not a directory", dir.display())));

@@ -68,8 +68,8 @@ pub(super) async fn run(
             .as_ref()
             .map_or_else(|| url.clone(), |it| ShopUrl { host: it.name.clone(), ..url.clone() });
         result["url"] = json!(url.to_string());
-        // With `--json`, do not wait for the certificate: it may need the
-        // other hosts, which need the tokens.
+        // With `--json`, do not wait for the certificate. Issuing it may require the other hosts, which
+        // cannot join until their tokens are printed.
         if let Some(acme) = installation.acme.filter(|_| !format.is_json()) {
             if acme.expires_at.is_none() {
                 await_certificate(&|| installation::local_client(&paths, &config), &acme).await?;
@@ -207,9 +207,9 @@ async fn install(
     Ok(config)
 }
 
-/// Checks that the data which `uninstall` has kept in `dir` may be used again. Fails if the master
-/// key file is missing, or if a node with that key still answers at one of the IP addresses of
-/// `url`, on `peer_port`. `address` is this host's own, and is only used in resolving the name.
+/// Checks that the data that `uninstall` left in `dir` can safely be used again. Fails if the master key
+/// file is missing, or if a node with that key still answers on `peer_port` at one of the IP addresses
+/// of `url`. `address` is this host's own IP address, and is used only to resolve the name in `url`.
 async fn require_reopenable(
     paths: &InstallPaths,
     dir: &Path,

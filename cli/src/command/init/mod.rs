@@ -80,7 +80,7 @@ pub(crate) struct Args {
     restore: restore::Args,
 }
 
-/// What the user has decided.
+/// The user's choices for `init`, from flags or prompts.
 #[derive(clap::Args, Default, PartialEq)]
 struct Answers {
     /// Name of the shop.
@@ -129,22 +129,23 @@ struct Answers {
 #[derive(clap::Args, Default, PartialEq)]
 #[command(next_help_heading = "Mail")]
 struct Relay {
-    /// The SMTP relay. Without one, mail waits.
+    /// Host name of the SMTP relay. Without one, mail stays queued.
     #[arg(long, value_name = "HOST", value_parser = parse_host)]
     smtp_host: Option<String>,
-    /// Its port [default: 587, or 465 for implicit TLS].
+    /// Port of the SMTP relay [default: 587, or 465 for implicit TLS].
     #[arg(long, value_name = "PORT", requires = "smtp_host")]
     smtp_port: Option<u16>,
-    /// Its encryption; none is for this machine only [default: starttls, or implicit on port 465].
+    /// Encryption for the SMTP relay; use none only for a relay on this machine [default: starttls, or
+    /// implicit on port 465].
     #[arg(long, value_name = "MODE", requires = "smtp_host", value_parser = ["starttls", "implicit", "none"])]
     smtp_tls: Option<String>,
     /// User name for the SMTP relay.
     #[arg(long, value_name = "USER", requires_all = ["smtp_host", "smtp_password_file"])]
     smtp_user: Option<String>,
-    /// File with that user's password; it is copied.
+    /// File with the SMTP user's password; it is copied.
     #[arg(long, value_name = "FILE", requires = "smtp_user")]
     smtp_password_file: Option<PathBuf>,
-    /// The password, if it was typed.
+    /// The SMTP password, if it was typed at a prompt.
     #[arg(skip)]
     password: Option<String>,
     /// Sender of the shop's mail [default: no-reply@ and the host of --url].
@@ -160,10 +161,10 @@ struct Provider {
     #[arg(id = "provider", long, value_name = "NAME", value_parser = ["stripe", "toss"])]
     #[arg(requires_all = ["secret_file", "client_key"])]
     name: Option<String>,
-    /// File with its secret key; it is copied.
+    /// File with the payment provider's secret key; it is copied.
     #[arg(long = "provider-secret-file", value_name = "FILE", requires = "provider")]
     secret_file: Option<PathBuf>,
-    /// Its public key for the browser.
+    /// The payment provider's public key for the browser.
     #[arg(long = "provider-client-key", value_name = "KEY", requires = "provider")]
     client_key: Option<String>,
     /// File with the secret of Stripe's webhook; it is copied.
@@ -185,7 +186,8 @@ pub(crate) fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         });
     }
     let dir = dir.unwrap_or_else(|| ".".into());
-    // Check this first, so that nobody answers the questions only to get an error.
+    // Check for existing files before prompting, so that nobody answers the questions only to get an
+    // error.
     draft::require_free(&dir, &[SETTINGS_FILE, KEY_FILE, DATA_DIR, service::FILE])?;
     let is_attended = io::stdin().is_terminal() && io::stderr().is_terminal();
     if is_attended && format == Format::Text && answers == Answers::default() {

@@ -1,4 +1,5 @@
-//! The proxy's configuration: that of `deploy/`, with this shop's address and nodes.
+//! Generates the reverse proxy's configuration from its template in `deploy/`, with this shop's address
+//! and nodes.
 
 use firstcome_services::certificate::API_NAME;
 

@@ -1,4 +1,4 @@
-//! The questions on a terminal. Each may be left empty, and a wrong answer is asked for again.
+//! The interactive prompts of `init`. Each may be left empty, and is repeated after an invalid answer.
 
 use std::fmt::Display;
 use std::io::{self, Write as _};

@@ -74,7 +74,8 @@ impl Args {
         let list =
             named.into_iter().fold(list, |list, (name, value)| list.filter(name, value.as_ref()));
         let text = |page: &List<OrderBody>| {
-            // A person may take an empty table for a shop without orders. A script needs no such note.
+            // Without `--staff`, an empty table could be mistaken for a shop without orders, so print a
+            // note. Scripts do not need it.
             if page.data.is_empty() && !self.staff && io::stderr().is_terminal() {
                 output::remark(
                     format,

@@ -126,7 +126,7 @@ enum Verb {
         /// Number of units.
         #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
         quantity: u32,
-        /// If its own sale lacks the units, take them from another open sale of the product.
+        /// If the order's sale has too few units, take them from another open sale of the product.
         #[arg(long)]
         from_other_sale: bool,
     },
@@ -262,7 +262,7 @@ enum Verb {
     Reinstate {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// If its own sale lacks the units, take them from another open sale of the product.
+        /// If the order's sale has too few units, take them from another open sale of the product.
         #[arg(long)]
         from_other_sale: bool,
     },
@@ -301,7 +301,7 @@ enum Verb {
         /// Units that came back and can be sold again, such as sal_...=1; repeat it for more.
         #[arg(long, value_name = "ID=QUANTITY", value_parser = refund::parse_line, group = "condition", conflicts_with_all = ["restock", "scrap"])]
         good: Vec<(PoolId, u32)>,
-        /// Like --good, for units that cannot be sold again.
+        /// Units that came back and cannot be sold again, such as sal_...=1; repeat it for more.
         #[arg(long, value_name = "ID=QUANTITY", value_parser = refund::parse_line, group = "condition", conflicts_with_all = ["restock", "scrap"])]
         damaged: Vec<(PoolId, u32)>,
     },

@@ -10,7 +10,7 @@ use firstcome_input::code;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 
-/// An order's id or number. The node says whether it names an order.
+/// An order's id or number. Only the node checks whether such an order exists.
 #[derive(Clone)]
 pub(crate) struct OrderName(String);
 

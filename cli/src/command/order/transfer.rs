@@ -40,7 +40,7 @@ pub(super) struct Args {
     /// If the order has ended, place it again and pay it with this money.
     #[arg(long)]
     reinstate: bool,
-    /// If its own sale lacks the units, take them from another open sale of the product.
+    /// If the order's sale has too few units, take them from another open sale of the product.
     #[arg(long, requires = "reinstate")]
     from_other_sale: bool,
     /// Idempotency key; a retry with the same key never records the money twice.

@@ -41,7 +41,7 @@ pub(super) struct Args {
     /// Initial stock; leave it out for a product that will have variants.
     #[arg(long, default_value_t = 0, value_parser = parse::count::<u64>)]
     stock: u64,
-    /// Your own name for it; no two products have the same.
+    /// Your own code for the product; it must be unique.
     #[arg(long)]
     sku: Option<String>,
     /// Description in Markdown, at most 5000 characters.

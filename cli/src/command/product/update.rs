@@ -69,10 +69,10 @@ pub(super) struct Args {
     /// value removes it.
     #[arg(long, value_name = "TIME")]
     cancel_until: Option<String>,
-    /// Of a variant: all its options, such as Size=42.
+    /// For a variant: all of its options, such as Size=42.
     #[arg(long = "option", value_name = "NAME=VALUE", value_parser = parse_option)]
     options: Vec<(String, String)>,
-    /// Of a parent: the ids of all its variants in their new order, separated by commas.
+    /// For a product with variants: the ids of all its variants in their new order, separated by commas.
     #[arg(long, value_name = "IDS", value_delimiter = ',', value_parser = parse::id)]
     sort_variants: Option<Vec<String>>,
 }

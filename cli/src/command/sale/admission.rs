@@ -19,7 +19,7 @@ pub(super) struct Flags {
     /// Who is served first. A draw shuffles all who enter before the opening, and has a waitlist.
     #[arg(long, value_enum, ignore_case = true)]
     opening: Option<Opening>,
-    /// What decides a draw; a new draw is local unless you say otherwise.
+    /// The source of a draw's randomness; a new draw uses local by default.
     #[arg(long, value_enum, ignore_case = true)]
     randomness: Option<Randomness>,
     /// From when buyers can enter the draw; an empty value means at once.
@@ -42,7 +42,7 @@ enum Opening {
     /// In the order of arrival.
     #[value(alias = "first_come")]
     FirstCome,
-    /// In an order that is drawn.
+    /// In a random order, decided by a draw.
     Draw,
 }
 

@@ -92,7 +92,7 @@ enum Verb {
     Update(update::Args),
     /// As a buyer, book a mail for about an hour before the sale opens, or show or cancel that reminder.
     Remind(remind::Args),
-    /// Show the draw of a sale: its entries, root and randomness.
+    /// Show the draw of a sale: its entries, Merkle root and randomness.
     Draw {
         /// Sale id (sal_...). If the sale has variants, use the variant's own sale id.
         #[arg(value_parser = parse::id)]
@@ -145,7 +145,7 @@ enum Verb {
         #[arg(long)]
         key: Option<String>,
     },
-    /// Withdraw access codes; orders and places that were made with them stay.
+    /// Revoke access codes; orders and waitlist entries that used them are kept.
     RevokeCodes {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
@@ -165,7 +165,7 @@ enum Verb {
         /// Units to take from its available stock.
         #[arg(long, value_parser = parse::count::<u64>)]
         units: u64,
-        /// Price of one unit [default: as the other variants got theirs].
+        /// Price of one unit [default: set in the same way as for the sale's other variants].
         #[arg(long)]
         price: Option<Price>,
     },
@@ -187,13 +187,14 @@ enum Verb {
         #[arg(long)]
         reason: Option<String>,
     },
-    /// Check your other shop's settings and the sale's goods there; exits with 1 on a finding.
+    /// Check the settings and the sale's products in the external shop that you use for checkout; exits
+    /// with 1 on a finding.
     TestCheckout {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Also make a real order there, compare its total, open its pay page, and delete it. Only
-        /// this shows that buyers can pay.
+        /// Also make a real order in the external shop, compare its total, open its payment page, and
+        /// delete it. Only this proves that buyers can pay.
         #[arg(long)]
         order: bool,
     },

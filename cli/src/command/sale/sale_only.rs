@@ -1,4 +1,5 @@
-//! The safe default for a sale's product: it is sold only in sales.
+//! Restricts a product so that it can be bought only in sales, which is the safe default for a sale's
+//! product.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, ProductChange};

@@ -30,7 +30,7 @@ const STEADY_TIME: Duration = Duration::from_secs(3);
 
 #[derive(clap::Args)]
 pub(super) struct Args {
-    /// Do not ask before an outage.
+    /// Do not ask for confirmation if the restart will cause an outage.
     #[arg(long, short)]
     yes: bool,
     /// Install this program although it is older. That works only until the upgrade is finalized.
@@ -168,7 +168,8 @@ impl<'a> Host<'a> {
         let new_unit =
             Replacement::prepare(Path::new(unit::FILE), self.unit.as_bytes(), 0o644, None)?;
         self.save_previous(&old_program)?;
-        // A lost SSH connection must not end the command between the restart and the rollback.
+        // Ignore SIGHUP, so that a lost SSH connection cannot end the command between the restart and a
+        // rollback.
         let _hangup = signal(SignalKind::hangup()).context("cannot handle signals")?;
         if let Some((shop, own)) = shop.as_ref().zip(to_drain) {
             spare::drain(&self.client, shop, own).await?;
@@ -328,8 +329,9 @@ fn require_newer(
     )))
 }
 
-/// Fails if this program is newer than the `installed` release. A downgrade saves the newer program in
-/// place of the older one, so repeating the downgrade command would otherwise upgrade the host again.
+/// Fails if a downgrade was requested, but this program is newer than the `installed` release. A
+/// downgrade saves the newer program in place of the older one, so repeating the downgrade command would
+/// otherwise upgrade the host again.
 fn require_way_back(installed: &str) -> Result<(), ExitError> {
     if installed.is_empty() || release_order(installed) >= release_order(RELEASE) {
         return Ok(());

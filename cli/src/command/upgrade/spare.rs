@@ -62,12 +62,12 @@ pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::R
     Err(cannot_spare(&shop.node, &missing.join(", and ")).into())
 }
 
-/// Drains the node `own`, and fails if the cluster refuses. The leader checks the majority once
+/// Drains this host's node, `own`, and fails if the cluster refuses. The leader checks the quorum once
 /// more, in case another host is being upgraded too.
 ///
-/// A node of release 0.4.0 refuses the token, and drains itself when it is stopped. In that case,
-/// this function only waits `TURN_TIME` for each member with a lower id, and repeats `check`, so
-/// that hosts that were given the command at the same moment take turns.
+/// A node of release 0.4.0 rejects the request's token, and drains itself when it is stopped. For such a
+/// node, this only waits `TURN_TIME` for each member with a lower id and then repeats `check`, so that
+/// hosts that are upgraded at the same time take turns.
 pub(super) async fn drain(
     client: &Client,
     shop: &InstallationBody,

@@ -30,7 +30,7 @@ pub(super) struct Document {
     pub(super) beacon_signature: Option<[u8; 48]>,
 }
 
-/// Where the randomness is to come from.
+/// The source of randomness that the shop announced for a draw.
 #[derive(PartialEq, Eq)]
 pub(super) enum Announced {
     Beacon { chain: Chain, round: u64 },

@@ -37,13 +37,14 @@ pub(super) struct Args {
     /// wrote, or a draw document.
     #[arg(value_name = "SALE")]
     source: String,
-    /// The list of a draw document [default: leaves.txt beside it].
+    /// File with the draw's entry hashes, for a draw document [default: leaves.txt beside the document].
     leaves: Option<PathBuf>,
-    /// The JSON of your entry: shows that it is in the list, and its place. May be repeated.
+    /// JSON file with your entry, to check that it is in the draw and show its place. May be repeated.
     #[arg(long, value_name = "FILE")]
     receipt: Vec<PathBuf>,
-    /// A draw document, or a directory of --save, from an earlier time. Checks that the document is
-    /// unchanged, and that the current outcome follows from one saved with it. May be repeated.
+    /// A draw document, or a directory from --save, that you saved earlier. Checks that the document is
+    /// unchanged, and that the current outcome is consistent with any outcome saved with it. May be
+    /// repeated.
     #[arg(long, value_name = "FILE")]
     earlier: Vec<PathBuf>,
     /// Keep the draw, its list and its outcome in this directory, to check them without the shop.
@@ -81,7 +82,8 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
         let sales: Vec<_> = saved.iter().map(|document| document.sale).collect();
         require_among(&documents, &sales, &format!("--earlier {}", path.display()))?;
     }
-    // Save the documents first: the lists are slow and may fail, and the signed root is the main evidence.
+    // Save the draw documents first: downloading the lists of entry hashes is slow and may fail, and the
+    // signed Merkle root in the documents is the main evidence.
     if let Some(directory) = &args.save {
         files::save_documents(directory, &documents)?;
     }
@@ -125,8 +127,8 @@ fn require_among(documents: &[Document], sales: &[SaleId], what: &str) -> Result
     Err(ExitError::new(Exit::Usage, format!("{what} is of another sale: {}", sales.join(", "))))
 }
 
-/// Fails if an outcome that is to be compared with one in `earlier` could not be read. Reporting it as
-/// gone would accuse a shop that was only busy.
+/// Fails with a temporary error if a draw has a saved outcome in `earlier`, but its current outcome
+/// could not be read. Reporting that outcome as missing would accuse a shop that was only busy.
 fn require_comparable(
     documents: &[Document],
     outcomes: &[Reported],

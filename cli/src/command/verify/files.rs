@@ -115,7 +115,8 @@ pub(super) fn outcome(document: &Path, entries: u32) -> anyhow::Result<Reported>
     Ok(Ok(Outcome { json, body, places: places.collect::<anyhow::Result<_>>()? }))
 }
 
-/// Returns whether the copy with the file `document` was saved before its outcome could be read.
+/// Returns whether the saved draw that the file `document` belongs to is incomplete, because its outcome
+/// could not be read when it was saved.
 pub(super) fn is_incomplete(document: &Path) -> bool {
     document.with_file_name(INCOMPLETE).exists() && !document.with_file_name(OUTCOME).exists()
 }

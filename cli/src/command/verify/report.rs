@@ -40,7 +40,7 @@ pub(super) struct Report {
     pub(super) interventions: Option<u64>,
     pub(super) intervention_details: Vec<String>,
     pub(super) receipts: Vec<Placed>,
-    /// What has to be taken on trust.
+    /// Warnings about the parts of the draw that cannot be verified and must be taken on trust.
     pub(super) warnings: Vec<String>,
 }
 

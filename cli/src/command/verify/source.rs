@@ -45,7 +45,8 @@ impl Source {
             return usage("a file of leaves goes only with the file of a draw document");
         }
         if let Some((shop, sale)) = address {
-            // Buyers verify a draw right after the opening, when the shop is busiest.
+            // Retry while the shop is busy, because buyers verify a draw right after the opening, when
+            // the load is highest.
             let client = remote.anonymous_client(shop)?.with_busy_retries();
             return Ok(Self::Shop(Box::new(client), sale));
         }

@@ -1,4 +1,5 @@
-//! The shapes of an event's `data`. They make both its JSON and its schema, so the two cannot differ.
+//! The types of an event's `data`. Both the JSON and the schema are derived from them, so the two cannot
+//! differ.
 
 use serde::Serialize;
 use utoipa::ToSchema;
@@ -48,7 +49,7 @@ pub struct OrderCreatedData {
     pub ticket: u64,
 }
 
-/// An unpaid order has more time.
+/// The payment deadline of an unpaid order was extended.
 #[derive(Serialize, ToSchema)]
 pub struct OrderExtendedData {
     pub order_id: String,
@@ -216,7 +217,7 @@ pub struct SessionData {
     pub user_id: String,
 }
 
-/// An entry has joined or left a line.
+/// A waitlist entry was created or has ended.
 #[derive(Serialize, ToSchema)]
 pub struct WaitlistData {
     pub waitlist_entry_id: String,
@@ -227,7 +228,7 @@ pub struct WaitlistData {
     pub reason: Option<words::WaitlistEntryEnd>,
 }
 
-/// An entry wants fewer units.
+/// The quantity of a waitlist entry was reduced.
 #[derive(Serialize, ToSchema)]
 pub struct WaitlistLoweredData {
     pub waitlist_entry_id: String,
@@ -248,11 +249,11 @@ pub struct WebhookTestData {
 /// Events were missed. Read the current state again.
 #[derive(Serialize, ToSchema)]
 pub struct EventsMissedData {
-    /// The position of the webhook before the gap.
+    /// The webhook's position in the event log before the missed events.
     pub after: String,
-    /// The last revision in the gap.
+    /// The last revision whose events were missed.
     pub until_revision: u64,
-    /// `expired` or `restored`.
+    /// Why the events were missed: `expired` or `restored`.
     #[schema(example = "restored")]
     pub reason: String,
     /// For `restored`: the time that the shop went back to.

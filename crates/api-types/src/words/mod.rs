@@ -1,6 +1,6 @@
-//! The fields that take one of a few words, as enums.
+//! Enums for the API's string fields that have a fixed set of values.
 //!
-//! Each has the variant `Other`, which keeps a word that a later release has added.
+//! Each has the variant `Other`, which keeps a value that a later release has added.
 
 mod of_rows;
 
@@ -23,7 +23,7 @@ macro_rules! words {
         }
 
         impl $name {
-            /// Every word that this release knows.
+            /// All string values of this enum that this release knows.
             pub const WORDS: &[&str] = &[$($word),*];
 
             pub fn as_str(&self) -> &str {
@@ -96,7 +96,7 @@ words! {
         Scheduled "scheduled", Sent "sent", TooLate "too_late", LimitReached "limit_reached",
         NoMailbox "no_mailbox", Entered "entered"
     }
-    /// What is odd about a sale. `/manual/reference/sale-rules#warnings` explains each code.
+    /// The code of a warning about a sale. `/manual/reference/sale-rules#warnings` explains each code.
     SaleWarningCode {
         DrawPayTime "draw_pay_time", TransferTime "transfer_time", GeneralStock "general_stock",
         OtherSale "other_sale", VariantWithoutUnits "variant_without_units", NoUnits "no_units",
@@ -116,12 +116,14 @@ words! {
         Canceled "canceled", Refunded "refunded", ReturnRequested "return_requested",
         WithStaff "with_staff"
     }
-    /// `received`: staff recorded it. `reversed`: it was a mistake, and does not count. `carried_over`: it is
-    /// the money of the order that this one reinstates.
+    /// The status of a bank transfer. `received`: staff recorded it. `reversed`: it was recorded by
+    /// mistake, and does not count. `carried_over`: it was moved here from the ended order that this
+    /// order reinstates.
     TransferStatus { Received "received", Reversed "reversed", CarriedOver "carried_over" }
-    /// Why an order is listed for staff: a withdrawal awaits their decision, its parcel has changed
-    /// since its address was exported, its sale was called off after they handed it over, the
-    /// provider holds a refund for lack of balance, or its buyer has asked to cancel it.
+    /// Why an order needs the attention of staff: a withdrawal awaits their decision, its parcel has
+    /// changed since its address was exported for a label, its sale was called off after it was handed
+    /// over, the provider is delaying a refund because the shop's balance is too low, or its buyer has
+    /// asked to cancel it.
     OrderConcern {
         Withdrawal "withdrawal", LabelOutdated "label_outdated", CalledOff "called_off",
         RefundHeld "refund_held", CancellationRequested "cancellation_requested", Postponed "postponed"
@@ -148,11 +150,11 @@ words! {
         Pending "pending", Confirming "confirming", Paid "paid", Failed "failed",
         Canceled "canceled", RefundPending "refund_pending", Refunded "refunded"
     }
-    /// Whether money that was taken goes back.
+    /// Whether captured money is kept, is being refunded, or was refunded.
     RefundStatus { None "none", Pending "pending", Done "done" }
     /// The status of a refund.
     RefundProgress { Pending "pending", Succeeded "succeeded", Failed "failed" }
-    /// How a dispute stands, for the shop.
+    /// Whether a dispute is open, or the shop has won or lost it.
     DisputeStatus { Open "open", Won "won", Lost "lost" }
     /// Why staff have to look at a payment.
     PaymentReview {
@@ -168,13 +170,13 @@ words! {
         AmountTooSmall "amount_too_small", AmountTooLarge "amount_too_large",
         CurrencyNotSupported "currency_not_supported"
     }
-    /// Who takes money.
+    /// A payment provider.
     PaymentProvider { Sandbox "sandbox", Toss "toss", Stripe "stripe", External "external" }
     /// Where new orders are paid.
     CheckoutPlace { Here "here", External "external" }
     /// Whether the other shop may add tax to a total.
     ExternalTotal { Exact "exact", PlusTax "plus_tax" }
-    /// What the other shop says of an order.
+    /// The state of an order in the seller's other shop, as that shop reports it.
     LinkState { Open "open", Paid "paid", Fulfilled "fulfilled", Closed "closed" }
     /// The kind of call to a payment provider.
     ProviderCall {
@@ -200,7 +202,7 @@ words! {
         Price "price", PerCustomerLimit "per_customer_limit", PayWithinSeconds "pay_within_seconds",
         Shipping "shipping"
     }
-    /// What staff did to a draw.
+    /// The kind of a staff intervention in a draw.
     DrawActKind {
         Pause "pause", Closing "closing", UnitsWithdrawn "units_withdrawn",
         UnitsHeldBack "units_held_back", UnitsTakenBack "units_taken_back", Terms "terms", Item "item",
@@ -215,7 +217,7 @@ words! {
     Identity { Account "account", Mailbox "mailbox", Claim "claim" }
     /// Who may buy in a sale.
     SaleAccess { Open "open", Code "code" }
-    /// About how much is left.
+    /// The approximate stock level.
     StockLevel { None "none", Low "low", Plenty "plenty" }
     /// Whether a product can be ordered.
     Availability { Available "available", OutOfStock "out_of_stock", Discontinued "discontinued" }
@@ -226,7 +228,8 @@ words! {
     }
     /// What became of a place in line.
     WaitlistEntryStatus { Waiting "waiting", Promoted "promoted", Left "left", Closed "closed" }
-    /// `sent`: every mail of a message is in the outbox, or has left it.
+    /// The sending status of a message. `sent` means that all of its mails are queued in the outbox or
+    /// have already left it.
     MessageStatus { Sending "sending", Sent "sent", Stopped "stopped" }
     /// Why a place in line ended without an order.
     WaitlistEntryEnd {
@@ -241,7 +244,7 @@ words! {
     UserStatus { Active "active", Blocked "blocked", Erased "erased" }
     /// How a session began.
     SessionKind { Login "login", Issued "issued" }
-    /// Where units are.
+    /// The state that units of stock are in, such as available, held or sold.
     StockAccount {
         Outside "outside", Available "available", Held "held", Sold "sold", Scrapped "scrapped"
     }
@@ -271,7 +274,7 @@ words! {
     }
     /// Whether there will be another attempt.
     EffectState { Waiting "waiting", Failed "failed" }
-    /// Whether attempts are let through.
+    /// The state of a circuit breaker, which decides whether attempts are allowed.
     BreakerState { Closed "closed", Open "open", HalfOpen "half_open" }
     /// Who disabled a webhook.
     WebhookDisabler { Staff "staff", Failures "failures", Gone "gone" }

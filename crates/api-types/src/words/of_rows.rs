@@ -1,4 +1,4 @@
-//! The words and ids that responses use for the values of the domain.
+//! Converts domain values to the enums and ids that API responses use.
 
 use firstcome_domain::Actor;
 use firstcome_domain::order::{self, EndReason, RefundState, Source};
@@ -107,7 +107,7 @@ pub const fn phase_word(phase: Phase) -> SaleState {
     }
 }
 
-/// Every phase with its word, for filters.
+/// Every phase of a sale with its name in the API, for list filters.
 pub const PHASES: [(&str, Phase); 6] = [
     ("scheduled", Phase::Scheduled),
     ("open", Phase::Open),

@@ -20,7 +20,7 @@ pub struct AccessCodesAdd {
     pub batch: [u8; 16],
     /// The hash of each code.
     pub hashes: Vec<Digest>,
-    /// Uses of each.
+    /// How many times each code can be used.
     pub uses: u32,
 }
 

@@ -32,8 +32,8 @@ impl Row for AccessCode {
     }
 }
 
-/// Uses of an access code that stay reserved for accounts that have left a draw. They count until the
-/// draw's list of entries is frozen.
+/// Uses of an access code that stay reserved for customers who entered a draw with the code and then
+/// left it. They count against the code's limit until the draw's list of entries is frozen.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeptUse {
     /// The code's sale; for a sale with variants, the parent sale. The row is deleted when the sale

@@ -9,12 +9,12 @@ use crate::kernel::version::Versioned;
 /// waiting.
 pub const PROBLEM_CHARS_MAX: usize = 1000;
 
-/// A step of a certificate order.
+/// A step in ordering a TLS certificate, as reported by the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum AcmeReport {
     /// The authority has created an account.
     Registered(AcmeAccount),
-    /// The order waits, because these addresses do not answer challenges.
+    /// The certificate order is delayed, because the listed addresses do not answer ACME challenges.
     Waiting(String),
     /// The order is about to be sent.
     Begun,

@@ -17,11 +17,13 @@ pub struct Acme {
     pub next_at: Millis,
     /// Orders that have failed since the last one that succeeded.
     pub failures: u32,
-    /// Orders that were begun since the last result. A leader may have died during each.
+    /// How many certificate orders were begun since the last reported result. The leader may have
+    /// crashed during each of them.
     pub unfinished: u32,
     /// Why the last order failed, or what the next one waits for.
     pub problem: Option<String>,
-    /// The rows are a restored copy, which orders nothing until an operator asks for it.
+    /// Whether the data was restored from a backup, so that no certificate is ordered until an operator
+    /// requests one.
     pub is_paused: bool,
 }
 
@@ -33,7 +35,7 @@ pub struct AcmeAccount {
     /// The thumbprint of the account's key, which ends every response to an ACME challenge. It is not
     /// secret.
     pub thumbprint: String,
-    /// Its URL and its key.
+    /// The account's URL and private key, encrypted.
     pub sealed: Sealed,
 }
 

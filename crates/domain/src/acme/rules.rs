@@ -14,7 +14,8 @@ use crate::shop_name::row::ShopNames;
 
 /// The wait after a first failure. Let's Encrypt allows five failed validations an hour.
 const RETRY_MS: i64 = 15 * 60_000;
-/// The wait after an order whose leader reported no result.
+/// The wait before a new certificate order, if the leader that began the previous one reported no
+/// result.
 const TAKE_OVER_MS: i64 = 20_000;
 /// The upper limit for the exponential backoff of `RETRY_MS` and `TAKE_OVER_MS`.
 const WAIT_MAX_MS: i64 = 6 * 3_600_000;
@@ -50,8 +51,8 @@ impl Rule for AcmeReport {
                 field::text("/name", &certificate.name, TEXT_CHARS_MAX)?;
                 field::text("/directory", &certificate.directory, TEXT_CHARS_MAX)?;
                 field::credentials(&certificate.sealed)?;
-                // If the clock is far ahead, a new certificate is already due for
-                // renewal. Wait, to avoid a renewal loop.
+                // If the cluster's clock is far ahead, a new certificate is already due for renewal. In
+                // that case wait `WAIT_MAX_MS`, to avoid a renewal loop.
                 let next_at = Some(certificate.renews_at()).filter(|at| now < *at);
                 row = Acme {
                     account: row.account,

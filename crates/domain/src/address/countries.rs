@@ -29,8 +29,8 @@ impl Rule for CountriesFill {
                 draft.put_unstamped(Address { country: Some(country), ..(*row).clone() });
             }
         }
-        // Waitlist promotion skips entries that this decision has written. Writing them here is
-        // harmless: promotion has already run, and this command frees no units.
+        // Waitlist promotion skips any entry that the same decision has written. These writes cannot
+        // make it miss one, because promotion has already run and this command frees no units.
         for &(id, version, country) in &self.entries {
             let entry = draft.get::<WaitlistEntry>(id);
             if let Some(row) = entry.filter(|it| it.row.version == version && it.address.is_some())

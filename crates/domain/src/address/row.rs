@@ -6,7 +6,8 @@ use crate::kernel::id::{AddressId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{CountryCode, Revision, RowStamp, Sealed};
 
-/// One address row. Its key begins with the owner, so nobody else's command can name it.
+/// A saved address. The row's key begins with the owner's id, so other users' commands cannot refer to
+/// it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Address {
     /// Whose it is.

@@ -8,7 +8,8 @@ use crate::kernel::version::Versioned;
 /// The most characters of each text of an alarm.
 pub const TEXT_CHARS_MAX: usize = 1000;
 
-/// Asks for a mail to every admin. A repeated report changes nothing.
+/// A report that an alarm was raised or has ended, which queues a mail to every admin. A repeated report
+/// changes nothing.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum AlarmReport {
     /// This alarm is raised.

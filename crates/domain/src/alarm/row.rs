@@ -33,7 +33,7 @@ pub struct MailedAlarm {
     pub text: AlarmText,
     /// When the mail was queued.
     pub mailed_at: Millis,
-    /// Whether the all-clear was queued too.
+    /// Whether the mail saying that the alarm has ended was queued too.
     pub has_ended: bool,
 }
 

@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 pub struct ApiKeyCreate {
     /// Fresh id.
     pub id: ApiKeyId,
-    /// Whose permissions it uses.
+    /// The member of staff whose permissions the key uses.
     pub owner: UserId,
     /// What it is for, 1..=100 characters.
     pub name: String,
@@ -20,7 +20,7 @@ pub struct ApiKeyCreate {
     pub secret: [u8; 32],
     /// What it may do.
     pub scopes: Scopes,
-    /// Where it may be used; empty for anywhere.
+    /// The IP networks from which the key may be used; empty for any.
     pub networks: Vec<Network>,
     /// How long it lasts.
     pub life_ms: i64,

@@ -1,8 +1,8 @@
 //! API keys: credentials with which a program acts for a member of staff.
 //!
-//! A key has an owner and some of the owner's permissions, and a row from its creation until it is
-//! revoked. Only the hash of its secret is stored. A key never has more than its owner has at that
-//! moment, so it stops working when the owner is blocked or loses the role.
+//! A key has an owner and a subset of the owner's permissions. Its row exists until it is revoked, and
+//! stores only the hash of its secret. A key never has a permission that its owner currently lacks, so
+//! it stops working when the owner is blocked or loses the role.
 
 pub mod command;
 pub mod row;

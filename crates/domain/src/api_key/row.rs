@@ -36,13 +36,13 @@ impl Network {
 pub struct ApiKey {
     /// Its id, which is also part of the key string.
     pub id: ApiKeyId,
-    /// Whose permissions it uses.
+    /// The member of staff whose permissions the key uses.
     pub owner: UserId,
     /// A description of its purpose, written by staff.
     pub name: String,
     /// SHA-256 of the secret.
     pub secret: [u8; 32],
-    /// What it may do, as long as its owner may.
+    /// The key's permissions. Each applies only while the owner has it too.
     pub scopes: Scopes,
     /// Where it may be used; empty for anywhere. The API checks this, because rules never see IP
     /// addresses.

@@ -1,4 +1,4 @@
-//! Revealing personal data: only the audit log changes.
+//! Commands that record in the audit log that staff have viewed personal data. They change nothing else.
 
 use serde::{Deserialize, Serialize};
 
@@ -56,7 +56,8 @@ pub struct UserReveal {
 pub struct AddressExport {
     /// The request's filters, which describe the orders. The audit log records them as the target.
     pub orders: String,
-    /// The reason for the export, encrypted for the audit log's target, `orders`.
+    /// The reason for the export, encrypted and bound to the text in `orders`, which is the audit
+    /// entry's target.
     pub reason: Sealed,
     /// Its optional fields.
     #[serde(skip)]
@@ -102,8 +103,8 @@ pub enum ClusterRequest {
     ReloadCertificates,
     /// Not requested by a user: only a node may record these.
     Automatic(AutomaticChange),
-    /// Lets refunds go out even though the backup bucket has not answered. Available from feature level
-    /// 6.
+    /// Releases the refunds that are waiting for a response from the backup bucket. Available from
+    /// feature level 6.
     ReleaseRefunds,
 }
 

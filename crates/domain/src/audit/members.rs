@@ -1,5 +1,5 @@
-//! What the audit log says about members. Membership is not in the rows, so this is the only record of
-//! who asked for a change of it.
+//! Formats and reads the audit log's entries about cluster members. Membership is not stored in rows, so
+//! these entries are the only record of who requested a membership change.
 
 use std::collections::BTreeSet;
 
@@ -40,11 +40,12 @@ impl ClusterRequest {
     }
 }
 
-/// Returns whether staff have asked to remove a node that is being repaired. The node had the member
-/// id `old_id` before its repair, and may have joined again under its `name` since.
+/// Returns whether staff have asked to remove a node that is repairing itself, that is, rejoining the
+/// cluster under a new id because its data was damaged. `old_id` is its member id before the repair, and
+/// `name` is the name under which it may have rejoined.
 ///
-/// The repair has the node's old id removed too, so the membership alone cannot tell. This reads the
-/// audit log backwards, to shortly before that removal.
+/// The repair also removes `old_id`, so the membership alone does not show what staff did. This function
+/// reads the audit log backwards, to shortly before that automatic removal.
 pub fn is_removed_by_staff(view: &dyn RowSource, name: &str, old_id: u64) -> bool {
     let automatic = |change| ClusterRequest::Automatic(change).target();
     let own_removal = automatic(AutomaticChange::RemoveDamaged(old_id));

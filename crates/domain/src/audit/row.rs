@@ -75,7 +75,7 @@ impl Row for AuditEntry {
 }
 
 indexes! {
-    /// The audit entry with which each restore or recovery began.
+    /// Finds the audit entry that marks the start of each restore or recovery.
     Restores(1132, "restores", IndexKind::Stored): (Revision, u64);
 }
 

@@ -136,7 +136,7 @@ impl Rule for ClusterChange {
 /// the order list.
 const FILTERS_CHARS_MAX: usize = 400;
 
-/// As long as the names of nodes in `cluster.toml` may be.
+/// The maximum length of a member's name, which equals the limit for node names in `cluster.toml`.
 const MEMBER_NAME_CHARS_MAX: usize = 64;
 
 pub(crate) fn require_reason(reason: &Sealed) -> Result<(), Refusal> {

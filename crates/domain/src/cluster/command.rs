@@ -9,8 +9,8 @@ use crate::kernel::version::Versioned;
 pub struct FeatureLevelRaise {
     /// The level to reach: one above the present one.
     pub to: u16,
-    /// The release that requests it. A node that does not know the level names this release when it
-    /// stops.
+    /// The release that requests the new level. A node that stops because it does not support the level
+    /// names this release in its error.
     pub release: String,
 }
 

@@ -35,9 +35,9 @@ impl Rule for FeatureLevelRaise {
         let level = self.to;
         let release = self.release.clone();
         draft.put(FeatureLevel { level, release, row: RowStamp::default() });
-        // The cluster itself is the actor only when it is new, and it then gets the default settings for
-        // new clusters. Releases cannot diverge here: one that lacks this code stops at the new feature
-        // level anyway.
+        // The cluster itself sends this command only when it is new, so apply the default settings for
+        // new clusters. Nodes cannot diverge here, because a release without this code stops at the new
+        // feature level anyway.
         let is_new = actor.user() == Some(AuditEntry::CLUSTER);
         if is_new && Level(level) == Level::SECOND && draft.get::<Settings>(()).is_none() {
             draft.put_defaults(Settings::for_new_cluster());

@@ -17,7 +17,8 @@ pub struct ConnectionSet {
     pub if_version: u64,
     /// Its settings and secrets.
     pub sealed: Sealed,
-    /// Whether earlier payments belong to another account of the provider.
+    /// Whether the new settings switch to a different account at the provider than the one that received
+    /// earlier payments.
     pub is_new_account: bool,
     /// The admins who were already mailed about this change through the old SMTP relay. The other admins
     /// get a notice.

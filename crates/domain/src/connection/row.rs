@@ -76,7 +76,8 @@ pub struct Connection {
     pub service: Service,
     /// Its settings and secrets.
     pub sealed: Sealed,
-    /// Orders before this time were paid into another account of the provider.
+    /// When the current account at the payment provider came into use. Earlier orders were paid into
+    /// another account.
     pub account_since: Millis,
     /// Version and stamps.
     pub row: RowStamp,

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::row::Digest;
 use crate::kernel::version::Versioned;
 
-/// Asks for the daily mail to every admin. A second command for the same morning changes nothing.
+/// Queues the daily summary mail to every admin. A second command for the same morning changes nothing.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DigestSend(pub Digest);
 

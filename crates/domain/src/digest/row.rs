@@ -6,7 +6,7 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// Each list is counted up to this number.
+/// The cap on each count of waiting orders in the daily mail.
 pub const COUNTED_MAX: u32 = 100;
 
 /// The contents of the latest daily mail.

@@ -65,8 +65,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>, sale: &Sale) {
     }
 }
 
-/// Adds `change` (1 or -1) to the draw's count of entries that want `quantity` units and whose
-/// place it has not reached yet. Does nothing for a product's pool.
+/// Adds `change` (1 or -1) to the draw's count of entries that want `quantity` units and have not had
+/// their turn yet. Does nothing for a product's general stock.
 pub(crate) fn count(draft: &mut Draft<'_>, pool: PoolId, quantity: u32, change: i32) {
     let PoolId::Sale(sale) = pool else { return };
     let mut draw = Arc::unwrap_or_clone(draft.get::<Draw>(sale).expect("W2: a lot has a draw"));

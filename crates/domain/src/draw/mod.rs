@@ -1,10 +1,10 @@
 //! Draws: a fair order for everybody who entered before the opening.
 //!
-//! A draw is the first part of a sale's waitlist. Each entry before `opens_at` adds a leaf to a
-//! Merkle tree ([`tree`]), and the opening fixes its root. One command then supplies the
-//! randomness, from which every node computes any place ([`shuffle`]), so nothing is sorted or
-//! rewritten. A cursor moves through the places as the waitlist is served, and the [`report`]
-//! records what became of them. `docs/reference/draw-formats.md` has the formats.
+//! A draw orders the first part of a sale's waitlist. Each entry before `opens_at` adds a leaf to a
+//! Merkle tree ([`tree`]), and the opening fixes its root. One command then supplies the randomness,
+//! from which every node can compute any entry's position ([`shuffle`]), so nothing is sorted or
+//! rewritten. A cursor advances through these positions as the waitlist is served, and the [`report`]
+//! records what became of each. `docs/reference/draw-formats.md` has the formats.
 
 pub mod command;
 pub(crate) mod list;

@@ -13,7 +13,7 @@ pub const BEACON_BYTES_MAX: usize = 96;
 /// The draw of a sale.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawPlan {
-    /// What decides the order.
+    /// The source of the randomness that decides the order of the entrants.
     pub randomness: Randomness,
     /// The first instant at which buyers can enter; `None`: at once.
     pub entries_open_at: Option<Millis>,

@@ -50,8 +50,8 @@ pub struct Draw {
     pub beacon_signature: Option<Vec<u8>>,
     /// The next position in the drawn order to be served.
     pub cursor: u32,
-    /// How many waiting entries the cursor has not reached, by quantity. The cursor advances only
-    /// while the available units are enough for one of them.
+    /// How many waiting entries have not had their turn yet, by requested quantity. The draw advances
+    /// only while the available units are enough for one of them.
     pub unreached: BTreeMap<u32, u32>,
 }
 
@@ -89,8 +89,8 @@ impl Draw {
         self.unreached.values().copied().fold(0, u32::saturating_add)
     }
 
-    /// Returns whether the draw has already processed the place that this waitlist
-    /// [rank](crate::waitlist::WaitlistEntry::rank) stands for.
+    /// Returns whether the entry with this waitlist [rank](crate::waitlist::WaitlistEntry::rank) has
+    /// already had its turn in the draw.
     pub(crate) fn has_passed(&self, rank: Revision) -> bool {
         rank.get() < self.cursor.into()
     }
@@ -109,9 +109,9 @@ pub struct Lot {
     pub index: u32,
     /// A salt that hides the entry's id in its Merkle leaf. Only the entry's owner sees it.
     pub salt: [u8; 32],
-    /// The entry's position in the drawn order, set when the draw skips the entry because it wants more
-    /// units than are available. In a draw with a report, it is set as soon as the draw reaches the
-    /// entry.
+    /// The entry's position in the drawn order. In a draw with a report, it is set when the entry's turn
+    /// comes. Otherwise it is set only if the entry is skipped because it wants more units than are
+    /// available.
     pub passed_at: Option<u32>,
 }
 

@@ -1,7 +1,7 @@
 //! The Merkle tree of RFC 9162 over the leaves of a draw.
 //!
-//! Each leaf keeps the hashes of the full subtrees that end with it, one on average. So adding a leaf
-//! writes one row, and the root or a proof reads a few dozen.
+//! Each leaf stores the hashes of the complete subtrees that end with it, one on average. So adding a
+//! leaf writes one row, and computing the root or a proof reads a few dozen rows.
 
 use sha2::{Digest as _, Sha256};
 

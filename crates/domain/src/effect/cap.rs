@@ -1,7 +1,7 @@
-//! The daily limit on the mails that a buyer's own actions cause, so that nothing a buyer repeats
-//! can use up the shop's mail quota. A mail beyond the limit is dropped.
+//! The daily limit on the mails that a buyer's own actions cause, so that no buyer can use up the shop's
+//! mail quota by repeating an action. A mail beyond the limit is dropped.
 //!
-//! Waitlist promotions, money that has moved and whatever staff cause are always mailed. Codes and
+//! Mails about waitlist promotions, payments, refunds and staff actions are always sent. Codes and
 //! security notices have limits of their own.
 
 use super::row::{BuyerMails, Notice, OrderNotice};
@@ -12,9 +12,9 @@ use crate::order::row::{Order, Status};
 use crate::settings::row::SettingsExtra;
 
 const DAY_MS: i64 = 24 * 3_600_000;
-/// How far the mail that acknowledges an order's first withdrawal may exceed the daily mail limit, since
-/// the law requires that mail. For unpaid orders it cannot be fully exempt, because a buyer can place
-/// any number of them.
+/// How many mails beyond the daily limit a buyer may get to acknowledge an order's first withdrawal,
+/// since the law requires that mail. For unpaid orders it cannot be fully exempt, because a buyer can
+/// place any number of them.
 const WITHDRAWALS_BEYOND: u32 = 80;
 
 /// How the limit applies to a mail.

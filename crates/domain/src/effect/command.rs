@@ -7,11 +7,12 @@ use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 use crate::payment::row::Call;
 
-/// What the leader reports of an attempt.
+/// The leader's report on one attempt to send a mail or to call a payment provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Attempt {
-    /// The attempt is starting. A call that moves money is reported before it is made: the commit
-    /// proves that the effect is still wanted and that the leader still has a quorum.
+    /// The attempt is starting. A call that moves money is reported before it is made, because
+    /// committing this report proves that the call is still wanted and that the leader still has a
+    /// quorum.
     Begun,
     /// The attempt succeeded.
     Done,
@@ -42,7 +43,7 @@ pub enum Attempt {
     },
 }
 
-/// Reports an attempt.
+/// Reports the start or the result of an attempt to send a mail or to call a payment provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EffectReport {
     /// Which effect.

@@ -35,8 +35,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     let changed: Vec<_> = changed.map(|(before, now)| (before.is_none(), now.clone())).collect();
     let gone: Vec<_> =
         draft.deleted::<Effect>().filter_map(|it| Some((it.id, it.order()?))).collect();
-    // An order and the orders that reinstate it share one sequence of mails. Archiving an order breaks
-    // that chain, and the other orders may have mails waiting.
+    // An order and the orders that reinstate it share one sequence of mails. Archiving one of them
+    // breaks that chain, so check the others for mails that were waiting their turn.
     let archived = draft.deleted::<Order>();
     let neighbors = archived.flat_map(|it| [it.extra.reinstates, it.extra.reinstated_as]);
     let neighbors: Vec<_> = neighbors.flatten().collect();

@@ -14,7 +14,7 @@ use crate::mailing::row::{About, MailingMail};
 use crate::order::row::{Order, Status};
 use crate::payment::row::{Call, CallKind, Provider};
 
-/// What is to be done.
+/// The work of an outbox entry: a mail to send, or a call to a payment provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Work {
     /// Send a mail.
@@ -45,7 +45,8 @@ impl Lane {
 /// A pending call to a payment provider.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PaymentCall {
-    /// The payment. It has at most one effect, whose id has the same bits as the payment's.
+    /// The payment. It has at most one outbox entry, whose id has the same numeric value as the
+    /// payment's id.
     pub payment: PaymentId,
     /// The call to make.
     pub call: Call,
@@ -85,7 +86,7 @@ pub enum Mail {
     },
 }
 
-/// What a user is told.
+/// An automatic mail to a user, by what it is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Notice {
     /// Somebody tried to use their e-mail address for another account.
@@ -187,8 +188,8 @@ pub enum OrderNotice {
     Exchanged,
     /// Staff removed units from it without refunding any money. From level 3 on.
     UnitsRemoved,
-    /// The order needs a shipping address before the buyer can be asked for a bank transfer. This and
-    /// the later variants are sent from feature level 4 on.
+    /// The order needs a shipping address before the buyer can be asked for a bank transfer. This notice
+    /// and all that are declared after it need at least feature level 4.
     AddressWanted,
     /// The order's total changed after the buyer was asked for a bank transfer.
     TotalChanged,
@@ -219,7 +220,7 @@ pub enum OrderNotice {
     AuthorizationFailed,
 }
 
-/// One effect row.
+/// One entry of the outbox: a mail or a call to a payment provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Effect {
     /// Its id.
@@ -365,8 +366,8 @@ pub struct MailedOrder {
     pub mail: EffectId,
     /// The order, without its payment method and its bank references.
     pub order: Order,
-    /// Whether the mail had failed and staff queued it again. If so, later mails may have been sent
-    /// before it.
+    /// Whether the mail had failed and staff queued it again. If so, mails that were queued after it may
+    /// already have been sent.
     pub is_resent: bool,
 }
 
@@ -382,8 +383,8 @@ impl Row for MailedOrder {
     }
 }
 
-/// The mails that count against a buyer's daily limit. The periodic `Tick` command deletes the row a day
-/// after the last mail.
+/// The recent mails that count against one buyer's daily mail limit. The periodic `Tick` command deletes
+/// the row a day after the last mail.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BuyerMails {
     /// The buyer.

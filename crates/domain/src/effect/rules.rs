@@ -24,7 +24,7 @@ use crate::user::row::User;
 const GIVE_UP_AFTER_MS: i64 = 24 * HOUR;
 /// The longest wait between two attempts: a refund that a provider keeps refusing is retried daily.
 const WAIT_MAX_MS: i64 = 24 * HOUR;
-/// How long a failed effect is shown.
+/// How long an outbox entry that has failed for good stays listed.
 const FAILED_LIFE_MS: i64 = 7 * 24 * HOUR;
 /// The maximum length of a failure code.
 const CODE_CHARS_MAX: usize = 64;
@@ -57,8 +57,8 @@ pub(crate) fn notify(draft: &mut Draft<'_>, user: UserId, notice: Notice) {
     mail(draft, id, Mail::Notice { user, notice });
 }
 
-/// Queues the notice `what` for the admins who were active before this decision, except those in
-/// `told`. Considers at most 100 admins.
+/// Queues the notice `what` for the admins who were active before this decision, except those in `told`,
+/// who were already mailed. Considers at most 100 admins.
 pub(crate) fn notify_admins(draft: &mut Draft<'_>, what: AdminNotice, told: &[UserId]) {
     for admin in active_admins(draft.base()).into_iter().filter(|id| !told.contains(id)) {
         notify(draft, admin, Notice::Admin(what));
@@ -217,8 +217,8 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
         (_, None) => return Ok(Done::Accepted),
         (Attempt::Begun, Some(effect)) => {
             if let Work::Payment(call) = effect.work {
-                // For a payment link, keep the time of the first attempt, because the wait for the link
-                // to close counts from then.
+                // For a call about a payment link, keep the start time of the first attempt, because the
+                // timeout for closing the link counts from then.
                 let keeps_first =
                     matches!(call.call, Call::Link { .. }) && draft.has(Feature::LinkCloseWait);
                 let begun_at = if keeps_first { call.begun_at.unwrap_or(now) } else { now };
@@ -250,8 +250,8 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
     field::text("/code", code, CODE_CHARS_MAX)?;
     let Some(effect) = effect else { return Ok(Done::Accepted) };
     let has_notices = draft.has(Feature::OrderNotices);
-    // Time spent in the queue, or while all mail is blocked, does not count towards a notice's
-    // retry limit.
+    // The time that a notice spent waiting in the queue, or while no mail could be sent at all, does not
+    // count towards the period in which it is retried.
     let has_waited = effect.attempts == 0 || effect.hold().or(MailBlocker::of(code)).is_some();
     let give_up_at = match &effect.work {
         Work::Mail(mail) if has_notices && has_waited => give_up_at(mail, now),

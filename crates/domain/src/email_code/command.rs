@@ -13,7 +13,7 @@ use crate::kernel::version::Versioned;
 pub struct EmailCodeRequest {
     /// What the code is for.
     pub purpose: CodePurpose,
-    /// Which address.
+    /// The keyed hash of the e-mail address that the code is for.
     pub email: EmailIndex,
     /// The MAC of the code or, for a password reset link, the SHA-256 of its secret.
     pub mac: [u8; 32],
@@ -26,9 +26,9 @@ pub struct EmailCodeRequest {
 /// `POST /v1/auth/email-verifications/confirm`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EmailCodeConfirm {
-    /// Which address.
+    /// The keyed hash of the e-mail address that is being verified.
     pub email: EmailIndex,
-    /// The MAC of what was typed.
+    /// The MAC of the code that the user typed.
     pub mac: [u8; 32],
     /// SHA-256 of the token that the correct code is exchanged for.
     pub proof: [u8; 32],

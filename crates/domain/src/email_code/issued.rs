@@ -9,7 +9,7 @@ use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{EmailIndex, Millis, RowStamp, constant_time_eq};
 use crate::kernel::version::Versioned;
 
-/// How long after its request a code can be used, however long its mail waits.
+/// The maximum lifetime of a code, counted from its request, even if its mail is delayed.
 pub const CODE_LIFE_MAX_MS: i64 = 2 * 60 * 60 * 1000;
 
 /// The verification codes that were issued for one purpose and one exact spelling of an e-mail address.
@@ -17,7 +17,7 @@ pub const CODE_LIFE_MAX_MS: i64 = 2 * 60 * 60 * 1000;
 pub struct IssuedCodes {
     /// What they are for.
     pub purpose: CodePurpose,
-    /// Whose address.
+    /// The keyed hash of the e-mail address that the codes were issued for.
     pub email: EmailIndex,
     /// Oldest first. The next request removes those that are no longer valid.
     pub codes: Vec<IssuedCode>,
@@ -35,7 +35,7 @@ pub struct IssuedCode {
     pub mac: [u8; 32],
     /// The number of wrong guesses since the code was requested.
     pub attempts: u32,
-    /// When it expires; set to the instant of use once it was used.
+    /// When the code expires. Using the code sets this to the time of use.
     pub expires_at: Millis,
     /// The code's mail, until it is sent.
     pub mail: Option<EffectId>,

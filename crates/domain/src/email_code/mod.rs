@@ -1,8 +1,8 @@
-//! E-mail verification codes: a person proves that an address is theirs, to sign up or in, to reset a
-//! password, or to move their account to it.
+//! E-mail verification codes, with which a person proves that an address is theirs in order to sign up,
+//! sign in, reset a password, or change their account's address.
 //!
-//! A code is compared by its MAC, so the log never contains the code. Wrong attempts are counted in
-//! the log, so all nodes share one count.
+//! A code is compared by its MAC, so the log never contains the code. Wrong attempts are counted in the
+//! log, so all nodes share one count.
 
 pub mod command;
 pub mod issued;

@@ -20,10 +20,12 @@ use crate::view::{RowSource, View as _};
 /// A code's mail is not sent if less than this time is left to type the code.
 const TIME_TO_TYPE_MS: i64 = 60 * 1000;
 
-/// Issues a verification code and queues its mail, or refuses if the address is rate limited. For a
-/// sign-up or a change of address, an address with an account gets a notice instead; for a password
-/// reset, one without an account gets nothing. The outcome is the same in these cases. An earlier
-/// proof of the address stays valid, because anybody can request a code.
+/// Issues a verification code and queues its mail, or refuses if the address is rate limited.
+///
+/// For a sign-up or a change of address, an address with an account gets a notice instead. For a
+/// password reset, an address without an account gets nothing. The caller sees the same outcome in all
+/// these cases. An earlier proof that the address was verified stays valid, because anybody can request
+/// a code.
 pub(crate) fn request(draft: &mut Draft<'_>, command: &EmailCodeRequest) -> Result<Done, Refusal> {
     request_for(draft, command, command.email)
 }
@@ -67,10 +69,10 @@ pub(crate) fn request_for(
     Ok(Done::Accepted)
 }
 
-/// Returns whether a request for a code would only repeat the last one that counted towards the rate
-/// limit of `counted`: that request was for the same address, and its mail is still unsent. Codes issued
-/// beyond the limit are ignored, because only existing accounts get them, so they would reveal that an
-/// account exists.
+/// Returns whether a request for a code is a duplicate: the last request counted under the rate limit
+/// key `counted` was for the same address, and its mail is still unsent. Codes issued beyond the rate
+/// limit are ignored here. Only existing accounts get those, so they would reveal that an account
+/// exists.
 pub fn is_repeat(
     rows: &dyn RowSource,
     counted: (CodePurpose, EmailIndex),
@@ -100,8 +102,8 @@ pub(crate) fn share_with_other_devices(
     let Ok(sends) = Sends::next(before.as_ref().map(|row| row.sends), now) else { return };
     let counter = counter.map_or_else(|| EmailCode::blank(purpose, mailbox), Arc::unwrap_or_clone);
     draft.put(counter.with_sends(of_mailbox));
-    // This copy of the code does not refer to the mail, so wrong guesses by strangers cannot cancel the
-    // mail.
+    // Do not link this copy of the code to its mail, so that wrong guesses by strangers cannot cancel
+    // the mail.
     let copy = IssuedCode { mac, attempts: 0, expires_at: now.plus(CODE_LIFE_MS), mail: None };
     let earlier = before.iter().flat_map(|row| &row.codes).filter(|code| code.is_live(now));
     let codes = earlier.copied().chain([copy]).collect();
@@ -180,11 +182,13 @@ impl Request<'_> {
         draft.get::<IssuedCodes>(EmailCode::key_of((self.command.purpose, self.address)))
     }
 
-    /// Stores the new code and queues its mail, unless an earlier code is still unsent or the
-    /// address has reached its rate limit. The code expires after `CODE_LIFE_MAX_MS` at the latest.
-    /// Earlier codes stay valid. If the address must not get a code, no usable code is stored, and
-    /// its owner may get a notice instead. `is_counted` says whether the request counted towards
-    /// the mailbox's limit, in which case its time is recorded even if an earlier code is unsent.
+    /// Stores the new code and queues its mail, unless an earlier code is still unsent or the address
+    /// has reached its rate limit. The code expires after `CODE_LIFE_MAX_MS` at the latest, and earlier
+    /// codes stay valid. If the address must not get a code, no usable code is stored, and its owner may
+    /// get a notice instead.
+    ///
+    /// `is_counted` says whether the request counted towards the rate limit shared by all spellings of
+    /// the address. If so, its time is recorded even if an earlier code is unsent.
     fn issue(&self, draft: &mut Draft<'_>, is_counted: bool) {
         let command = self.command;
         let now = draft.now();

@@ -25,9 +25,9 @@ const MINUTE: i64 = 60 * 1000;
 /// What a code is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum CodePurpose {
-    /// Signing up: six digits that a person types.
+    /// A six-digit code that a person types to sign up.
     SignUp,
-    /// A new password: 256 bits in a link.
+    /// A 256-bit secret in a link for resetting a password.
     PasswordReset,
     /// A new address for an account: six digits. From level 2 on.
     EmailChange,
@@ -35,7 +35,8 @@ pub enum CodePurpose {
     SignIn,
     /// Withdrawing from a purchase without logging in: eight digits. From feature level 5 on.
     Withdrawal,
-    /// Signing in on a device that has done so before: eight digits. From level 7 on.
+    /// An eight-digit code for signing in on a device that has signed in before. From feature level 7
+    /// on.
     SignInAgain,
 }
 
@@ -56,10 +57,10 @@ pub struct Proof {
     pub expires_at: Millis,
 }
 
-/// How many codes were requested lately.
+/// The rate limit counters for code requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Sends {
-    /// When the last one was.
+    /// When the last code was requested.
     pub last_at: Millis,
     /// The start of the period that `count` covers.
     pub counted_from: Millis,
@@ -80,21 +81,21 @@ impl Sends {
 pub struct EmailCode {
     /// What it is for.
     pub purpose: CodePurpose,
-    /// Whose address.
+    /// The keyed hash of the e-mail address.
     pub email: EmailIndex,
     /// The MAC of the code that was sent last or, for a password reset link, the SHA-256 of its secret.
     pub mac: [u8; 32],
-    /// Wrong tries of that code.
+    /// The number of wrong guesses of the code that was sent last.
     pub attempts: u32,
     /// When it was sent.
     pub sent_at: Millis,
-    /// When it expires; set to the instant of use once it was used.
+    /// When the code expires. Using the code sets this to the time of use.
     pub expires_at: Millis,
     /// The start of the period that `sends` counts.
     pub counted_from: Millis,
     /// Codes sent since then.
     pub sends: u32,
-    /// The proof issued for the correct code.
+    /// The proof that the address is verified, issued when the correct code was entered.
     pub proof: Option<Proof>,
     /// Version and stamps.
     pub row: RowStamp,

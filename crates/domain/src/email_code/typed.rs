@@ -17,8 +17,8 @@ pub struct TypedCode {
     pub(super) counted: EmailCodeKey,
     /// The [`IssuedCodes`] of the address.
     issued: EmailCodeKey,
-    /// The key of the additional [`IssuedCodes`] that may be tried only on a device that has signed in
-    /// before.
+    /// The key of a second [`IssuedCodes`] row, whose codes are accepted only on a device that has
+    /// signed in before.
     own: Option<EmailCodeKey>,
     mac: [u8; 32],
 }

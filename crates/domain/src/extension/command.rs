@@ -21,7 +21,7 @@ pub enum ExtensionTarget {
 pub struct OrderExtend {
     /// The orders whose payment deadline is extended.
     pub target: ExtensionTarget,
-    /// How much longer.
+    /// How far the payment deadline is extended.
     pub more: ExtensionLength,
 }
 

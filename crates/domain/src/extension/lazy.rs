@@ -12,8 +12,9 @@ use crate::kernel::value::{Millis, Revision};
 use crate::order::row::{LiveOrders, Order, Status};
 use crate::view::{RowSource, View as _};
 
-/// The most deadline extensions that one order can have missed. The number is bounded because each
-/// outage lasts at least a second, and extensions are deleted once no order needs them.
+/// The most bulk deadline extensions that can be waiting to be applied to one order. The number is
+/// bounded because each outage lasts at least a second, and extensions are deleted once no order needs
+/// them.
 const MISSED_MAX: usize = 1_000;
 
 /// Returns a copy of an unpaid order with the outstanding extensions of its payment deadline
@@ -39,8 +40,8 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
         let order = longer.as_ref().unwrap_or(order);
         if let Some(end) = extension.end_of(order) {
             let mut order = until(order, end, Some(extension.stamp.revision));
-            // A reservation with an early deadline (a short hold) keeps that state, so extend its full
-            // payment deadline too.
+            // A reservation with an early deadline also stores its full payment deadline, so extend that
+            // too.
             order.extra.full_pay_by = order.extra.full_pay_by.map(|at| extension.applied_to(at));
             longer = Some(order);
         }

@@ -12,9 +12,9 @@ use crate::stock::row::PoolId;
 /// How much longer an unpaid order holds its units.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ExtensionLength {
-    /// Until this instant, if it would end earlier.
+    /// Moves the payment deadline to this instant, unless it is already later.
     Until(Millis),
-    /// This many ms longer.
+    /// Adds this many milliseconds to the payment deadline.
     Add(i64),
 }
 
@@ -28,7 +28,7 @@ pub struct Extension {
     pub sale: Option<SaleId>,
     /// Orders whose payment deadline had passed by this time are not extended.
     pub since: Millis,
-    /// How much longer they last.
+    /// How far the orders' payment deadlines are extended.
     pub more: ExtensionLength,
     /// The latest payment deadline that this extension may set.
     pub latest: Millis,
@@ -73,8 +73,8 @@ impl Row for Extension {
     }
 }
 
-/// How far the latest extension of a sale has been applied to its unpaid orders. The row exists only
-/// while some of them are left. From level 6 on.
+/// The progress of applying a sale's latest deadline extension to its unpaid orders in batches. The row
+/// exists only while orders remain to be updated. From feature level 6 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ExtensionWalk {
     /// The sale that was extended.

@@ -115,8 +115,9 @@ fn extend_sale(draft: &mut Draft<'_>, id: SaleId, more: ExtensionLength) -> Resu
 }
 
 /// Records a period without a quorum, so that payment deadlines are extended by its length, up to
-/// `outage_grace_max_ms`. Does nothing if the outage was short, no order is unpaid, or the shop is
-/// closed, whose reopening gives that time back. An outage counts once, however many nodes report it.
+/// `outage_grace_max_ms`. An outage counts once, however many nodes report it. Does nothing if the
+/// outage was short or no order is unpaid. Also does nothing while the shop is closed, because reopening
+/// it extends the deadlines instead.
 pub(crate) fn end_outage(draft: &mut Draft<'_>, command: OutageEnd) {
     if !ShopMode::of(draft.base()).runs_timers() {
         return;

@@ -24,8 +24,8 @@ const FIRST_ORDER: (Revision, OrderId) = (REVISIONS.0, OrderId::new(0));
 /// Updates the first unpaid orders of a sale that this decision has extended, and schedules the rest.
 pub(super) fn start(draft: &mut Draft<'_>, sale: SaleId) {
     let walk = ExtensionWalk { sale, stamp: draft.stamp(), variants_done: 0, next: FIRST_ORDER };
-    // If orders remain, store the position, replacing that of any earlier extension. Otherwise the
-    // batches of an earlier extension will find nothing left to do.
+    // If orders remain, store the position for the next batch, replacing that of any earlier extension.
+    // If none remain, an earlier position can stay: its batches will find nothing left to update.
     if let Some(rest) = advance(draft, walk, AT_ONCE_MAX)
         && draft.has(Feature::ExtensionWalks)
     {

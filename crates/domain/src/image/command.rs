@@ -14,7 +14,7 @@ pub struct ImageChunkPut {
     pub chunk: ImageChunk,
 }
 
-/// The last step of `POST /v1/admin/images`: makes a picture of the stored chunks.
+/// The last step of `POST /v1/admin/images`: turns the stored chunks into a complete picture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ImageAdd {
     /// The hash of the file.

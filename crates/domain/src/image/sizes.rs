@@ -12,8 +12,8 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::{Level, Versioned};
 
-/// The most attempts to resize a picture. The second one covers a leader that crashed during the first
-/// for an unrelated reason.
+/// The most attempts to resize a picture. A second attempt is allowed in case the leader crashed during
+/// the first for an unrelated reason.
 const ATTEMPTS_MAX: u8 = 2;
 /// Release 0.5.0 did not resize pictures with more pixels than this.
 const LEVEL_5_PIXELS_MAX: u64 = 32_000_000;
@@ -25,7 +25,7 @@ pub const RETRY_AFTER_MS: i64 = 3 * 60 * 1000;
 pub enum Size {
     /// For the strip of thumbnails below a gallery, and for table rows.
     Thumbnail,
-    /// Phones, lists and mails.
+    /// For phones, product lists and mails.
     Small,
     /// A product's page on a large screen.
     Large,
@@ -55,7 +55,8 @@ pub struct ImageSizes {
     pub image: ImageId,
     /// How many attempts have begun.
     pub attempts: u8,
-    /// When the latest attempt counts as failed; `None` once an attempt has finished.
+    /// The time from which the running resize attempt counts as failed and may be retried; `None` once
+    /// an attempt has finished.
     pub retry_at: Option<Millis>,
     /// The resized copies, the smallest first. A size is omitted if the next larger file is already
     /// small enough.

@@ -11,7 +11,8 @@ pub struct InvitationCreate {
     pub key: [u8; 32],
 }
 
-/// A host has proved at the peer port that it holds an invitation.
+/// Marks an invitation as used, after a joining host has proved over the peer port that it holds the
+/// invitation.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct InvitationRedeem {
     /// The invitation's public key, which the joining host has presented.

@@ -25,7 +25,7 @@ pub struct Invitation {
     pub key: [u8; 32],
     /// When it stops working.
     pub expires_at: Millis,
-    /// Who has used it.
+    /// The host that has used the invitation, if any.
     #[serde(rename = "guest")]
     pub host: Option<JoiningHost>,
 }

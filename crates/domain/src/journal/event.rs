@@ -154,9 +154,9 @@ pub enum Event {
     OrderStatus {
         /// The order.
         order: OrderId,
-        /// Before.
+        /// The order's previous status.
         from: Status,
-        /// After.
+        /// The order's new status.
         to: Status,
         /// When its next timer is due.
         due_at: Option<Millis>,
@@ -178,7 +178,7 @@ pub enum Event {
         what: PaymentEvent,
         /// Minor units.
         amount: i64,
-        /// A decline's code.
+        /// For a declined payment: the code that says why.
         code: Option<String>,
     },
     /// `stock.changed`: one per touched pool and log entry.
@@ -285,7 +285,7 @@ pub enum Event {
     },
 }
 
-/// What happened to an order, other than its next status.
+/// A change to an order, other than advancing to its next status.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum OrderEvent {
     /// It got an address, or another one.

@@ -16,7 +16,7 @@ use crate::rule::Rule;
 /// the response for a retry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ResponseStore {
-    /// The response, encrypted with a key that needs the client's idempotency key.
+    /// The encrypted response. Decrypting it requires the client's idempotency key.
     pub response: Sealed,
 }
 

@@ -63,9 +63,9 @@ pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> bool {
     left == 0
 }
 
-/// The retention cutoffs for receipts and events at one instant. A journal row without a receipt is
-/// treated as if it had one; otherwise each such row would need its own `Tick` command to advance the
-/// retention mark.
+/// The cutoff times up to which the journal's receipts and events have expired. A row without a receipt
+/// is treated as if it had one. Otherwise, each such row would need its own `Tick` command to move the
+/// cleanup position past it.
 struct Cutoffs {
     now: Millis,
     receipts_until: Millis,

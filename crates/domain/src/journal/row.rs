@@ -172,8 +172,8 @@ impl Row for Retention {
 
     fn key(&self) {}
 
-    /// Returns the key of the first journal row that may still have a receipt. Startup skips
-    /// earlier rows, because the journal's only in-memory index lists receipts.
+    /// Returns the key of the first journal row that may still have an idempotency receipt. Startup
+    /// reads the journal only to rebuild the in-memory index of receipts, so it skips earlier rows.
     fn live_from(&self) -> Option<Key> {
         Some(Key::of(&Revision::new(self.receipts.get().saturating_add(1))))
     }

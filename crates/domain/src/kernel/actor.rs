@@ -7,7 +7,7 @@ use super::id::{ApiKeyId, SessionId, UserId};
 /// A caller's role, which limits what they may do.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Role {
-    /// Buys.
+    /// A customer, who buys from the shop.
     Customer,
     /// Helps with orders.
     Support,
@@ -90,7 +90,8 @@ permissions! {
     1 PublicRead = "public:read": _,
     /// Sign-up, login and the steps before them: tokens are ignored.
     2 AuthPublic = "auth:public": _,
-    /// Callbacks from payment providers, which only signal a change: tokens are ignored.
+    /// Callbacks from payment providers, which only signal that a payment may have changed. Access
+    /// tokens are ignored.
     20 ProviderCallback = "provider:callback": _,
     /// Access to the caller's own data.
     3 Own = "self:*": _,
@@ -112,7 +113,7 @@ permissions! {
     8 StockAdjust = "stock:adjust": Role::Operator | Role::Admin,
     /// Staff: reading the event feed.
     9 EventsRead = "events:read": Role::Operator | Role::Admin,
-    /// Staff: status and members of the cluster, state hashes, and which node answered.
+    /// Staff: the cluster's status and members, state hashes, and seeing which node answered a request.
     10 ClusterRead = "cluster:read": Role::Operator | Role::Admin,
     /// Admins: replicated settings.
     11 SettingsWrite = "settings:write": Role::Admin,

@@ -58,7 +58,7 @@ features! {
     /// Events that timers and waitlists cause during a user's command are attributed to the node instead
     /// of the user.
     NodeEvents,
-    /// A restored shop is closed as a whole, and the command that closes it runs no timers.
+    /// After a restore, the whole shop is closed, and no timers run in the log entry that closes it.
     ClosedAfterRestore,
     /// Backups and the log archive are encrypted whole.
     EncryptedBackups,
@@ -69,18 +69,19 @@ features! {
     SaleCorrections,
     /// Notices, messages, and calling off a sale.
     Mailings,
-    /// A waitlist entry keeps its place if it cannot be served for a temporary reason, and an entry
-    /// above the limit per customer is served up to that limit. Buyers can lower an entry's quantity.
+    /// A waitlist entry keeps its place if it cannot be served for a temporary reason. An entry that
+    /// asks for more than the limit per customer gets units up to that limit. Buyers can lower an
+    /// entry's quantity.
     KeptPlaces,
-    /// If a draw's available units are too few for any of its entries, they are held back from other
-    /// buyers, once.
+    /// If a draw's available units are too few for any of its entries, they are kept from other buyers
+    /// for one payment period. The same units are not kept back a second time.
     WaitingUnits,
     /// In a draw, a use of an access code stays reserved for the account that took it. A canceled
     /// order returns its use, and staff can withdraw codes.
     KeptCodeUses,
-    /// Refunds scrap units that are not known to have come back, leave zero-price units in the
-    /// order, and include the shipping fee when nothing is left to ship. Staff choose `restock`
-    /// when they cancel.
+    /// A refund scraps units that are not known to have come back, leaves free units in the order, and
+    /// includes the shipping fee when nothing is left to ship. When staff cancel an order, they choose
+    /// whether to restock its units.
     ExactRefunds,
     /// Buyers cannot cancel tickets that are not returnable, nor anything after `cancel_until`.
     CancellationTerms,
@@ -90,19 +91,20 @@ features! {
     KeptReturnWindow,
     /// A customer's receipt shows the seller's details as they were when the order was placed.
     KeptSeller,
-    /// A shipped order without a parcel reaches a final status.
+    /// An order that has no parcel, but was marked as shipped, advances by timer to a final status.
     TimersWithoutParcel,
     /// A new cluster limits purchases per mailbox, and has `line_mails`, `code_login` and
     /// `show_customers` on.
     NewClusterDefaults,
-    /// A draw keeps a report from its freeze on, and staff can remove a waitlist entry.
+    /// Once a draw's entries are frozen, a report records what becomes of its units and entrants. Staff
+    /// can remove a waitlist entry.
     DrawReports,
     /// Customers sign in with a code from a mail, and need no password.
     CodeLogin,
     /// The shipping fee is taxed at the rates of the goods, a shipping rule may have its own rate,
     /// and a refund of units uses the rates of those units.
     ExactTax,
-    /// Revenue is summed by time.
+    /// Payments and refunds are summed by time, for revenue reports.
     Revenue,
     /// Staff can reveal the customers' personal data for a whole page of orders at once, and the console
     /// offers an address file for the courier.
@@ -143,9 +145,9 @@ features! {
         Records,
         /// Buyers can declare their legal withdrawal from a purchase.
         Withdrawals,
-    /// A staff command is recorded as an intervention in a draw unless it is known to be harmless.
-    /// Buyers are notified of changes to the terms that they were shown, and no edit ends their waitlist
-    /// entries.
+    /// A staff command that affects a draw is recorded in its report as an intervention, unless it is
+    /// known to be harmless. Buyers are notified of changes to the terms that they were shown, and
+    /// editing a sale or a product never ends their waitlist entries.
     Acts,
     /// Orders can be paid in the seller's other shop.
     OtherShop,
@@ -173,15 +175,16 @@ features! {
     /// a staff review. An order that awaits a bank transfer there keeps its units, and a free order
     /// needs no payment link.
     ComparedStates,
-    /// The bank transfers for an order are added up, and staff can reverse one or waive the amount that
-    /// is still missing.
+    /// The bank transfers for an order are added up. Staff can reverse a transfer, or waive the amount
+    /// that is still unpaid.
     Balances,
     /// A command about an order can name the version that its sender saw.
     OrderVersions,
     /// The period for withdrawing from a purchase is counted in whole days. Buyers can withdraw with a
     /// mailed code or through staff, and a repeated withdrawal is not acknowledged again.
     LegalPeriods,
-    /// An order that staff place for one variant counts as an intervention in the draws of all variants.
+    /// When staff place an order for one variant of a sale, that is recorded as an intervention in the
+    /// draws of all its variants.
     WholeSaleActs,
     /// Transactions are summed by country and tax rate.
     TaxSums,
@@ -207,8 +210,8 @@ features! {
     /// New hosts get the setting `storage.repair`, and the audit log names members that were removed
     /// for a repair.
     SelfRepair,
-    /// The backup bucket holds the log, and claim files that name the cluster's current history. A shop
-    /// whose data is older than the bucket's closes.
+    /// The backup bucket holds a copy of the log, and files (claims) that say which history of the
+    /// cluster is current. A shop whose data is older than the bucket's stops selling.
     BucketHistory,
     /// Timers do not run while the shop is closed after a restore, and a restore records the point in
     /// the log that it reached.
@@ -227,8 +230,9 @@ features! {
     /// shop keeps old versions of its legal texts.
     MailFacts,
     /// Bank transfers are refused for free orders. The `settlements` route publishes the same events as
-    /// in release 0.4.0, and a staff refund of an overpayment recorded there adds no second debt.
-    /// Changes of country move partial payments to another tax country only a few times.
+    /// in release 0.4.0. When staff refund an overpayment that was recorded through that route, the
+    /// amount is not owed to the buyer a second time. Address changes can move an order's partial
+    /// payments to another tax country only a few times.
     CheckedTransfers,
     /// Erasing a customer removes the references of their bank transfers.
     ErasedReferences,
@@ -240,8 +244,8 @@ features! {
     /// authorised in the other shop keeps its units. The time that a buyer waits for a payment link is
     /// added to their deadline.
     PaymentGrace,
-    /// An incident at a payment provider can include the provider's own explanation, a missing webhook
-    /// is recorded, and Stripe can offer payment methods other than cards.
+    /// A recorded failure at a payment provider can include the provider's own explanation, and a
+    /// webhook that does not arrive is recorded too. Stripe can offer payment methods other than cards.
     ProviderSetup,
     /// A sale can be a draft, add new stock when it is created, and have its own first day of shipping.
     /// It keeps the warnings that were raised at its creation.
@@ -251,7 +255,8 @@ features! {
     LineNews,
     /// The profile says where to pick up items that are not shipped.
     PickUp,
-    /// After a sale is extended, all of its unpaid orders are updated, not only the first ones.
+    /// After the payment deadlines of a sale are extended, all of its unpaid orders are updated in
+    /// batches, not only the first batch.
     ExtensionWalks,
     ;
     SEVENTH:
@@ -261,7 +266,8 @@ features! {
     /// Reopening a restored shop stores its progress in the log, and records each refund before making
     /// it.
     ReopeningProgress,
-    /// The wait for a payment link to close counts from the first attempt to close it.
+    /// The timeout for closing a payment link in the seller's other shop counts from the first attempt
+    /// to close it.
     LinkCloseWait,
     /// A buyer cannot cancel an order that is being packed, and an export for shipping labels marks
     /// exactly the orders that it contains.
@@ -269,15 +275,17 @@ features! {
     /// Changing an account invalidates its reset links and codes and cancels its pending mails. The
     /// owner of a new API key gets a mail about it.
     AccountEndings,
-    /// Free texts about a buyer are sealed under their key, and erasing the buyer clears the earlier ones.
+    /// Free text about a buyer is encrypted with that buyer's key. Erasing the buyer also clears the
+    /// texts that were stored unencrypted before this feature.
     SealedTexts,
     /// Devices that have signed in before have separate limits on sign-in codes and attempts.
     DeviceCodes,
-    /// Blocking an account also stops orders from other spellings of its e-mail address. When a lost
-    /// order is entered again together with its account, the limit for that address applies at once.
+    /// Blocking an account also stops orders from accounts with other spellings of its e-mail address.
+    /// When staff re-enter an order and its account after a restore has lost them, the purchase limit
+    /// for that e-mail address applies at once.
     BlockedMailboxes,
-    /// Once a customer has left three orders from one waitlist unpaid, their further orders from it get
-    /// an early deadline and no mail.
+    /// Once a customer has left three orders from one waitlist unpaid, their further orders from that
+    /// waitlist get an early payment deadline, and they are not mailed about them.
     UnpaidTurns,
     /// If staff re-enter an order that a restore has lost, but for the wrong buyer, that buyer keeps
     /// their place on the waitlist.
@@ -291,7 +299,7 @@ features! {
     /// the buyer abandons before authorising it does not count towards the limit on attempts.
     WalletTerms,
     /// A buyer can ask to be told of a product's next sale. Staff are warned if a new sale has no first
-    /// day of shipping, although that of the previous sale is still ahead.
+    /// day of shipping, although the previous sale's first day of shipping is still in the future.
     NextDropRequests,
     /// Reinstating and exchanging can take units from another sale of the product.
     OtherSaleUnits,
@@ -303,8 +311,8 @@ features! {
     /// A new sale can set prices for individual variants. Discarding a draft sale also removes the units
     /// that were added after its creation.
     RepeatedDrops,
-    /// A staff refund of an overpayment from before feature level 6 adds no second debt, and pictures
-    /// that release 0.5.0 found too large are resized.
+    /// When staff refund an overpayment from before feature level 6, the amount is not owed to the buyer
+    /// a second time. Pictures that release 0.5.0 found too large are resized.
     Level5Remainders,
     ;
     KNOWN:

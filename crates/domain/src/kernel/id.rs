@@ -1,9 +1,9 @@
 //! Identifiers: a prefix that names the kind, and a `UUIDv7` in 26 characters of Crockford base32.
 //!
 //! The node that receives a request generates the ids in the command. A retry through another node
-//! proposes different ids, so it is recognised by its receipt, not by an id. Ids are never secrets.
-//! Rows created inside `decide` have no proposer: [`derived`] builds their `UUIDv7` from the stamp.
-//! Source: RFC 9562 section 5.7; the alphabet is Crockford's.
+//! proposes different ids, so it is recognised by its idempotency receipt, not by an id. Ids are never
+//! secrets. For rows that `decide` itself creates, [`derived`] builds the `UUIDv7` from the log entry's
+//! time and revision. Source: RFC 9562 section 5.7; the alphabet is Crockford's.
 
 use std::fmt;
 use std::str::FromStr;
@@ -125,7 +125,7 @@ macro_rules! ids {
 }
 
 ids! {
-    /// Who calls: a customer or a member of staff.
+    /// A user: a customer or a member of staff.
     UserId = "usr_";
     /// A product.
     ProductId = "prd_";

@@ -1,4 +1,5 @@
-//! Identities, which tell people apart, and the credentials that a buyer sends with an order.
+//! Identities, which recognise one person across several accounts, and the credentials that a buyer
+//! sends with an order.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +22,8 @@ pub struct LimitBy {
 pub struct Pass {
     /// The access code that they sent.
     pub access_code: Option<Digest>,
-    /// The identity claim in the buyer's token. It replaces the claim stored in their user row.
+    /// The keyed hash of the claim in the buyer's token that identifies them across accounts. It
+    /// replaces the one stored in their user row.
     pub claim: Option<Digest>,
 }
 

@@ -21,9 +21,11 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     const TABLE: TableId;
     /// The table's name in listings and messages.
     const NAME: &'static str;
-    /// Which rows can be in an [`IndexKind::Live`] index or have a due time.
+    /// Which rows of the table a node reads at startup: those that can be in an in-memory index
+    /// ([`IndexKind::Live`]) or have a timer.
     const LIVE: LiveRows = LiveRows::None;
-    /// Whether nearly every decision reads such rows: storage keeps them decoded.
+    /// Whether nearly every decision reads rows of this kind. If so, storage caches them in decoded
+    /// form.
     const HOT: bool = false;
     /// Whether such rows are large and never change: storage keeps their bytes out of its caches.
     const BLOB: bool = false;
@@ -44,9 +46,8 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     /// Adds the index rows derived from this row.
     fn index(&self, _: &mut IndexRows) {}
 
-    /// For a row that marks where another table's live rows begin (see [`LiveRows::From`]), returns
-    /// the first key of that table that startup must read to fill the in-memory indexes. Other rows
-    /// return `None`.
+    /// Returns the key at which startup begins to read another table to rebuild the in-memory indexes.
+    /// Only a row that such a table names in [`LiveRows::From`] returns a key; all others return `None`.
     fn live_from(&self) -> Option<Key> {
         None
     }
@@ -78,7 +79,7 @@ pub trait Index {
     const TABLE: TableId;
     /// The table's name in listings and messages.
     const NAME: &'static str;
-    /// How it is kept.
+    /// How the index is stored.
     const KIND: IndexKind;
     /// The sort key, which ends with the id of the row.
     type Key: KeyPart + Copy + Ord + Debug;
@@ -89,8 +90,9 @@ pub trait Index {
 pub enum IndexKind {
     /// On disk, one record per key. Keys are added and removed as the indexed row changes.
     Stored,
-    /// On disk, many keys per record. Among keys that share their first `term_bytes`, a new key
-    /// always sorts last, because the revision comes next. Removing a key rewrites its record.
+    /// Stored on disk, with many keys per record. Among keys that share their first `term_bytes` bytes,
+    /// a new key always sorts last, because those bytes are followed by the revision. Removing a key
+    /// rewrites its record.
     Appended {
         /// The number of key bytes before the revision.
         term_bytes: usize,
@@ -130,7 +132,7 @@ pub struct IndexDef {
     pub table: TableId,
     /// Its name.
     pub name: &'static str,
-    /// How it is kept.
+    /// How the index is stored.
     pub kind: IndexKind,
     /// Bytes of a key.
     pub key_bytes: usize,
@@ -160,7 +162,8 @@ macro_rules! indexes {
 }
 pub(crate) use indexes;
 
-/// Within `impl Row`: names the field with the row's version and stamps.
+/// Implements the methods that get and set a row's version and timestamps, given the field that holds
+/// them. Use it inside `impl Row`.
 macro_rules! stamped {
     ($field:ident) => {
         fn stamp(&self) -> Option<RowStamp> {

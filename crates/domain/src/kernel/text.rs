@@ -2,8 +2,9 @@
 
 use serde::{Deserialize, Deserializer, Serialize, Serializer};
 
-/// The first character of an encrypted text in storage. No valid text contains a control character, so
-/// encrypted and plain texts can both be stored as a string, as before feature level 7.
+/// The marker character that precedes an encrypted text in storage. No valid text contains this control
+/// character, so encrypted and plain texts can share the string format that was used before feature
+/// level 7.
 const SEALED_MARK: char = '\u{1}';
 
 /// Free text that staff write about a buyer, such as the reference of a transfer or the reason for a

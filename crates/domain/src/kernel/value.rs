@@ -75,8 +75,8 @@ impl fmt::Display for Revision {
     }
 }
 
-/// When something was decided: the log index and the log time. These two numbers are also the
-/// *ticket* of whatever the entry decided.
+/// When something was decided: the index and the time of its log entry. For an order or another row that
+/// the entry created, this pair is also called its *ticket*, and decides who was first.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Stamp {
     /// Log index of the entry.
@@ -179,7 +179,8 @@ pub const WISHLIST_ITEMS_MAX: usize = 100;
 pub const WAITLIST_ENTRIES_MAX: usize = 20;
 /// The most saved addresses of one customer.
 pub const ADDRESSES_MAX: usize = 20;
-/// The most webhooks in a cluster. Each may hold a connection and a page of events on the leader.
+/// The most webhooks in a cluster. On the leader, each may hold an open connection and a batch of events
+/// in memory.
 pub const WEBHOOKS_MAX: usize = 32;
 /// The most characters in a webhook URL.
 pub const WEBHOOK_URL_CHARS_MAX: usize = 1000;
@@ -209,7 +210,7 @@ pub const TITLE_CHARS_MAX: usize = 100;
 pub const NOTE_CHARS_MAX: usize = 200;
 /// The most characters in a tracking number.
 pub const TRACKING_CHARS_MAX: usize = 64;
-/// Characters of a carrier's name.
+/// The most characters in a carrier's name.
 pub const CARRIER_CHARS_MAX: usize = 64;
 /// The maximum size of an encrypted value, in bytes.
 pub const SEALED_BYTES_MAX: usize = 2048;
@@ -303,8 +304,8 @@ pub fn constant_time_eq(a: &[u8; 32], b: &[u8; 32]) -> bool {
 pub struct Sealed(#[serde(with = "serde_bytes")] pub Vec<u8>);
 
 impl Sealed {
-    /// Returns the master key version in the header, after two bytes for the kind of key and the
-    /// cipher. `None` if the value is sealed with another kind of key.
+    /// Returns the master key version that encrypted this value, or `None` if another kind of key did.
+    /// The header has the version after two bytes that identify the kind of key and the cipher.
     pub fn master_version(&self) -> Option<u32> {
         let (kind, rest) = self.0.split_first_chunk()?;
         let (version, _) = rest.split_first_chunk()?;

@@ -24,7 +24,8 @@ pub struct KeyringCreate {
     pub node: u64,
     /// The versions in its file.
     pub versions: Vec<MasterCheck>,
-    /// New keys of the cluster. The version that wraps them becomes the active one.
+    /// The cluster's newly generated keys. The master key version that wraps (encrypts) them becomes the
+    /// active one.
     pub keys: Vec<ClusterKey>,
 }
 
@@ -45,7 +46,7 @@ pub struct MasterVersionActivate {
     pub number: u32,
     /// The ids of all members. Each of them must have the version.
     pub members: Vec<u64>,
-    /// All keys of the cluster, wrapped by that version.
+    /// All keys of the cluster, wrapped (encrypted) by the master key version that is being activated.
     pub keys: Vec<ClusterKey>,
 }
 
@@ -59,7 +60,7 @@ pub struct MasterVersionRetire {
 /// `POST /v1/admin/keys/{name}/rotations`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClusterKeyAdd {
-    /// The next key of its purpose.
+    /// The new key, which will replace the active key of the same purpose.
     pub key: ClusterKey,
     /// How long the nodes get to learn the key before it is used.
     pub after_ms: i64,

@@ -131,7 +131,7 @@ pub struct ClusterKey {
     pub purpose: Purpose,
     /// Counted from 1 within its purpose.
     pub number: u32,
-    /// The key; only a node with version `master` can open it.
+    /// The encrypted key. Only a node with version `master` of the master key can decrypt it.
     pub wrapped: Sealed,
     /// The version of the master key that wraps it.
     pub master: u32,
@@ -226,7 +226,7 @@ impl Row for Keyring {
     stamped!(row);
 }
 
-/// A version of the master key that was found in a copy of the key file.
+/// Records that a copy of the key file was checked, and contains this version of the master key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeyCopy {
     /// The number of the version.

@@ -28,18 +28,19 @@ use crate::rule::Rule;
 use crate::user::row::{Account, User, UsersByEmailKey};
 use crate::view::View as _;
 
-/// The most nodes recorded as having a version. The earliest reporters are dropped first; any that
-/// are still members report again.
+/// The most nodes that are recorded as having one version of the master key. The nodes that reported it
+/// first are dropped first; any that are still members report it again.
 const NODES_MAX: usize = 128;
 
-/// How long a version must have been out of use before it can be retired. A command that a node
-/// sealed with it just before learning of the next version is decided well within this time.
+/// How long a master key version must have been out of use before it can be retired. A node may have
+/// encrypted a command with it just before learning of the next version, and such a command is decided
+/// well within this time.
 const RETIRE_AFTER_MS: i64 = 10 * MINUTE;
 
 /// The longest time that nodes get to learn a key before it is used.
 const NEXT_MS_MAX: i64 = 7 * 24 * 60 * MINUTE;
-/// Added to the time for which a retiring key is needed: a node may use it a little longer than the
-/// others, and clocks differ.
+/// A safety margin added to the time for which a retiring key is kept, because one node may use the key
+/// a little longer than the others, and clocks differ.
 const SLACK_MS: i64 = MINUTE;
 
 const MINUTE: i64 = 60 * 1000;
@@ -218,7 +219,8 @@ impl Rule for ClusterKeysStep {
             if kept.state != KeyState::Retiring || !is_due(kept) {
                 return true;
             }
-            // Keep the key while accounts still need it; the leader is rehashing them.
+            // Keep the key while some accounts' e-mail addresses are still hashed with it. The leader is
+            // rehashing them.
             kept.until = Some(now.plus(SLACK_MS));
             finds_accounts(draft, &kept.key)
         });

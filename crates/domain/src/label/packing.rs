@@ -20,8 +20,9 @@ pub fn packed_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
     order.extra.packed_at.or_else(exported)
 }
 
-/// Returns when an unshipped order was last exported for the courier. An export omits orders that are
-/// waiting for a decision by staff, so from feature level 6 on it does not count for them.
+/// Returns when an unshipped order's address was last exported for the courier. From feature level 6 on,
+/// an export does not count if the order was waiting for a decision by staff at that time, because
+/// exports omit such orders.
 pub(super) fn exported_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
     if order.extra.exported_at.is_some() && has_parcel_to_pack(order) {
         return order.extra.exported_at;

@@ -1,4 +1,4 @@
-//! The latest exports of addresses for labels.
+//! The record of the latest address exports, from which staff print shipping labels.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Remembering an export, and noticing that a label is out of date.
+//! Records address exports for shipping labels, and detects when an order's label is out of date.
 
 use std::sync::Arc;
 
@@ -29,15 +29,16 @@ pub(crate) fn is_packed(draft: &Draft<'_>, order: &Order) -> bool {
     packed_at(&draft.after(), order).is_some()
 }
 
-/// Copies the time at which packing began into the order, if it is being packed. Call this when the
-/// order starts to wait for a decision by staff: the next address export will omit the order, and
-/// replace the record of the export that included it. The caller must write the order.
+/// Stores in the order when its packing began, if it is being packed. Call this when the order starts to
+/// wait for a decision by staff. That time could otherwise be lost, because the next address export
+/// omits the order and replaces the record of the earlier export. The caller must write the order.
 pub(crate) fn keep_mark(draft: &Draft<'_>, order: &mut Order) {
     order.extra.packed_at = packed_at(&draft.after(), order).or(order.extra.packed_at);
 }
 
-/// Checks whether a buyer's withdrawal from `units` (one count per line) must wait for staff, because
-/// the parcel may have left. Below feature level 6, only an export of those units has that effect.
+/// Returns whether a buyer's withdrawal from `units` (one count per line) must wait for staff, because
+/// the parcel may have left. From feature level 6 on, that is so if the order is being packed. Below
+/// that level, those units must have been in an address export.
 pub(crate) fn protects(draft: &Draft<'_>, order: &Order, units: &[u32]) -> bool {
     if draft.has(Feature::Packing) {
         is_packed(draft, order)
@@ -53,9 +54,9 @@ pub(crate) fn concerns(draft: &Draft<'_>, order: &Order, units: &[u32]) -> bool 
         && may_have_label(draft, order)
 }
 
-/// Marks the shipping label of a paid, unshipped order as outdated, and publishes an event, if it
-/// may have one that is not marked yet. Call this before changing the address or
-/// the contents of the parcel. The caller must write the order.
+/// Marks a paid, unshipped order's shipping label as outdated, and publishes an event. Does nothing if
+/// the order cannot have a label, or it is already marked. Call this before changing the address or the
+/// contents of the parcel. The caller must write the order.
 pub(crate) fn outdate(draft: &mut Draft<'_>, order: &mut Order) {
     if !order.extra.is_label_outdated && may_have_label(draft, order) {
         (order.extra.is_label_outdated, order.extra.had_label) = (true, true);

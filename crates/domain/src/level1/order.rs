@@ -172,7 +172,8 @@ struct JournalV1 {
     node_events: Vec<u16>,
 }
 
-/// Stores `restock` as a plain `bool`: level 1 cannot tell `Some(true)` from `None`.
+/// Encodes the optional field `restock` as a plain `bool`, as feature level 1 stores it. `None` is
+/// written as `true`.
 mod restock {
     use serde::{Deserialize, Deserializer, Serializer};
 

@@ -91,9 +91,9 @@ pub(super) mod frozen {
 pub(super) mod absent {
     use serde::{Deserialize, Deserializer, Serializer};
 
-    /// Serialises a field that feature level 1 does not store as a unit value. Panics unless it has
-    /// its default: dropping a value would let a node that has the row in memory decide differently
-    /// from one that reads it back.
+    /// Serialises a field that feature level 1 does not store, by writing `()`. Panics unless the field
+    /// has its default value: otherwise, a node that has the row in memory could decide differently from
+    /// one that reads it back from disk.
     pub(crate) fn serialize<T: Default + PartialEq, S: Serializer>(
         value: &T,
         serializer: S,

@@ -34,7 +34,7 @@ pub struct MessageStop {
     pub id: MessageId,
 }
 
-/// Advances the cursor of a mailing. Proposed by the leader.
+/// Processes the next batch of a bulk mailing. Proposed by the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailingStep {
     /// Which mailing.

@@ -1,5 +1,5 @@
-//! The mail that tells the entrants who did not win a draw their position in it. From feature level 6
-//! on.
+//! The mail that tells entrants who did not win a draw their position in the drawn order. From feature
+//! level 6 on.
 //!
 //! It may go to a hundred thousand people, and must not use up the mail server's capacity while winners
 //! still need their sign-in codes. So the mailing starts with the draw, and then waits twice: until the
@@ -49,16 +49,16 @@ pub(super) fn is_wanted(view: &dyn RowSource) -> bool {
     view.get::<SettingsExtra>(()).is_some_and(|it| it.line_mails)
 }
 
-/// Returns whether the entrants of a pool's draw get this mail, which replaces the one that says that the
-/// sale is sold out.
+/// Returns whether the entrants who do not win a pool's draw get a mail saying so. That mail replaces
+/// the one that says that the sale is sold out.
 pub(super) fn covers(view: &dyn RowSource, pool: PoolId) -> bool {
     let PoolId::Sale(id) = pool else { return false };
     let whole = view.get::<Sale>(id).map(|it| PoolId::Sale(it.whole()));
     whole.is_some_and(|it| view.get::<Mailing>(SERVING.notice_id(it)).is_some())
 }
 
-/// Records in the mailing that the draw has given out its units, once it has. Returns `false` while the
-/// mailing must still wait for that.
+/// Checks whether the draw has finished giving out its units, and if so records that in `mailing`.
+/// Returns `false` while the mailing must still wait for the draw.
 pub(super) fn end_serving(draft: &Draft<'_>, mailing: &mut Mailing) -> bool {
     if mailing.content == SERVING && !is_serving(&draft.after(), mailing) {
         (mailing.content, mailing.since) = (Content::NotDrawn { is_served: true }, draft.stamp());
@@ -66,8 +66,8 @@ pub(super) fn end_serving(draft: &Draft<'_>, mailing: &mut Mailing) -> bool {
     mailing.content != SERVING
 }
 
-/// Returns whether a mailing cannot advance at `now` because it waits for a draw or its winners. Reads only
-/// the order at the cursor, so that the leader can ask often.
+/// Returns whether a mailing cannot advance at `now` because it waits for a draw or its winners. Reads
+/// only the next order to be processed, so that the leader can call this often.
 pub fn is_waiting(view: &dyn RowSource, mailing: &Mailing, now: Millis) -> bool {
     let Content::NotDrawn { is_served } = mailing.content else { return false };
     if !is_served {
@@ -87,8 +87,8 @@ pub(super) fn waits_for(mailing: &Mailing, order: &Order, now: Millis) -> bool {
         && now < mailing.since.now.plus(WAIT_MAX_MS)
 }
 
-/// Returns whether any draw of the mailing still has enough units for an entry that it has not reached, as
-/// while the sale is paused or paced.
+/// Returns whether any draw of the mailing is still giving out units: it has enough for an entry that
+/// has not had its turn. That happens while the sale is paused, or limits its admissions per second.
 fn is_serving(view: &dyn RowSource, mailing: &Mailing) -> bool {
     mailing.pools.iter().any(|pool| {
         let PoolId::Sale(id) = pool else { return false };

@@ -65,8 +65,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     line_mails(draft);
 }
 
-/// Adds the pools of `other` to `mailing`. If both announce changed details, also merges those, and
-/// resets `mailing` to its first stage.
+/// Merges the mailing `other` into `mailing` by adding its stock pools. If both announce changed
+/// details, also merges those details, and restarts `mailing` from its first stage.
 fn join(mut mailing: Mailing, other: &Mailing) -> Mailing {
     mailing.pools.extend(&other.pools);
     if let (Content::Changed(details), Content::Changed(more)) =
@@ -138,8 +138,8 @@ fn compared(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
                 | Detail::Parcel
                 | Detail::Returnable
                 | Detail::CancelUntil => {
-                    // A closed sale has only orders left, and they keep their terms,
-                    // so only an item change matters.
+                    // A closed sale has no waitlist left, and its orders keep their terms, so only a
+                    // change of the item itself needs a notice.
                     details.extend((!is_closed || detail == Detail::Item).then_some(detail));
                     Vec::from_iter(
                         (detail == Detail::CancelUntil && !is_worse)
@@ -223,9 +223,10 @@ fn of_product(view: &dyn RowSource, before: &Product, now: &Product) -> Vec<(Con
     found
 }
 
-/// Returns the sale or product under which a notice about `pool` is stored, using the parent for a
-/// variant. Notices that apply to paid orders get the product, unless the sale's own first day of
-/// shipping has changed. Returns `None` if a row is missing, or the notice is irrelevant, as most are once the sale has closed.
+/// Returns the sale or product under which a notice about `pool` is stored; for a variant, that is its
+/// parent. Notices that apply to paid orders are stored under the product, unless the sale's own first
+/// day of shipping has changed. Returns `None` if a row is missing or the notice is no longer relevant,
+/// which is true of most notices once the sale has closed.
 fn target_of(draft: &mut Draft<'_>, content: &Content, pool: PoolId) -> Option<PoolId> {
     let product = match pool {
         PoolId::Product(id) => id,
@@ -262,8 +263,8 @@ fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
             *rules = None;
         }
         if last.content == Content::Closed {
-            // Keep the original start, because the waitlists of a sale's variants may close over several
-            // log entries.
+            // Keep the start of the earlier mailing about the closing, because the waitlists of a sale's
+            // variants may close over several log entries.
             mailing.since = last.since;
         }
     }
@@ -272,17 +273,18 @@ fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
     walk::start(draft, mailing);
 }
 
-/// If the setting `line_mails` is on, starts the mailings that confirm new entries, or tell a
-/// waitlist that this decision sold its last units. Each entry gets such a mail once, so a mailing
-/// resumes after the entries that already have it.
+/// Starts the mailings that confirm new waitlist entries, or tell a waitlist that this decision sold its
+/// last units. Does nothing unless the setting `line_mails` is on. Each entry gets such a mail only
+/// once, so a repeated mailing skips the entries that already have it.
 fn line_mails(draft: &mut Draft<'_>) {
     let is_sold_out = |it: &Pool| it.balances.available == 0 && it.balances.held == 0;
     let sold_out = changed::<Pool>(draft).filter(|(before, now)| {
         now.waiting > 0 && now.balances.sold > 0 && is_sold_out(now) && !is_sold_out(before)
     });
     let added = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_none());
-    // Outside a draw, confirm a waitlist entry by mail only if it asks for a reservation. Clients that
-    // create other entries have their own pages, and expect no mail.
+    // Confirm every entry of a draw by mail, but other waitlist entries only if they ask for a
+    // reservation. The remaining ones come from API clients that have their own pages, and expect no
+    // mail.
     let confirmed = added.filter_map(|(_, it)| match it.lot {
         Some(_) => Some((Content::Entered, it.pool)),
         None => (draft.has_written::<ReservingEntry>(it.id) && draft.has(Feature::LineNews))

@@ -86,12 +86,13 @@ pub fn is_with_shop(order: &Order, line: &Line, level: Level) -> bool {
 }
 
 impl Mailing {
-    /// Returns whether the mailing goes to the order's customer because of its line from `pool`;
-    /// false if it has no such line. A call-off, or a message to its customers, needs a line that
-    /// the call-off affected. Changed terms need an unpaid order, and changed fees one that also
-    /// lacks an address. A new shipping day needs an outstanding line whose day has changed since
-    /// it was ordered. Any other mailing needs a customer who holds or has bought units of the
-    /// line.
+    /// Returns whether the order's customer gets this mailing because of the order's line from `pool`;
+    /// `false` if there is no such line.
+    ///
+    /// A mailing about a called-off sale goes to the lines that this affected. One about changed terms
+    /// goes to unpaid orders, and one about changed shipping fees to unpaid orders without an address.
+    /// One about a new shipping day goes to unshipped lines whose day has changed since they were
+    /// ordered. Any other mailing goes to customers who hold or have bought units of the line.
     pub(super) fn concerns_order(&self, order: &Order, pool: PoolId, level: Level) -> bool {
         let Some(line) = order.lines.iter().find(|it| it.pool == pool) else { return false };
         if matches!(self.content, Content::CalledOff(_)) {

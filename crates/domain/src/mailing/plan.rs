@@ -23,7 +23,8 @@ use crate::waitlist::row::{EntryEnd, WaitlistByCustomer, WaitlistEntry};
 
 /// The most notices about changes to one sale that a buyer with a reminder gets.
 const NOTICES_MAX: usize = 3;
-/// The most ended waitlist entries that are examined for one buyer with a reminder.
+/// The most ended waitlist entries that are examined to find out whether a buyer with a reminder already
+/// gets another mail about the sale.
 const ENTRIES_MAX: usize = 100;
 
 /// Returns the sales that have booked reminders and whose announced details this decision has changed,
@@ -73,8 +74,8 @@ fn details(draft: &Draft<'_>, id: SaleId) -> Option<BTreeSet<Detail>> {
 }
 
 /// Builds the notice that these `details` of a sale have changed, which replaces the previous notice. It
-/// includes the previous notice's details if some of those mails may be unsent: that mailing is still
-/// running, or `has_backlog` is set.
+/// also includes the previous notice's details if some of its mails may be unsent, because that mailing
+/// is still running or `has_backlog` is set.
 pub(super) fn notice(
     draft: &mut Draft<'_>,
     sale: SaleId,

@@ -29,7 +29,8 @@ pub enum Audience {
     CalledOff,
 }
 
-/// What a mailing says. A notice is written from the rows as they are when its mail is sent.
+/// What a mailing says. The text of an automatic notice is composed from the current data when each mail
+/// is sent.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Content {
     /// A text by staff.
@@ -45,8 +46,8 @@ pub enum Content {
     CalledOff(String),
     /// The terms have changed for customers on the waitlist.
     Terms,
-    /// The shipping rules have changed; these are the old ones. `None` after a second change, when
-    /// customers may have seen either version.
+    /// The shipping rules have changed. Holds the old rules, or `None` if they changed more than once,
+    /// so that customers may have seen either version.
     Shipping(Option<Vec<ShippingRule>>),
     /// The first day of shipping has changed.
     ShipsFrom,
@@ -58,7 +59,8 @@ pub enum Content {
     SoldOut,
     /// The sale closed, which ended the recipient's waitlist entry.
     Closed,
-    /// A message whose sending staff have stopped. From feature level 4 on, as is `RefundRetry`.
+    /// A message that staff stopped before all its mails were sent. This variant and `RefundRetry` exist
+    /// from feature level 4 on.
     Stopped {
         /// Who was to get it.
         to: Audience,
@@ -67,26 +69,27 @@ pub enum Content {
         /// The text.
         text: String,
     },
-    /// Nothing is mailed: failed refunds are requested again.
+    /// A pass over a sale's orders that retries their failed refunds. It sends no mail.
     RefundRetry,
     /// These details of the offer have changed. From feature level 4 on, this notice is used instead of
     /// `Terms`.
     Changed(BTreeSet<Detail>),
-    /// Nothing is mailed: existing orders get their product's new, later cancellation deadline
-    /// (`cancel_until`).
+    /// A pass that gives existing orders their product's new, later cancellation deadline
+    /// (`cancel_until`). It sends no mail.
     CancelUntil,
-    /// The sale of a draw was paused when its opening time came.
+    /// A draw is delayed, because its sale was paused when the opening time came.
     Delayed,
-    /// Shipping to some country became dearer or unavailable, and the recipient has not given a country
-    /// yet.
+    /// Shipping to some country became more expensive or unavailable. This goes to buyers who have not
+    /// given a country yet.
     Fees,
-    /// The recipient has entered a draw, and was not drawn. This and the later ones are from level 6 on.
+    /// The recipient has entered a draw, and was not drawn. This variant and those declared after it
+    /// exist from feature level 6 on.
     NotDrawn {
         /// Whether the draw has given out its units. If so, the mailing's `since` records when that
         /// happened.
         is_served: bool,
     },
-    /// The recipient has joined a waitlist to get a reservation.
+    /// Confirms that the recipient has joined a waitlist, with an entry that will become a reservation.
     Joined,
     /// The announced details of a sale have changed before its opening, and the recipient has booked a
     /// reminder of it.
@@ -99,7 +102,8 @@ pub enum Content {
     },
 }
 
-/// One part of an offer, in the order in which a notice names them.
+/// A detail of an offer whose change buyers are notified of. Notices list the details in the order of
+/// these variants.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Detail {
     /// When the sale opens.
@@ -240,7 +244,7 @@ pub struct Mailing {
     pub target: PoolId,
     /// What it says.
     pub content: Content,
-    /// The pools whose orders and entries it visits.
+    /// The stock pools whose orders and waitlist entries the mailing processes.
     pub pools: Vec<PoolId>,
     /// The log entry that started it. Later orders and entries are not included.
     pub since: Stamp,
@@ -270,8 +274,8 @@ impl Mailing {
 
     /// Returns whether this notice supersedes a mail that an earlier notice queued.
     pub fn has_replaced(&self, mail: &MailingMail) -> bool {
-        // Only these kinds of notice supersede earlier mails. The other kinds have different recipients
-        // each time.
+        // Only these kinds of notice supersede the mails of an earlier notice of the same kind. The
+        // other kinds have different recipients each time.
         matches!(
             self.content,
             Content::Terms

@@ -109,8 +109,8 @@ impl Rule for SaleRefundRetry {
         self.reason.as_ref().map_or(Ok(()), require_reason)?;
         let target = PoolId::Sale(self.id);
         let pools = people::pools_of(draft.base(), target).ok_or(Refusal::NotFound(Kind::Sale))?;
-        // Store the mailing directly, because `walk::start` would visit the first orders twice. A refund
-        // could fail again in between, and be retried twice.
+        // Store the mailing directly. `walk::start` would process the first batch of orders now and
+        // again later, so a refund that failed again in between would be retried twice.
         draft.put(Mailing::new(target, Content::RefundRetry, pools, draft.stamp()));
         Ok(Done::Noted(self.id.to_string()))
     }
@@ -140,8 +140,8 @@ impl Rule for MailingStep {
 }
 
 /// Returns whether a mailing is out of date, and should stop. Confirmations of draw entries stop when
-/// the sale opens or closes, and notices to buyers with a reminder when it opens. Mails to entrants who
-/// did not win stop when the sale closes, or `line_mails` is turned off.
+/// the sale opens or closes. Notices to buyers with a reminder stop when the sale opens. Mails to
+/// entrants who did not win stop when the sale closes, or `line_mails` is turned off.
 pub fn is_too_late(view: &dyn RowSource, mailing: &Mailing) -> bool {
     let PoolId::Sale(id) = mailing.target else { return false };
     let sale = || view.get::<Sale>(id);

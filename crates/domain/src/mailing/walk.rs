@@ -1,4 +1,4 @@
-//! One step of a mailing.
+//! Advances a bulk mailing by one bounded batch of orders, waitlist entries and mails.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -70,9 +70,9 @@ pub(super) fn step(draft: &mut Draft<'_>, mailing: Mailing, room: u32) {
     }
 }
 
-/// Stores a new mailing. If it changes orders, for example by canceling them, processes a first
-/// batch at once. Its position stays at the start, because the indexes do not yet list the orders
-/// that this decision has placed.
+/// Stores a new mailing. If it changes orders, for example by canceling them, processes a first batch at
+/// once. The stored mailing still starts from the beginning, because the indexes do not yet list the
+/// orders that this decision has placed.
 pub(super) fn start(draft: &mut Draft<'_>, mailing: Mailing) -> Arc<Mailing> {
     if mailing.stage == Stage::Orders {
         let mailing = mailing.clone();
@@ -121,9 +121,10 @@ impl Walk {
         true
     }
 
-    /// Processes one order or waitlist entry: queues its customer's mail if the mailing concerns
-    /// them or, in the `Orders` stage, cancels, refunds or updates the order. Returns `false` if
-    /// the item must be visited again: the step's budget is used up, or the mailing waits for its buyer.
+    /// Processes one order or waitlist entry. In the `Orders` stage, this cancels, refunds or updates
+    /// the order; otherwise it queues the customer's mail if the mailing applies to them. Returns
+    /// `false` if the item must be processed again, because this batch's work limit is reached or the
+    /// mailing is waiting for the buyer.
     fn visit(&mut self, draft: &mut Draft<'_>, pool: PoolId, position: Position) -> bool {
         let mailing = &self.mailing;
         let (_, id) = position;
@@ -183,7 +184,8 @@ impl Walk {
             return true;
         }
         let Some(mails) = self.mails.checked_sub(1) else { return false };
-        // Cap confirmations, because a buyer can leave and re-enter a draw or waitlist any number of times.
+        // Count confirmations against the buyer's daily mail limit, because a buyer can leave and
+        // re-enter a draw or waitlist any number of times.
         if is_confirmation && !cap::admit(draft, user, Cap::Counted) {
             return true;
         }

@@ -64,7 +64,7 @@ actions! {
     Cancel = "cancel",
     /// The buyer asks staff to cancel an order that is being packed.
     RequestCancellation = "request_cancellation",
-    /// Declare a withdrawal from the contract, or record the buyer's.
+    /// The buyer withdraws from the contract, or staff record the buyer's withdrawal.
     Withdraw = "withdraw",
     /// The buyer requests a return.
     Return = "return",
@@ -206,8 +206,9 @@ fn buyer_samples(view: &dyn RowSource, order: &Order, action: OrderAction) -> Ve
     }
 }
 
-/// Returns the sample commands that are dry-run to see whether staff can take an action. Where a limit
-/// may refuse the action for the whole order, they also cover its smallest parts.
+/// Returns the sample commands that are dry-run to see whether staff can take an action. If a limit
+/// might refuse the action for the whole order, the samples also try it on the smallest possible part,
+/// such as one unit.
 fn staff_samples(
     view: &dyn RowSource,
     order: &Order,

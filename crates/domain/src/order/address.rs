@@ -59,7 +59,8 @@ impl Rule for OrderAddressSet {
         }
         let lacked_address = order.lacks_address();
         let total = order.total;
-        // Within a country the fee stays, even if the shop has changed its rules since.
+        // If the new address is in the same country, keep the shipping fee, even if the shop has changed
+        // its shipping rules since.
         let stays_in_country = self.previous.as_ref().is_some_and(|(sealed, country)| {
             order.address.as_ref() == Some(sealed) && new.country == Some(*country)
         });
@@ -85,7 +86,8 @@ impl Rule for OrderAddressSet {
             mismatch::after_new_address(&mut order);
         }
         if is_own && order.total != total {
-            // The buyer has to commit to the new total, and must not act on the mail that named the old one.
+            // The total has changed, so the buyer must commit again. If they were asked for a bank
+            // transfer, tell them, so that they do not pay the old total.
             let had_committed = order.extra.committed_at.take().is_some();
             if had_committed && order.extra.is_transfer_asked && order.awaits_commitment() {
                 notify_of_change(draft, &order, OrderNotice::TotalChanged);
@@ -109,10 +111,11 @@ impl Rule for OrderAddressSet {
     }
 }
 
-/// Mails the bank details to the buyer and sets the order's `is_transfer_asked`, if the shop takes
-/// transfers and the order awaits payment, is binding, still lacks money and is not paid in the
-/// other shop. Does nothing without `Feature::Transfers`. `is_first` selects the first request for
-/// payment; otherwise the mail says that the total has changed.
+/// Mails the bank details to the buyer, and sets the order's `is_transfer_asked`. `is_first` selects the
+/// first request for payment; otherwise the mail says that the total has changed.
+///
+/// Does nothing unless the shop takes transfers and has `Feature::Transfers`, and the order is binding,
+/// awaits payment in this shop and still lacks money.
 pub(super) fn ask_for_transfer(draft: &mut Draft<'_>, order: &mut Order, is_first: bool) {
     let status = order.status;
     let takes_transfers =
@@ -134,9 +137,9 @@ pub(super) fn ask_for_transfer(draft: &mut Draft<'_>, order: &mut Order, is_firs
     }
 }
 
-/// Updates the shipping fee, tax and total of an unpaid order for its new address, discarding its
-/// payment method if the total changes. A paid order keeps its amounts, and a different fee is
-/// refused if the buyer, not staff, makes the change (`is_own`).
+/// Updates the shipping fee, tax and total of an unpaid order for its new address, and discards its
+/// payment method if the total changes. A paid order keeps its amounts. For a paid order, an address
+/// with a different fee is refused if the buyer makes the change (`is_own`), but accepted from staff.
 fn follow_fee(
     draft: &mut Draft<'_>,
     order: &mut Order,
@@ -159,7 +162,8 @@ fn follow_fee(
     if total == order.total {
         return Ok(());
     }
-    // An unpaid order is charged the new fee. Its payment method was set up for the old total.
+    // Charge an unpaid order the new fee, and discard its payment method, which was set up for the old
+    // total.
     if order.status == Status::PaymentPending {
         state::discard_method(&mut order.payment)?;
         (order.total, order.extra.shipping) = (total, fee);

@@ -6,7 +6,7 @@ use crate::field;
 use crate::kernel::value::Millis;
 use crate::outcome::Refusal;
 
-/// How far the clock of the sender may be ahead.
+/// How far into the future an entered time may be, to allow for the sender's clock being ahead.
 const SKEW_MAX_MS: i64 = 60 * 1_000;
 const DAY_MS: i64 = 24 * 3_600_000;
 
@@ -20,7 +20,8 @@ pub(super) fn within_life(
 ) -> Result<Millis, Refusal> {
     let now = draft.now();
     field::require(at <= now.plus(SKEW_MAX_MS), pointer, "in_the_future")?;
-    // Allow a day of slack: staff may enter only a date, whose midnight is before an order of that day.
+    // Accept a time up to one day before the order was placed. Staff may enter only a date, which means
+    // midnight and so precedes an order placed on that day.
     field::require(order.ticket.now <= at.plus(DAY_MS), pointer, "before_the_order")?;
     Ok(at.clamp(order.ticket.now.min(now), now))
 }

@@ -68,14 +68,16 @@ pub struct OrderCreate {
     pub address: Option<ShipTo>,
     /// The total that the buyer saw, if the request includes it.
     pub expected_total: Option<Money>,
-    /// The buyer's access code and identity claim. From level 2 on.
+    /// The buyer's access code, and the claim from their token that identifies them across accounts.
+    /// From feature level 2 on.
     pub pass: Pass,
 }
 
 /// `POST /v1/admin/orders`: staff, or a shop's server, place an order for a customer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderCreateFor {
-    /// Whose order it will be; an address is sealed for them.
+    /// The customer for whom the order is placed. Any address in the command is encrypted with their
+    /// key.
     pub customer: UserId,
     /// The order.
     pub order: OrderCreate,
@@ -253,7 +255,7 @@ pub struct OrderReinstate {
 }
 
 optional_fields! {
-    /// The optional fields of the commands with which staff give an order other units.
+    /// The optional fields of the commands with which staff reinstate an order or exchange its units.
     pub struct SupplyExtra {
         /// Whether units that the order's own sale lacks may come from another sale of the product.
         #[since(OtherSaleUnits)]
@@ -365,7 +367,8 @@ pub struct WithdrawalDecide {
     pub accept: bool,
     /// What the customer is told, 1..=200 characters. A rejection needs one.
     pub reason: Option<BuyerText>,
-    /// The parcel has left, although the order does not say so yet.
+    /// Whether staff say that the parcel has already been sent, although the order is not marked as
+    /// shipped.
     pub shipped: bool,
 }
 

@@ -86,8 +86,8 @@ pub(super) fn require_active(draft: &mut Draft<'_>, customer: UserId) -> Result<
     field::require(is_active, "/customer_id", "blocked")
 }
 
-/// Lists the sales, holds and stock whose due timers must run before these lines are ordered.
-/// `hold` names the customer's unpaid order on a sale.
+/// Lists the sales, unpaid orders and stock whose due timers must run before these lines are ordered.
+/// `hold` maps a sale to the customer's unpaid order in it.
 pub(crate) fn touches(lines: &[RequestedLine], hold: impl Fn(SaleId) -> Touch) -> Vec<Touch> {
     let sums = sums(lines);
     let sales = sums.iter().filter_map(|(pool, _)| match pool {
@@ -98,7 +98,7 @@ pub(crate) fn touches(lines: &[RequestedLine], hold: impl Fn(SaleId) -> Touch) -
     sales.flatten().chain(units).collect()
 }
 
-/// One requested pool, with the rows that its checks need.
+/// An order line after validation, with the quantity from one pool and the rows that its checks need.
 pub(super) struct ResolvedLine {
     pub(super) pool: PoolId,
     pub(super) quantity: u32,
@@ -136,8 +136,8 @@ pub(crate) fn create_at(
     Ok(Done::Order(place(draft, Placement { source, start, ..placement })))
 }
 
-/// Builds the placement of a binding order that has passed all other checks, and stores the buyer's
-/// identity claim. Refuses if the order's id is in use.
+/// Builds the `Placement` (the data from which the order is written) for a binding order that has passed
+/// all other checks, and stores the buyer's identity claim. Refuses if the order's id is in use.
 pub(super) fn prepare(
     draft: &mut Draft<'_>,
     customer: UserId,
@@ -319,13 +319,15 @@ fn check(
     let pending_max = if is_exempt { None } else { Some(settings.max_pending_orders) };
     check_customer(draft, buyer, pending_max, &sales)?;
     if source == Source::Waitlist {
-        // The code was checked when the entry joined the waitlist.
+        // An order from a waitlist needs no check of its access code, which was checked when the buyer
+        // joined the waitlist.
         terms.access_code = command.pass.access_code;
     } else {
         for (sale, _) in sales {
             require_unblocked_mailbox(draft, customer, sale)?;
             let shown = command.pass.access_code;
-            // If the buyer's own waitlist entry holds a use of this code, the order takes it over.
+            // If the buyer's own waitlist entry has already taken a use of this access code, the order
+            // takes over that use instead of needing another.
             let is_held = |entry: &Arc<WaitlistEntry>| {
                 entry.pool == PoolId::Sale(sale.id) && entry.access_code == shown
             };
@@ -491,8 +493,8 @@ pub(crate) fn require_within_limit(
 }
 
 /// Refuses a new order or waitlist entry if an account with another spelling of the customer's e-mail
-/// address is blocked. The refusal is `LimitReached`, which any such account can cause by buying, so it
-/// does not reveal the block.
+/// address is blocked. The refusal is `LimitReached`, which a purchase by that other account could also
+/// cause, so it does not reveal the block.
 pub(crate) fn require_unblocked_mailbox(
     draft: &mut Draft<'_>,
     customer: UserId,
@@ -505,8 +507,9 @@ pub(crate) fn require_unblocked_mailbox(
     Ok(())
 }
 
-/// Returns how many more units a buyer may order under the sale's limit per customer, going by the
-/// highest usage among their account and their identities, such as their mailbox.
+/// Returns how many more units a buyer may order under the sale's limit per customer. Units are counted
+/// for their account, and for each identity that they share with other accounts, such as an e-mail
+/// address. The highest count applies.
 pub(crate) fn allowance(draft: &mut Draft<'_>, buyer: Buyer, sale: &Sale) -> u32 {
     let own = used(draft, buyer.id, sale);
     let most = person::usages(draft, sale, buyer).iter().map(|it| it.used).fold(own, u64::max);

@@ -1,4 +1,4 @@
-//! How far an order's parcel has come, and how the shop knows.
+//! The delivery progress of an order's parcel, and whether it was reported or only assumed.
 
 use super::row::{BeforeReturn, Order, Status};
 use crate::kernel::value::Millis;
@@ -14,14 +14,14 @@ pub enum Delivery {
     Arrived(Evidence),
 }
 
-/// How the shop knows of a step of the delivery.
+/// Whether a shipment or a delivery was reported, or only assumed by a timer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Evidence {
     /// Staff, a program or the buyer reported it.
     Reported,
     /// A timer set the status.
     Assumed,
-    /// The order does not record which of the two it was.
+    /// The order does not record whether its status was reported or set by a timer.
     Unknown,
 }
 
@@ -84,7 +84,7 @@ impl Order {
     }
 
     /// Returns when the order entered its current status, ignoring a requested return. Returns `None`
-    /// unless its delivery is at `step`.
+    /// unless the order's delivery progress equals `step`.
     fn since(&self, step: Delivery) -> Option<Millis> {
         if self.delivery() != step {
             return None;

@@ -11,10 +11,11 @@ use crate::kernel::value::{CountryCode, Money, SEALED_BYTES_MAX, Sealed};
 use crate::outcome::{Kind, Refusal};
 use crate::shop::row::Shop;
 
-/// An address that a command sent or named.
+/// A delivery address that a command included, or selected from the customer's saved addresses.
 pub(crate) struct Destination {
     pub(crate) sealed: Sealed,
-    /// Unknown for an address of level 1, until the leader has filled it in.
+    /// The address's country. `None` for an address stored at feature level 1, until the leader has
+    /// decrypted it and filled in the country.
     pub(crate) country: Option<CountryCode>,
 }
 

@@ -54,8 +54,8 @@ impl Rule for OrderExchange {
         }
         let is_disputed = order.payment.disputed_link().is_some();
         if let Some(external) = &mut order.payment.extra.external {
-            // Refuse while a payment link may still be paid or is disputed, because the other shop would
-            // sell the old variant.
+            // Refuse while a payment link may still be paid, or was paid for a different total, because
+            // the order in the other shop still has the old variant.
             if is_disputed || external.links.iter().any(PaymentLink::may_be_paid) {
                 return Err(Refusal::PaymentInProgress);
             }
@@ -104,11 +104,12 @@ impl Rule for OrderExchange {
 }
 
 /// Returns a copy of the line `old` for the variant that the command names, from the same sale if that
-/// sale offers the variant. Refuses unless it is another variant of the same product, has the
-/// same price, and is not discontinued.
+/// sale offers the variant. Refuses unless it is another variant of the same product, has the same
+/// price, and is not discontinued.
 ///
-/// If the units may come from another sale, the order stays in its own even if that lacks the variant. The
-/// second result is then the sale of that variant, which the caller must add.
+/// With `from_other_sale`, the order stays in its own sale even if that sale does not offer the variant.
+/// The second return value is then a new sale for that variant, which the caller must add to the parent
+/// sale.
 fn other_variant(
     draft: &mut Draft<'_>,
     old: &Line,
@@ -170,9 +171,9 @@ fn other_variant(
     Ok((line, added))
 }
 
-/// Refuses unless the new variant's price in the pool `source` equals what the line `old` cost, or the
-/// price that `source` would charge for the old variant. A later sale may cost more for all variants,
-/// but a more expensive size is not an equal exchange.
+/// Refuses an exchange unless the new variant's price in the pool `source` equals either the price of
+/// the line `old`, or the price that `source` would charge for the old variant. This accepts a later
+/// sale that charges more for all variants, but not a more expensive size.
 fn require_same_price(draft: &mut Draft<'_>, old: &Line, source: PoolId) -> Result<(), Refusal> {
     let asked = price_now(draft, source);
     let asked_for_old = match source {
@@ -182,7 +183,8 @@ fn require_same_price(draft: &mut Draft<'_>, old: &Line, source: PoolId) -> Resu
     field::require(asked == Some(old.unit_price) || asked == asked_for_old, "/to", "other_price")
 }
 
-/// Returns the price that `product` has, or would have, in the parent sale of the variant's sale `id`.
+/// Returns the price of the variant `product` in the parent sale of the sale `id`. If the parent sale
+/// does not offer that variant, returns the price that it would have there.
 fn price_beside(draft: &mut Draft<'_>, id: SaleId, product: ProductId) -> Option<Money> {
     let whole = draft.get::<Sale>(id)?.whole();
     let whole = draft.get::<Sale>(whole)?;

@@ -98,7 +98,8 @@ impl Rule for OrderDeliverAt {
     }
 }
 
-/// Records that an order arrived or was handed over at `at`, from which its periods then count.
+/// Records that an order arrived or was handed over at `at`. Its return and withdrawal periods count
+/// from then.
 fn deliver(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Result<Done, Refusal> {
     if late_delivery::is_possible(draft, &order) {
         return Ok(done(late_delivery::report(draft, order, at)));
@@ -150,7 +151,8 @@ fn correct_shipment(
     mut order: Order,
     command: &OrderShip,
 ) -> Result<Done, Refusal> {
-    // A canceled order with a label may have been shipped anyway. Record that, and show it to staff again.
+    // A canceled order that had a shipping label may have been shipped anyway. Accept its tracking
+    // details, and list the order for the attention of staff again.
     let has_slipped = order.status == Status::Canceled && order.extra.had_label;
     if !(order.status.is_sold() || has_slipped)
         || (command.tracking_no.is_none() && command.carrier.is_none())
@@ -180,7 +182,8 @@ fn correct_shipment(
         && order.needs_shipping()
         && draft.has(Feature::MailFacts)
     {
-        // The buyer has asked to return a parcel that is still on its way.
+        // The buyer has asked to return a parcel that is still on its way, so they still need the new
+        // tracking details.
         notify_of_change(draft, &order, OrderNotice::TrackingChanged);
     }
     Ok(done(amend(draft, order, OrderEvent::TrackingChanged { tracking_no, carrier })))

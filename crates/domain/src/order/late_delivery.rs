@@ -47,7 +47,8 @@ pub(super) fn report(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Arc
     arrived.extra.is_assumed = false;
     arrived.due_at = stay_ms(draft, &arrived).map(|span_ms| at.plus(span_ms));
     period::apply(draft, &mut arrived);
-    // Never shorten the promised deadline, which may rest on a later assumed arrival or a longer window.
+    // Never shorten the return deadline that the buyer was promised. It may be based on a later assumed
+    // arrival, or on a longer return window.
     let stage = order.stage();
     let promised = if stage.status == Status::Shipping { None } else { stage.due_at };
     if arrived.due_at < promised {
@@ -75,7 +76,7 @@ pub(super) fn report(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Arc
     let from = order.status;
     let tracking_no = order.tracking_no;
     draft.publish(Event::OrderStatus { order: id, from, to: status, due_at, tracking_no });
-    // The mail tells the buyer the new end of their period.
+    // Mail the buyer the new end of their return and withdrawal period.
     notify_of_order(draft, &arrived);
     draft.put(arrived)
 }

@@ -41,7 +41,8 @@ pub(super) fn stay_ms(draft: &mut Draft<'_>, order: &Order) -> Option<i64> {
     }
     let is_parcel_step = order.status == Status::Paid
         || (order.status == Status::Shipping && !draft.has(Feature::TimersWithoutParcel));
-    // Orders of level 1 have no `no_shipping` flag, and keep their timers.
+    // Orders placed at feature level 1 have no `no_shipping` flag, so they count as having a parcel and
+    // keep their shipping timers.
     let has_no_parcel = order.lines_left().all(|line| line.extra.no_shipping);
     let promised =
         if order.status == Status::Delivered { order.extra.return_window_ms } else { None };
@@ -91,8 +92,8 @@ pub(crate) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     transition(draft, order, Status::Paid)
 }
 
-/// Records that this log entry makes the order binding, if its stored row is still a mere
-/// reservation. The caller writes the order.
+/// Records this log entry as the one that makes the order binding, if the stored order is still a
+/// reservation that the buyer has not committed to. The caller writes the order.
 pub(crate) fn note_binding(draft: &mut Draft<'_>, order: &mut Order) {
     let was_reserved = draft.get::<Order>(order.id).is_some_and(|it| it.is_uncommitted());
     if was_reserved && draft.has(Feature::OrderTimes) {
@@ -125,9 +126,10 @@ pub(super) fn release_units(draft: &mut Draft<'_>, order: &mut Order, reason: Re
     release(draft, order, &units, reason);
 }
 
-/// Releases `units[i]` held or sold units of line `i`, to stock or scrap depending on `reason`, so
-/// that they no longer count towards the customer's limit. Also updates the refunded quantities and
-/// draw places, and marks an affected shipping label as outdated. The caller writes the order.
+/// Releases `units[i]` held or sold units of each line `i`, so that they no longer count towards the
+/// customer's limit. `reason` decides whether they return to stock or are scrapped. Also updates the
+/// refunded quantities and any draw's report, and marks an affected shipping label as outdated. The
+/// caller writes the order.
 pub(super) fn release(draft: &mut Draft<'_>, order: &mut Order, units: &[u32], reason: Reason) {
     if label::concerns(draft, order, units) {
         label::outdate(draft, order);
@@ -148,8 +150,8 @@ pub(super) fn release(draft: &mut Draft<'_>, order: &mut Order, units: &[u32], r
     }
 }
 
-/// Subtracts `given_back` from the units that count towards the customer's limit in the line's
-/// sale, and stops recording this order as their unpaid order there. Does nothing for a line
+/// Subtracts `given_back` from the units that count towards the customer's limit in the line's sale.
+/// Also clears the record that this is the customer's unpaid order in that sale. Does nothing for a line
 /// outside a sale.
 pub(super) fn change_usage(draft: &mut Draft<'_>, order: &Order, line: &Line, given_back: u64) {
     let Some(sale) = line.whole_sale() else { return };
@@ -167,7 +169,8 @@ pub(super) fn change_usage(draft: &mut Draft<'_>, order: &Order, line: &Line, gi
 }
 
 /// Moves the order to the status `to` and writes it, setting its next timer, publishing the event and
-/// notifying the buyer. The status is recorded as known, not as assumed by a timer.
+/// notifying the buyer. Use this for a status that is certain: the order is not flagged `is_assumed`, as
+/// it is when a timer guesses a shipment or delivery.
 pub(crate) fn transition(draft: &mut Draft<'_>, order: Order, to: Status) -> Arc<Order> {
     enter(draft, order, to, false)
 }
@@ -245,7 +248,8 @@ pub(super) fn enter(
     });
     let mut is_silent = false;
     if let Some(line) = unpaid_turn(&order, from) {
-        // Send no mail if the buyer was never told of this reservation and did not commit to it.
+        // A buyer who has left too many orders from this waitlist unpaid was not mailed about this
+        // reservation. Unless they committed to it, do not mail them about its end either.
         is_silent = order.is_uncommitted() && turns::are_used_up(draft, line, order.customer);
         turns::note_unpaid(draft, line, order.customer);
     }

@@ -46,7 +46,8 @@ impl Order {
         self.is_external() && self.status.is_sold()
     }
 
-    /// Checks whether the order needs a parcel from this shop, as opposed to the other shop.
+    /// Returns whether the order needs a parcel that this shop ships, rather than the seller's other
+    /// shop.
     pub fn has_parcel_here(&self) -> bool {
         self.needs_shipping() && !self.is_external()
     }

@@ -1,5 +1,5 @@
-//! What a mailing does to one order when its sale is called off, its shipping day changes, or its
-//! refunds are retried. Each step is idempotent.
+//! The changes that a background pass over orders (a mailing) makes to one order when its sale is called
+//! off, its shipping day changes, or its refunds are retried. Each step is idempotent.
 
 use super::lifecycle::amend;
 use super::row::{EndReason, Line, Order};
@@ -33,7 +33,7 @@ pub(crate) fn call_off(draft: &mut Draft<'_>, order: &Order, sale: PoolId, reaso
         line.extra.outlasts_call_off |= is_due && !is_taken;
     }
     if units.iter().any(|units| *units > 0) {
-        // This text is about the sale and not about a buyer, so it is not sealed.
+        // The reason is about the sale and not about a buyer, so it is stored unencrypted.
         let note = Some(reason.into());
         draft.quietly(|draft| take_back(draft, changed, units, EndReason::ByStaff, note));
     } else if changed == *order {

@@ -95,8 +95,8 @@ impl Rule for SlipPrint {
             return Err(Refusal::WrongStatus { status: order.status });
         }
         field::require(self.even_if_packed || !is_packed(draft, &order), "/order", "being_packed")?;
-        // Earlier feature levels did not count slips, so a packing mark
-        // without an export counts as one slip.
+        // Earlier feature levels did not count packing slips. If the order was marked as being packed
+        // without an address export, assume that one slip was printed.
         let was_marked = order.extra.packed_at.is_some() && order.extra.exported_at.is_none();
         order.extra.slips = order.extra.slips.max(was_marked.into()).saturating_add(1);
         keep_mark(draft, &mut order);

@@ -11,7 +11,7 @@ use crate::shop::row::Shop;
 use crate::shop::zone::ZoneOffsets;
 
 const DAY_MS: i64 = 24 * 3_600_000;
-/// The offset of the time zone in which a day ends last.
+/// The UTC offset of the westernmost time zone (UTC-12), where each day ends last.
 const WESTERNMOST_MS: i64 = -12 * 3_600_000;
 
 /// Returns whether the shop lets buyers declare a legal withdrawal from a purchase, or did when the
@@ -55,8 +55,8 @@ pub(super) fn end(
     let window_ms = promised_ms.max(timer_ms);
     let zone = draft.get::<Shop>(()).and_then(|it| it.profile.time_zone.clone());
     let offsets = draft.get::<ZoneOffsets>(()).filter(|it| Some(&it.zone) == zone.as_ref());
-    // Just after a change of time zone, its offsets are not stored yet, so
-    // assume the latest possible deadline.
+    // Just after the shop has changed its time zone, the new zone's UTC offsets are not stored yet.
+    // Assume UTC-12 then, which gives the latest possible deadline.
     let unknown_ms = if zone.is_some() { WESTERNMOST_MS } else { 0 };
     let offset_at = |at| offsets.as_ref().map_or(unknown_ms, |it| it.offset_ms(at));
     end_of_last_day(arrived_at, window_ms, offset_at).max(arrived_at.plus(window_ms))
@@ -81,7 +81,7 @@ fn end_of_last_day(
     };
     let local_midnight = Millis::new(last_day.saturating_add(days).saturating_mul(DAY_MS));
     let in_utc = |near: Millis| local_midnight.plus(offset_at(near).saturating_neg());
-    // Convert twice: the first result is at most an hour off, which is
-    // close enough to find the right offset.
+    // The UTC offset depends on the instant that is being computed, so convert twice. The first result
+    // is close enough to look up the right offset for the second, being at most an hour off.
     in_utc(in_utc(local_midnight))
 }

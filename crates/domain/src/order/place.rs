@@ -49,7 +49,7 @@ pub(super) struct Placement {
     pub(super) source: Source,
     pub(super) reinstates: Option<OrderId>,
     pub(super) start: Start,
-    /// A restore has lost the order, and staff enter it again.
+    /// Whether staff are re-entering an order that was lost when the shop was restored from a backup.
     pub(super) is_reentry: bool,
 }
 
@@ -143,8 +143,8 @@ pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
         },
     });
     let order = pay_if_free(draft, order);
-    // A buyer who pays by bank transfer needs the instructions by mail. The mails about a promotion
-    // and about a reinstatement already include them.
+    // A buyer who pays by bank transfer needs the instructions by mail. The mails about an order from a
+    // waitlist and about a reinstated order already include them.
     let has_own_mail =
         source == Source::Waitlist || (reinstates.is_some() && draft.has(Feature::Reservations));
     let status = order.status;

@@ -130,9 +130,9 @@ fn require_room_in_mailbox(
     Ok(())
 }
 
-/// Refuses an order number that is in use, or that a future order may get. The exception is a number
-/// held by an earlier attempt to re-enter the lost order, which was canceled. That order is returned,
-/// and the caller must take the number from it.
+/// Refuses an order number that is in use, or that a future order may get. One exception: the number may
+/// belong to an earlier, canceled attempt to re-enter the same lost order. In that case, returns that
+/// order, and the caller must remove the number from it.
 fn require_lost(draft: &mut Draft<'_>, number: OrderNumber) -> Result<Option<Order>, Refusal> {
     field::require(number.ticket < draft.stamp().revision, "/number", "never_issued")?;
     let Some(holder) = number.find(draft.base()) else { return Ok(None) };
@@ -149,9 +149,9 @@ fn is_undone(order: &Order) -> bool {
     order.extra.kept_number.is_some() && order.status == Status::Canceled && has_no_money
 }
 
-/// Drops the queued mails about each order that staff re-entered by mistake and that this decision has
-/// canceled while the shop is closed. They would tell a buyer that their order is canceled, although its
-/// number is still valid.
+/// Drops the unsent mails about orders that staff re-entered by mistake after a restore, if this
+/// decision has canceled them while the shop is closed. Those mails would tell a buyer that their order
+/// is canceled, although its number is still valid.
 pub(crate) fn drop_mails_of_mistakes(draft: &mut Draft<'_>) {
     let undone = draft.written::<Order>().filter(|(_, it)| is_undone(it));
     let undone: Vec<_> = undone.map(|(_, it)| it.id).collect();
@@ -162,7 +162,7 @@ pub(crate) fn drop_mails_of_mistakes(draft: &mut Draft<'_>) {
     }
 }
 
-/// Refuses unless the shop has been restored or recovered, or if its data is known to be out of date.
+/// Refuses if the shop has never been restored or recovered, or if its data is known to be out of date.
 fn require_restored(draft: &mut Draft<'_>) -> Result<(), Refusal> {
     if draft.get::<StaleData>(()).is_some() {
         return Err(Refusal::ShopClosed);

@@ -79,8 +79,8 @@ pub(super) fn price_of(order: &Order, units: &[u32]) -> i64 {
     prices.fold(0, i64::saturating_add)
 }
 
-/// Cancels an order that has not arrived, or marks one that has as returned, and refunds `amount`.
-/// Its remaining units return to stock or are scrapped, as `movement` says.
+/// Ends a paid order and refunds `amount`. The order becomes `Returned` if it had arrived, and otherwise
+/// `Canceled`. Its remaining units return to stock or are scrapped, as `movement` says.
 pub(super) fn end(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -102,7 +102,7 @@ pub(super) fn end(
     };
     release_units(draft, &mut order, movement);
     order.reason.take_if(|_| has_arrived);
-    // Staff may keep a part of the money. Otherwise all that is left is refunded.
+    // If staff refund less than is left, the shop keeps the rest. Otherwise refund all that is left.
     if amount < refundable(&order) {
         state::grant(draft, &mut order, NewRefund { capture: 0, amount, reason, note }, true);
     } else {

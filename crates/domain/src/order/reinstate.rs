@@ -62,7 +62,8 @@ impl Rule for OrderReinstate {
             require_status(&expired, Status::Expired)?;
         }
         let offers = offers(draft, &expired, self.id, &self.extra)?;
-        // Transfers that the shop has not paid back cover the total, so they pay the new order.
+        // If the ended order's bank transfers have not been paid back and cover its total, use them to
+        // pay the new order.
         if !is_paid && let Some((ended, earlier)) = take_whole_total(&expired) {
             let order = place_with_money(draft, ended, self.id, &offers, Some(earlier));
             return Ok(done(deposit::pay_in_full(draft, order)));
@@ -89,9 +90,10 @@ impl Rule for OrderReinstate {
     }
 }
 
-/// Returns a copy of an ended order without the bank transfers that are owed back to its buyer, and
-/// their sum as one transfer. Returns `None` if they do not cover its total, or if it lacks an
-/// address, so that the total is not final.
+/// Takes the bank transfers that are owed back to the buyer out of an ended order, so that they can pay
+/// for its reinstatement. Returns a copy of the order without them, and their sum as one transfer.
+/// Returns `None` if they do not cover the total, or if the total is not final because the order lacks
+/// an address.
 fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
     let mut ended = ended.clone();
     let earlier = reversal::carry_over(&mut ended)?;
@@ -155,12 +157,13 @@ pub(crate) fn offers(
     Ok(offers)
 }
 
-/// Places a new order with the lines, prices and address of one that has ended. It awaits payment,
-/// except that a free order may be paid at once. If a line's sale has closed, its units come from
-/// the product's general stock. As with any new order, this holds the units, takes a use of the
-/// access code, and may mail the buyer. With `Feature::Mailings`, its lines get the current
-/// shipping days of their products in `offers`. A reservation that the buyer never committed to
-/// stays a reservation.
+/// Places a new order with the lines, prices and address of one that has ended. As with any new order,
+/// this holds the units, takes a use of the access code, and may mail the buyer. The order awaits
+/// payment, except that a free order may be paid at once.
+///
+/// If a line's sale has closed, its units come from the product's general stock. With
+/// `Feature::Mailings`, the lines get the current shipping days of their products in `offers`. A
+/// reservation that the buyer never committed to stays a reservation.
 pub(crate) fn place_again(
     draft: &mut Draft<'_>,
     ended: &Order,
@@ -173,7 +176,8 @@ pub(crate) fn place_again(
         line.extra.refunded_quantity = 0;
         offer.supply.allot(draft, id);
         if ended.is_from_level_1() {
-            // Orders of level 1 store no terms.
+            // Orders placed at feature level 1 store no product terms in their lines, so copy the
+            // current ones.
             line.extra = terms_of(draft, &offer.product, offer.sale.as_deref());
         } else if draft.has(Feature::Mailings) {
             // The shipping day may have changed since the order ended.
@@ -204,8 +208,9 @@ pub(crate) fn place_again(
         tax_country: ended.extra.tax_country,
         source: Source::Direct,
         reinstates: Some(ended.id),
-        // A bank transfer carried over to the new order can still be reversed, so a reservation stays
-        // one unless its buyer explicitly committed to it.
+        // The new order is a reservation again unless the buyer explicitly committed to the old one. A
+        // bank transfer that is carried over does not make it binding, because staff can still reverse
+        // the transfer.
         start: if ended.extra.is_reservation && ended.extra.committed_at.is_none() {
             Start::Reserved
         } else {
@@ -215,8 +220,9 @@ pub(crate) fn place_again(
     place(draft, placement)
 }
 
-/// Records on an order that has ended which order took its place, and publishes an event. If it was
-/// closed in the external shop, its draw places no longer count as closed there.
+/// Records on an ended order which new order has replaced it, and publishes an event. If the ended order
+/// was won in a draw and closed in the external shop, the draw's report no longer counts it as closed
+/// there.
 pub(crate) fn link(draft: &mut Draft<'_>, mut ended: Order, id: OrderId) {
     if ended.payment.was_closed_there() {
         places::count_closed_elsewhere(draft, &ended, -1);

@@ -28,7 +28,8 @@ use crate::waitlist::row::{ReservingEntry, ShortHoldEntry};
 use crate::wishlist::command::WishlistOrder;
 use crate::wishlist::rules as wishlist;
 
-/// A command that places an order or joins a waitlist, whose order is to be a reservation.
+/// Wraps a command that places an order or joins a waitlist, so that the resulting order is a
+/// reservation.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(transparent)]
 pub struct Reserve<C> {

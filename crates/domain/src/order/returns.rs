@@ -103,9 +103,10 @@ fn open(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     transition(draft, order, Status::ReturnRequested)
 }
 
-/// Makes the order's return request cover the withdrawn `units` (one count per line), opens one if
-/// needed, and notifies the buyer. A line that is already being returned gets the larger of the two
-/// counts, not their sum. Final-sale lines are included too. A confirmed order is reopened.
+/// Adds the `units` that the buyer has withdrawn from (one count per line) to the order's return
+/// request, opening a request if there is none, and notifies the buyer. A line that is already being
+/// returned gets the larger of the two counts, not their sum. Final-sale lines are included too. A
+/// confirmed order is reopened.
 pub(super) fn include(draft: &mut Draft<'_>, mut order: Order, units: &[u32]) -> Arc<Order> {
     let is_requested = order.status == Status::ReturnRequested;
     for (line, units) in order.lines.iter_mut().zip(units) {

@@ -33,7 +33,7 @@ pub enum Status {
     Delivered,
     /// The customer has requested a return.
     ReturnRequested,
-    /// Terminal: declined for good.
+    /// A final status: the payment was declined for good.
     PaymentFailed,
     /// Terminal: unpaid at `pay_by`.
     Expired,
@@ -130,7 +130,8 @@ pub struct Line {
 }
 
 optional_fields! {
-    /// The optional fields of a line, from level 2 on. The terms are copies of the product's.
+    /// The optional fields of an order line, from feature level 2 on. Terms such as `no_shipping` are
+    /// copied from the product.
     pub struct LineExtra {
         /// Units that were paid for and then refunded.
         pub refunded_quantity: u32,
@@ -173,7 +174,8 @@ optional_fields! {
         pub withdrawn_quantity: u32,
         /// Whether staff allow the requested return of this line, although it is a final sale.
         pub is_return_granted: bool,
-        /// Its pick-up instructions, unless they are the shop's. From level 7 on.
+        /// The pick-up instructions for this line, or `None` if the shop's general ones apply. From
+        /// feature level 7 on.
         pub pickup_instructions: Option<String>,
     }
 }
@@ -242,7 +244,7 @@ pub struct BeforeReturn {
 pub enum Source {
     /// The customer named the lines.
     Direct,
-    /// The lines are all that was on the customer's wishlist.
+    /// The customer ordered their whole wishlist.
     Wishlist,
     /// A waitlist entry was promoted.
     Waitlist,
@@ -309,8 +311,8 @@ optional_fields! {
     pub struct OrderExtra {
         /// When the last attempt to pay began.
         pub confirmed_at: Option<Millis>,
-        /// The payment deadline, if it was extended only to ask the provider whether the buyer
-        /// authorised the payment.
+        /// Set if the payment deadline was extended only for a last check with the provider on whether
+        /// the buyer authorised the payment. Holds that extended deadline.
         pub final_lookup_until: Option<Millis>,
         /// The order's position among those that the same log entry placed, from 0. Orders of feature
         /// level 1 have none.
@@ -366,15 +368,16 @@ optional_fields! {
         /// The legal period for withdrawing from the purchase, set once the goods have arrived. From
         /// feature level 5 on.
         pub withdrawal_period: Option<WithdrawalPeriod>,
-        /// A timer confirmed it, and nobody had reported its arrival. From level 5 on.
+        /// Whether a timer moved the order to `Confirmed` although nobody had reported its arrival. From
+        /// feature level 5 on.
         pub is_confirmed_unreported: bool,
         /// It began as a [reservation](super::reservation). From level 5 on.
         pub is_reservation: bool,
         /// When its buyer committed to the reservation and its current total, without paying.
         pub committed_at: Option<Millis>,
         /// While the reservation has an early deadline (a [short hold](super::short_hold)): the full
-        /// payment deadline that applies afterwards. This and the later fields are set from feature
-        /// level 6 on.
+        /// payment deadline, which applies once the buyer proceeds. This field and those declared after
+        /// it are set from feature level 6 on.
         pub full_pay_by: Option<Millis>,
         /// The log entry that last made the reservation binding. Read it with [`Order::bound`].
         pub bound: Option<Stamp>,
@@ -395,13 +398,14 @@ optional_fields! {
         /// How often a change of address has moved the order's partial payments to another tax country.
         pub deposit_moves: u8,
         /// The tax country in which the order's partial payments stay booked while it is unpaid. Set
-        /// once `deposit_moves` has reached its limit.
+        /// once address changes have moved them to another country the maximum number of times
+        /// (`deposit_moves`).
         pub deposit_country: Option<Option<CountryCode>>,
         /// The number that the order had before it was lost in a restore and entered again. Read it with
         /// [`Order::number`].
         pub kept_number: Option<OrderNumber>,
-        /// If staff re-entered this order by mistake for one that a restore had lost: the order that has
-        /// since taken over its number.
+        /// Set if staff created this order by mistake while re-entering one that a restore had lost.
+        /// Holds the corrected order, which has taken over its number.
         pub replaced_by: Option<OrderId>,
         /// When it was last exported for a label. This and the later fields are set from level 7 on.
         pub exported_at: Option<Millis>,
@@ -525,9 +529,9 @@ impl Order {
         matches!(self.status, Status::PaymentPending | Status::Paid)
     }
 
-    /// Returns whether the terms of a paid order let its buyer cancel it: no remaining line is past
-    /// its cancellation deadline, or is a final sale that needs no shipping. Applies from feature
-    /// level 3 on.
+    /// Returns whether the terms of a paid order let its buyer cancel it. They do not if any remaining
+    /// line is past its cancellation deadline, or is a final sale that needs no shipping. Applies from
+    /// feature level 3 on.
     pub fn has_right_to_cancel(&self, now: Millis) -> bool {
         let is_final = |it: &LineExtra| {
             (it.no_shipping && it.is_final_sale) || it.cancel_until.is_some_and(|end| end <= now)
@@ -559,8 +563,8 @@ impl Order {
             || self.has_open_cancellation()
     }
 
-    /// Returns the order's concerns for staff. A payment flagged for review is not among them, so
-    /// check `payment.extra.review` too.
+    /// Returns the reasons why the order needs the attention of staff. A payment flagged for review is
+    /// not among them, so check `payment.extra.review` too.
     pub fn concerns(&self) -> impl Iterator<Item = Concern> {
         let stays = |line: &Line| line.extra.outlasts_call_off && line.units_left() > 0;
         Concern::ALL.into_iter().filter(move |concern| match concern {
@@ -581,8 +585,8 @@ impl Order {
         self.total.saturating_add(self.payment.extra.difference)
     }
 
-    /// Returns what the buyer still has to pay: the total less the deposit, or 0 if the order
-    /// awaits no payment.
+    /// Returns what the buyer still has to pay: the total less the bank transfers received so far, or 0
+    /// if the order awaits no payment.
     pub fn amount_missing(&self) -> i64 {
         let is_unpaid = self.status == Status::PaymentPending;
         if is_unpaid { self.total.saturating_sub(self.payment.deposit()).max(0) } else { 0 }
@@ -597,8 +601,8 @@ impl Order {
             && self.payment.extra.balance.as_ref().is_some_and(|it| it.has_reversal())
     }
 
-    /// Returns whether the order is a reservation that its buyer has not committed to, and that has
-    /// no payment, capture or deposit. It may have ended.
+    /// Returns whether the order is a reservation that its buyer has neither committed to nor paid any
+    /// money for. The order may have ended.
     pub fn is_uncommitted(&self) -> bool {
         self.extra.is_reservation
             && self.extra.committed_at.is_none()
@@ -733,7 +737,7 @@ indexes! {
     /// The ended orders of a pool, by status and creation revision.
     EndedOrdersByPool(1036, "ended_orders_by_pool", IndexKind::Stored):
         (PoolId, Status, Revision, OrderId);
-    /// Unpaid orders on a pool, by the end of their hold.
+    /// The unpaid orders of a stock pool, by their payment deadline.
     HoldsDue(1037, "holds_due", IndexKind::Live): (PoolId, Millis, OrderId);
     /// A customer's unpaid orders.
     UnpaidOrders(1038, "unpaid_orders", IndexKind::Live): (UserId, Revision, OrderId);

@@ -10,8 +10,8 @@ use crate::draft::Draft;
 use crate::extension::lazy;
 use crate::journal::event::Event;
 
-/// How long a short hold lasts if the order came from a first-come waitlist, because a buyer's turn may
-/// come at night.
+/// How long a reservation with an early deadline lasts if it came from a waitlist without a draw: 24
+/// hours, because the buyer's turn may come at night.
 pub const TURN_HOLD_MS: i64 = 24 * 3_600_000;
 
 /// Whether a new order binds its buyer.
@@ -26,8 +26,9 @@ pub(crate) enum Start {
     ShortHold(i64),
 }
 
-/// Ends the short hold of an unpaid order for good, gives the order its full time to pay, and
-/// publishes `order.extended`. Does nothing for any other order. The caller writes the order.
+/// Removes an unpaid order's early deadline for good, gives the order its full time to pay, and
+/// publishes `order.extended`. Does nothing if the order has no early deadline. The caller writes the
+/// order.
 pub(crate) fn end(draft: &mut Draft<'_>, order: &mut Order) {
     let full = order.extra.full_pay_by.take();
     let is_longer = order.status == Status::PaymentPending && order.pay_by < full;

@@ -98,8 +98,8 @@ fn refund(
     let provider = order.payment.capture(0).and_then(|capture| capture.provider);
     let is_exact = provider.is_none_or(|it| it.has_precision_for(amount, order.currency));
     field::require(is_exact || amount == left, "/amount", "too_precise")?;
-    // A refund of units comes on top of what failed refunds still owe; any other refund covers that
-    // shortfall first.
+    // For the refund limit, a refund of units is added to the amount that failed refunds still owe. Any
+    // other refund pays that amount first, so it is not added.
     let owed = if moves_units { order.payment.shortfall(0) } else { 0 };
     require_within_limit(draft, actor, &order, amount.saturating_add(owed).min(left))?;
     let ends = moves_units && status != Status::Confirmed && units == units_left(&order);
@@ -144,10 +144,12 @@ fn refund(
     Ok(draft.put(order))
 }
 
-/// Returns the units of each line and the amount that the command refunds. Refuses if that is
-/// nothing, or more than is left. Refunding all the money of an unshipped order takes back all its
-/// units, unless `is_exact` (`Feature::ExactRefunds`) is set and units are named. With `is_exact`,
-/// the default amount also includes the shipping fee if nothing is left to ship.
+/// Returns the units of each line and the amount that the command refunds. Refuses if that is nothing,
+/// or more than is left.
+///
+/// Refunding all the money of an unshipped order also takes back all its units. `is_exact`
+/// (`Feature::ExactRefunds`) changes two things: if the command names units, only those are taken back,
+/// and the default amount includes the shipping fee if nothing is left to ship.
 fn requested(
     order: &Order,
     command: &OrderRefund,
@@ -158,14 +160,15 @@ fn requested(
     let units = if is_partial(command) { named_units(order, &command.lines)? } else { all.clone() };
     let is_last = units == all;
     let has_units = units.iter().any(|quantity| *quantity > 0);
-    // The amount of a failed refund is still owed, so it cannot also cover further units.
+    // Money from a failed refund is still owed to the buyer, so it is not available for refunding
+    // further units.
     let promised = if has_units && !is_last { order.payment.shortfall(0) } else { 0 };
     let free = left.saturating_sub(promised);
     let amount = command.amount.unwrap_or_else(|| {
         let price = price_of(order, &units);
         let shipping = if is_exact { needless_fee(order, &units) } else { 0 };
-        // The last units get all the remaining money. Other units get their price, plus the
-        // shipping fee if nothing is left to ship.
+        // If these are the order's last units, refund all the remaining money. Otherwise refund their
+        // price, plus the shipping fee if nothing is left to ship.
         if is_last { left } else { price.saturating_add(shipping).min(free).max(price) }
     });
     let is_nothing = amount == 0 && !has_units;

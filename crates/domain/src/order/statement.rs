@@ -25,7 +25,7 @@ pub struct Withdrawal {
     pub at: Millis,
     /// The name that the buyer gave, sealed under their key.
     pub name: Sealed,
-    /// The units that it is about.
+    /// The units that the buyer withdraws from, as a quantity for each stock pool.
     pub units: Vec<(PoolId, u32)>,
     /// The immediate effect on the order.
     pub effect: WithdrawalEffect,

@@ -21,11 +21,11 @@ use crate::view::View as _;
 /// The most sales of one product that are searched for units.
 const OTHER_SALES_MAX: usize = 100;
 
-/// The units for one order line.
+/// Where the units for one order line are taken from.
 #[derive(Clone, Copy)]
 pub(super) struct Supply {
     product: ProductId,
-    /// The pool that has the units now.
+    /// The pool that currently has the units, from which they will be moved if it is not `pool`.
     source: PoolId,
     /// The pool that the line buys from.
     pool: PoolId,
@@ -50,14 +50,14 @@ impl Supply {
         self.source
     }
 
-    /// Returns the supply from the product's general stock.
+    /// Returns a copy of this supply that takes its units from the product's general stock.
     pub(super) const fn out_of_general_stock(self) -> Self {
         Self { source: PoolId::Product(self.product), ..self }
     }
 
-    /// Returns a supply from another sale of the product, if this supply lacks the units and such a sale
-    /// can spare them. Otherwise returns `self`. `promised` is the first day of shipping that the buyer
-    /// was told.
+    /// Returns a copy of this supply that takes its units from another sale of the product, if its
+    /// current source lacks them and such a sale can spare them. Otherwise returns `self`. `promised` is
+    /// the first day of shipping that the buyer was told.
     pub(super) fn or_from_other_sale(self, draft: &mut Draft<'_>, promised: Option<Date>) -> Self {
         if require_available(draft, [self], Waitlist::ComesFirst).is_ok() {
             return self;

@@ -1,4 +1,5 @@
-//! Takes back units that never left the shop, for a call-off or a withdrawal.
+//! Takes back and refunds units that never left the shop, when their sale is called off or the buyer
+//! withdraws from the purchase.
 
 use std::sync::Arc;
 
@@ -13,11 +14,13 @@ use crate::payment::link::Ending;
 use crate::payment::refunds::refundable;
 use crate::stock::row::Reason;
 
-/// Cancels an unpaid order entirely, which may have to wait until its payment link in the external
-/// shop is closed. For a paid order, refunds and restocks `units` (one count per line), and ends
-/// the order if no units are left, unless it is already confirmed. The refund includes the shipping
-/// fee if this empties a parcel that has not shipped yet. `by` says whether the buyer or staff
-/// caused this. `note` is stored with the refund.
+/// Takes units that never left the shop back from an order. `by` says whether the buyer or staff caused
+/// this, and `note` is stored with the refund.
+///
+/// An unpaid order is canceled entirely, which may have to wait until its payment link in the external
+/// shop is closed. For a paid order, `units` (one count per line) are refunded and restocked, and the
+/// order ends if none are left, unless it is already confirmed. The refund includes the shipping fee if
+/// this empties a parcel that has not shipped yet.
 pub(super) fn take_back(
     draft: &mut Draft<'_>,
     mut order: Order,

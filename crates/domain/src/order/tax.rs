@@ -23,9 +23,9 @@ pub type ByRate = BTreeMap<u16, i64>;
 pub struct TaxShare {
     /// The rate.
     pub basis_points: u16,
-    /// What the buyer pays for that part.
+    /// The amount that the buyer pays at this tax rate, including the tax.
     pub gross: i64,
-    /// The tax that this includes, rounded half up.
+    /// The tax included in `gross`, rounded half up.
     pub tax: i64,
 }
 

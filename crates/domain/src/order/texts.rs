@@ -5,7 +5,8 @@ use super::statement::Verdict;
 use crate::kernel::text::BuyerText;
 
 impl Order {
-    /// Returns `false` if the order certainly has no text. That is so for most orders.
+    /// Checks cheaply whether the order may contain free text about its buyer. `false` means that it
+    /// certainly has none, which is so for most orders.
     pub fn may_have_texts(&self) -> bool {
         let payment = &self.payment;
         payment.extra.balance.is_some()

@@ -1,4 +1,4 @@
-//! What an order does when its timer runs out.
+//! Handles an order whose timer is due.
 
 use super::lifecycle::{enter, expire, stay_ms, transition};
 use super::row::{Order, Status};

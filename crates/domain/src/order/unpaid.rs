@@ -1,4 +1,4 @@
-//! Open orders: those of a pool that are overdue, and those that a customer has.
+//! Lookups of open orders: the overdue unpaid orders of a stock pool, and the orders of a customer.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -91,11 +91,11 @@ pub(crate) fn may_be_refilled(view: &dyn RowSource, pool: PoolId, now: Millis) -
     !held.is_empty() || !view.scan::<LiveOrdersByPool>(first, last, 1).is_empty()
 }
 
-/// The most open orders of one customer that are scanned. It exceeds the number that due timers can end
-/// before a command in the same log entry.
+/// The most open orders of one customer that are scanned. This is more than the timers in one log entry
+/// can end before its command runs, so the scan still finds an open order if one is left.
 const OPEN_MAX: usize = 2_000;
 
-/// Returns whether a customer has an open order that the shop may have to reach them about.
+/// Returns whether a customer has an open order, about which the shop may still need to contact them.
 pub(crate) fn has_open(draft: &mut Draft<'_>, customer: UserId) -> bool {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
@@ -107,10 +107,10 @@ pub(crate) fn has_open(draft: &mut Draft<'_>, customer: UserId) -> bool {
     })
 }
 
-/// Returns whether a paid, open order without a parcel or an undecided withdrawal can be treated as
-/// complete: the return window has passed since each of its sales closed, or since the payment for
-/// a line without a sale. False if one of its sales has no closing time, or without
-/// `Feature::LinesApart`. Lines with no units left are ignored.
+/// Returns whether a paid, open order that has no parcel and no undecided withdrawal can be treated as
+/// complete. That is so once the return window has passed for every line that has units left, counted
+/// from the closing of the line's sale or, without a sale, from the payment. Returns `false` if one of
+/// those sales has no closing time, or without `Feature::LinesApart`.
 fn is_over(draft: &mut Draft<'_>, order: &Order) -> bool {
     if !draft.has(Feature::LinesApart) || !order.is_settled_without_parcel() {
         return false;
@@ -146,8 +146,8 @@ pub(crate) fn has_at_least(draft: &mut Draft<'_>, customer: UserId, limit: u32) 
     }
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
-    // Any order that this decision has placed so far came from a waitlist, so the stored index is
-    // enough.
+    // The stored index lacks the orders that this decision has placed so far. That is harmless, because
+    // they all came from a waitlist and do not count here.
     let keys = draft.base().scan::<UnpaidOrders>(first, last, OPEN_MAX);
     let orders = keys.into_iter().filter_map(|(.., id)| draft.get::<Order>(id));
     let counts = |it: &Order| it.status == Status::PaymentPending && it.source != Source::Waitlist;

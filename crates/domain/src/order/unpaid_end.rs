@@ -13,8 +13,8 @@ use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
 
 /// Ends an unpaid order. If its payment link in the external shop may still be paid, this starts to
-/// close the link instead, and the order ends later. If staff caused that, its draw places are
-/// marked as blocked by staff at once.
+/// close the link instead, and the order ends later. In that case, if staff caused the ending and the
+/// order was won in a draw, the draw's report marks it as blocked by staff at once.
 pub(super) fn begin(draft: &mut Draft<'_>, mut order: Order, ending: Ending) -> Arc<Order> {
     if !closing::begin(draft, &mut order, ending) {
         return end(draft, order, ending);

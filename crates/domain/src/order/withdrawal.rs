@@ -71,12 +71,14 @@ impl OrderWithdraw {
         }
     }
 
-    /// Records the buyer's legal withdrawal from `units` (one count per line) as made at `at`. That
-    /// cancels the order, refunds the units, requests their return, or leaves the decision to
-    /// staff. If the order has `WITHDRAWALS_MAX` withdrawals already, this replaces the last. Mails
-    /// an acknowledgement, except for a mere repeat once `Feature::LegalPeriods` is on. Publishes
-    /// an event, and if staff entered the withdrawal, notes that in the report of any draw in which
-    /// the units were won.
+    /// Records the buyer's legal withdrawal from `units` (one count per line) as made at `at`, and
+    /// publishes an event. The withdrawal cancels the order, refunds the units, requests their return,
+    /// or leaves the decision to staff. If the order has `WITHDRAWALS_MAX` withdrawals already, it
+    /// replaces the last.
+    ///
+    /// The buyer is mailed an acknowledgement, except for a repeated withdrawal once
+    /// `Feature::LegalPeriods` is on. If staff entered the withdrawal, that is noted in the report of
+    /// any draw in which the units were won.
     pub(super) fn record(
         &self,
         draft: &mut Draft<'_>,
@@ -145,11 +147,13 @@ fn all_selected_lines(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -
     order.lines.iter().zip(units).all(|(line, units)| *units == 0 || holds(line, *units))
 }
 
-/// Decides whether a withdrawal made at `at` cancels the order, refunds `units`, requests their
-/// return, or is left to staff. An unpaid order is canceled, and units that are already being
-/// returned stay so. Otherwise staff decide if the withdrawal is late or includes a final sale.
-/// Units that have left the shop must be returned. If none have left, they are refunded, except
-/// that staff decide if the order is being packed or the order has too many refunds.
+/// Decides whether a withdrawal made at `at` cancels the order, refunds `units`, requests their return,
+/// or is left to staff.
+///
+/// An unpaid order is canceled, and a return that is already requested for the units goes ahead.
+/// Otherwise, staff decide if the withdrawal is late or includes a final sale. Units that have left the
+/// shop must be returned. If none have left, they are refunded at once, unless the order is being packed
+/// or has too many refunds, in which case staff decide.
 fn effect_of(draft: &mut Draft<'_>, order: &Order, units: &[u32], at: Millis) -> WithdrawalEffect {
     let is_returning = order.status == Status::ReturnRequested;
     let BeforeReturn { status: stage, entered_at, due_at: mut end, .. } = order.stage();
@@ -219,7 +223,8 @@ fn apply(
         WithdrawalEffect::WithStaff => {
             label::keep_mark(draft, &mut order);
             for (line, units) in order.lines.iter_mut().zip(units) {
-                // Take the maximum, not the sum: a buyer who is waiting may repeat the withdrawal.
+                // Take the maximum, not the sum, because a buyer who is waiting for the decision of
+                // staff may withdraw from the same units again.
                 line.extra.withdrawn_quantity = line.extra.withdrawn_quantity.max(units);
             }
             draft.put(order)

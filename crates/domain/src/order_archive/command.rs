@@ -7,7 +7,8 @@ use crate::kernel::id::OrderId;
 use crate::kernel::value::Revision;
 use crate::kernel::version::Versioned;
 
-/// Records a file that a majority has stored, and removes the rows that are in it.
+/// Records an archive file that a majority of the nodes has stored, and removes the rows that it
+/// contains from the state.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ArchiveCommit {
     /// The file.

@@ -1,4 +1,5 @@
-//! The rows that remain after archiving: files, order stubs and carried-forward sums.
+//! The rows that remain after archiving: the list of archive files, a stub for each archived order, and
+//! the stock totals of the archived rows.
 
 use std::fmt;
 
@@ -45,7 +46,7 @@ pub struct ArchiveFile {
     pub placed: Option<(Millis, Millis)>,
     /// Number of ledger rows in it.
     pub movements: u64,
-    /// This file and those before it have the ledger up to and including this revision.
+    /// The last revision whose stock movements are in this archive file or an earlier one.
     pub ledger_until: Revision,
     /// The log entry that removed its rows.
     pub stamp: Stamp,
@@ -75,7 +76,7 @@ indexes! {
     ArchivedByTicket(1107, "archived_by_ticket", IndexKind::Stored): (Revision, u16, OrderId);
 }
 
-/// The sums of everything that was archived of one pool.
+/// The stock totals of one pool's archived orders and movements, which stay in the state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CarryForward {
     /// The pool.

@@ -17,7 +17,7 @@ use crate::view::{RowSource, View as _};
 pub const LINES_MAX: usize = 250;
 /// The most stock movements in one archive file, unless a single log entry made more.
 pub const MOVEMENTS_MAX: usize = 500;
-/// The most orders that one step of a search examines.
+/// The most orders that one step of the search for old orders examines.
 const LOOKED_AT_MAX: usize = 1_000;
 /// The archiving cutoff advances once an hour, so that a quiet shop does not get a separate file for
 /// each order.

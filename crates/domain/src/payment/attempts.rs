@@ -10,7 +10,8 @@ impl Payment {
         self.extra.grace.as_ref()?.attempts.get(&number).copied()
     }
 
-    /// Returns whether the order's hold was extended for a payment that was authorised in the other shop.
+    /// Returns whether the order's payment deadline was extended for a payment that was authorised in
+    /// the seller's other shop.
     pub fn was_authorized(&self) -> bool {
         self.extra.grace.as_ref().is_some_and(|it| it.was_held_for_capture)
     }
@@ -30,9 +31,10 @@ impl Payment {
             || external.has_flagged_payment()
     }
 
-    /// Stores the buyer's payment attempt at a link, or removes it if none is `reported`. `state` and
-    /// `reported` come from the other shop's response to `call`. Closing a link marks its attempt as
-    /// interrupted, which it stays while the link is closed.
+    /// Stores how far the buyer has got with paying at a payment link, or clears that record if
+    /// `reported` is `None`. `state` and `reported` come from the other shop's response to `call`. An
+    /// attempt that was under way when the link was closed is marked as interrupted, and stays so while
+    /// the link is closed.
     pub(super) fn record_attempt(
         &mut self,
         (number, call): (u32, LinkCall),

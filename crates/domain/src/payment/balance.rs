@@ -1,7 +1,8 @@
-//! The bank transfers of an order, from level 5 on.
+//! The bank transfers of an order, from feature level 5 on.
 //!
-//! Transfers for an unpaid order add up in a *deposit*. Once the deposit covers the total, that much becomes
-//! the capture that pays for the order. Any other money becomes a capture that is owed back.
+//! Transfers for an unpaid order are summed in a *deposit*. Once the deposit covers the order's total,
+//! that amount is recorded as a capture (money received) that pays for the order. Any other money is
+//! recorded as a capture that is owed back to the buyer.
 
 use serde::{Deserialize, Serialize};
 
@@ -19,7 +20,8 @@ pub struct Balance {
     pub transfers: Vec<Transfer>,
     /// Money that has arrived for the unpaid order. It is 0 in every other status.
     pub deposit: i64,
-    /// The positions of the captures that were made from these transfers.
+    /// The positions, in the payment's list of captures (money received), of those that were made from
+    /// these transfers.
     pub captures: Vec<u32>,
     /// The part of the total that staff waived, even if the buyer has paid it since.
     pub waived: i64,

@@ -1,4 +1,5 @@
-//! Provider calls: keeps one effect for each payment that needs a call to its provider.
+//! Keeps the outbox in step with payments: each payment that needs a call to its provider has one outbox
+//! entry.
 
 use crate::draft::Draft;
 use crate::effect::row::PaymentCall;
@@ -15,7 +16,8 @@ use crate::view::View as _;
 pub const LAST_START_MS: i64 = 25_000;
 /// The delay before the first poll, after a provider reports that something is pending.
 const FIRST_POLL_MS: i64 = 5_000;
-/// The delay before a new link is created, multiplied by the number of links that have failed.
+/// The delay before a new payment link is created in the seller's other shop, multiplied by the number
+/// of links that have failed.
 const NEW_LINK_MS: i64 = 10_000;
 
 /// Queues, replaces or removes the provider call in the outbox for each order that this decision
@@ -29,8 +31,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         };
         let had = before.and_then(wanted);
         let has = wanted(now);
-        // Replace the outbox entry when the next refund changes too, so that each refund starts with no
-        // failed attempts. Feature level 1 replaces it only if the call changes.
+        // Also replace the outbox entry when it moves on to a different refund, so that each refund
+        // starts with no failed attempts. Feature level 1 replaces it only if the call changes.
         let is_other = had != has || before.and_then(next_to_send) != next_to_send(now);
         let call_of = |wanted: Option<(Call, _)>| wanted.map(|(call, _)| call);
         if call_of(had) != call_of(has) || (is_other && draft.has(Feature::ProviderReports)) {
@@ -47,7 +49,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         // because the payment deadline may be extended after the call was queued.
         let confirms = is_level_1 && matches!(call, Call::Confirm { .. });
         let not_after = if confirms { pay_by.map(|end| end.plus(-LAST_START_MS)) } else { None };
-        // A lookup needs to know when the call that it investigates was started.
+        // A lookup asks the provider for the result of the previous call, so keep the time at which that
+        // call was started.
         let begun_at = if call == Call::Lookup { effect::begun_at(draft, payment) } else { None };
         let provider = if is_level_1 { None } else { provider };
         effect::call(draft, PaymentCall { payment, call, not_after, begun_at, provider }, wait_ms);

@@ -15,10 +15,12 @@ use crate::order::row::Order;
 /// The default name of a capture that staff recorded without a provider or a reference.
 pub(super) const OUTSIDE: &str = "outside";
 
-/// Adds a capture (money received) to the order's payment, clears its unknown-result flag, and
-/// returns the capture's position. From feature level 2 on, this also requests a full refund if
-/// `capture.refund` is `Pending`, and schedules a check or void of any other attempt at the
-/// selected provider.
+/// Adds a capture (money received) to the order's payment, clears the payment's `is_unknown` flag, and
+/// returns the capture's position.
+///
+/// From feature level 2 on, this also requests a full refund if `capture.refund` is `Pending`. If the
+/// buyer had another payment attempt at their selected provider, it schedules a check of that attempt or
+/// the release of its authorisation.
 pub(super) fn add(draft: &mut Draft<'_>, order: &mut Order, capture: Capture) -> u32 {
     let has_reports = draft.has(Feature::ProviderReports);
     if has_reports {
@@ -38,9 +40,10 @@ pub(super) fn add(draft: &mut Draft<'_>, order: &mut Order, capture: Capture) ->
     position
 }
 
-/// Publishes the refund or duplicate-capture event for money just received that must go back, such
-/// as a late payment. Sets the payment to `RefundPending`, unless an earlier capture keeps it
-/// `Paid`. `is_duplicate` says whether money after the first capture is announced as a duplicate.
+/// Publishes the event for money that has just arrived and must be refunded, such as a late payment.
+/// That is `DuplicateCapture` if `is_duplicate` is set and this is not the payment's first capture, and
+/// otherwise `RefundRequested`. Sets the payment to `RefundPending`, unless an earlier capture keeps it
+/// `Paid`.
 pub(super) fn announce_unwanted(
     draft: &mut Draft<'_>,
     order: &mut Order,
@@ -59,8 +62,9 @@ pub(super) fn announce_unwanted(
     publish_refund(draft, order, what, amount, None);
 }
 
-/// Records `amount` of the order's bank transfers as a capture, and returns the capture's position.
-/// If `refund` is `Pending`, its refund is requested too. Does not lower the deposit.
+/// Records `amount` of the order's bank transfers as a capture (money received), and returns the
+/// capture's position. If `refund` is `Pending`, also requests its refund. Does not subtract the amount
+/// from the order's `deposit`, the sum of its unused transfers.
 pub(super) fn add_from_balance(
     draft: &mut Draft<'_>,
     order: &mut Order,
@@ -73,9 +77,10 @@ pub(super) fn add_from_balance(
     position
 }
 
-/// Adds a capture for `amount` of the order's bank transfers, requests its refund, publishes the
-/// event, and returns the capture's position. Sets the payment to `RefundPending`, unless an
-/// earlier capture keeps it `Paid`. For `is_duplicate`, see [`announce_unwanted`].
+/// Records `amount` of the order's bank transfers as a capture that is owed back, requests its refund,
+/// publishes the event, and returns the capture's position. Sets the payment to `RefundPending`, unless
+/// an earlier capture keeps it `Paid`. If `is_duplicate` is set, money after the first capture is
+/// announced as a duplicate, as in [`announce_unwanted`].
 pub(super) fn owe(
     draft: &mut Draft<'_>,
     order: &mut Order,
@@ -134,8 +139,9 @@ fn unused_name(payment: &Payment) -> String {
     names.find(|name| payment.position_of(name).is_none()).unwrap_or_default()
 }
 
-/// Schedules a check and a void, as needed, at the provider that the buyer selected, if the capture
-/// `provider_ref` came from elsewhere. That provider may still take money or hold an authorisation.
+/// Follows up on the payment method that the buyer selected, if the capture `provider_ref` came from
+/// somewhere else. The selected provider may still take money or hold an authorisation, so this
+/// schedules a check of its result and a release of the authorisation, as needed.
 fn follow_up_unless_named(draft: &Draft<'_>, order: &mut Order, provider_ref: &str) {
     let payment = &mut order.payment;
     let method = payment.method.as_ref().filter(|method| method.provider != Provider::Sandbox);

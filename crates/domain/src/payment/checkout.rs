@@ -100,8 +100,8 @@ fn select(
         }
         if old.two_phase && old.reference.is_some() {
             if payment.to_void.is_some() {
-                // Only one void can be pending, and the provider has yet to void the previous
-                // method.
+                // Refuse, because only one release of an authorisation (a void) can be pending, and the
+                // provider has yet to void that of the previous payment method.
                 return Err(Refusal::PaymentInProgress);
             }
             payment.to_void = Some(Box::new(old));
@@ -113,8 +113,8 @@ fn select(
 }
 
 /// Starts a payment attempt when the buyer confirms. This is the last check before money moves: the
-/// order must still hold its units, and the amount must be its exact total. The hold is extended,
-/// once and by a limited time, so that it outlasts the provider's response.
+/// order must still hold its units, and the amount must be its exact total. The payment deadline is
+/// extended, once and by a limited time, so that the order does not expire before the provider responds.
 fn begin(draft: &mut Draft<'_>, customer: UserId, command: &PaymentBegin) -> Result<Done, Refusal> {
     field::text_if_any("/payment_key", command.reference.as_ref(), PROVIDER_REF_CHARS_MAX)?;
     let mut order = load_own(draft, customer, command.order)?;
@@ -139,7 +139,8 @@ fn begin(draft: &mut Draft<'_>, customer: UserId, command: &PaymentBegin) -> Res
         field::require(command.reference.is_some(), "/payment_key", "required")?;
         method.reference.clone_from(&command.reference);
     } else {
-        // Refuse a reference from the client, so that nobody can pay with another payment's object.
+        // Refuse a payment reference sent by the client, so that nobody can pay with the provider's
+        // object for a different payment.
         field::require(command.reference.is_none(), "/payment_key", "invalid")?;
     }
     if method.reference.is_none() {

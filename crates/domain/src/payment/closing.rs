@@ -16,18 +16,20 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::EffectId;
 use crate::order::row::{Order, Status};
 
-/// How much an order's deadline is extended each time that it is due while its payment link was paid for
-/// a different total.
+/// How far a due order's deadline is postponed, each time, if its payment link was paid for a different
+/// total.
 const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
-/// How much an order's deadline is extended each time that it is due before the first attempt to close
-/// its payment link.
+/// How far a due order's deadline is postponed, each time, while the first attempt to close its payment
+/// link has yet to be made.
 const BACKLOG_STEP_MS: i64 = 60_000;
 
-/// If the order is unpaid and has a payment link that may still be paid, starts to close the link,
-/// drops the buyer's request for a new one, records how the order will end, and returns `true`: the
-/// order must wait. Only a call-off replaces an ending that was recorded earlier. Otherwise changes
-/// nothing and returns `false`: the order can end now. The first ending also moves the order's
-/// deadline, as a timeout in case the external shop does not respond.
+/// Starts to close an unpaid order's payment link, if the link may still be paid. Returns `true` in that
+/// case, and the order must wait. Otherwise changes nothing and returns `false`, and the order can end
+/// now.
+///
+/// Starting drops the buyer's request for a new link, and records `ending`, which says how the order
+/// will end. Only `Ending::CalledOff` replaces an ending that was recorded earlier. The first ending
+/// also moves the order's deadline, as a timeout in case the external shop does not respond.
 pub(crate) fn begin(draft: &mut Draft<'_>, order: &mut Order, ending: Ending) -> bool {
     let is_unpaid = order.status == Status::PaymentPending;
     let external = order.payment.extra.external.as_mut();
@@ -107,7 +109,8 @@ pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
         _ => None,
     };
     match end {
-        // Extend the hold: the buyer is still waiting for a link, through no fault of their own.
+        // Extend the payment deadline, because the buyer is still waiting for a payment link through no
+        // fault of their own.
         Some(end) if draft.now() < end => {
             lazy::store(draft, lazy::until(&closing, end, order.extended));
         }

@@ -20,12 +20,12 @@ pub struct PaymentSelect {
     pub provider: Provider,
     /// Whether the provider must create an object for the payment before the buyer can confirm it.
     pub two_phase: bool,
-    /// What the buyer's browser already got from the provider; 1..=200 characters.
+    /// The payment reference that the buyer's browser already got from the provider; 1..=200 characters.
     pub reference: Option<String>,
 }
 
-/// `POST /v1/payments/{id}/confirmations`: lets the provider take the money. From here until its
-/// answer the order can be neither canceled nor paid in another way.
+/// `POST /v1/payments/{id}/confirmations`: lets the provider take the money. Until the provider
+/// responds, the order can be neither canceled nor paid in another way.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PaymentBegin {
     /// The payment's order.
@@ -139,9 +139,9 @@ pub struct TransferReverse {
     pub order: OrderId,
     /// The transfer's position among those of the order, from 1.
     pub number: u32,
-    /// The right amount, if the transfer is to be replaced by a corrected one.
+    /// The correct amount, if the reversed transfer is to be replaced by a corrected one.
     pub amount: Option<i64>,
-    /// The right time of arrival, if the transfer is to be replaced by a corrected one.
+    /// The correct time of arrival, if the reversed transfer is to be replaced by a corrected one.
     pub received_at: Option<Millis>,
 }
 
@@ -152,7 +152,7 @@ pub struct TransferWaive {
     pub order: OrderId,
 }
 
-/// `POST /v1/admin/sales/{id}/refund-retries`
+/// `POST /v1/admin/sales/{id}/refund-retries`: retries the failed refunds of a sale's orders.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SaleRefundRetry {
     /// Which sale.
@@ -178,7 +178,7 @@ pub enum Resolution {
     Captured {
         /// The provider's id for the capture; 1..=200 characters.
         provider_ref: String,
-        /// Minor units.
+        /// The captured amount, in minor units.
         amount: i64,
     },
     /// The transaction list shows that the provider did not take the money.
@@ -198,7 +198,7 @@ pub struct PaymentResolve {
     pub reason: Sealed,
 }
 
-/// What a provider said about a payment, beyond a [`Settlement`].
+/// What a payment provider reported about a payment, in the cases that a [`Settlement`] does not cover.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ProviderReport {
     /// The provider sent a callback, so the payment may have changed.
@@ -226,11 +226,11 @@ pub enum ProviderReport {
     Charges(Vec<Charge>),
     /// The provider's complete record of the payment.
     Checked {
-        /// The log entry that requested the check, if any.
+        /// The revision of the log entry that requested this lookup at the provider, if any.
         news: Option<Revision>,
         /// All charges.
         charges: Vec<Charge>,
-        /// Whether an attempt may still take money.
+        /// Whether a payment attempt is still open at the provider, and may yet take money.
         is_open: bool,
     },
     /// The provider canceled its object for the payment, so the buyer needs a new one.
@@ -238,8 +238,8 @@ pub enum ProviderReport {
         /// The provider's id for that object.
         reference: String,
     },
-    /// The buyer has begun to pay, and is on their bank's page or in a wallet app. From feature level 6
-    /// on, as is `Outdated`.
+    /// The buyer has begun to pay, and is on their bank's page or in a wallet app. This variant and
+    /// `Outdated` need feature level 6.
     UnderWay,
     /// The provider's object for the payment has an old delivery address, so the buyer needs a new one.
     Outdated {
@@ -258,7 +258,7 @@ pub enum ProviderReport {
     },
 }
 
-/// What the leader heard from a provider, and what a provider's callback said.
+/// Records what a payment provider reported, in a response to the leader or in a callback.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PaymentReport {
     /// The payment's order.
@@ -302,7 +302,7 @@ pub struct LinkReport {
     pub url: Option<Sealed>,
 }
 
-/// A [`LinkReport`] about a link whose buyer has tried to pay, without a result.
+/// A [`LinkReport`] about a payment link at which the buyer has begun a payment that has not completed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LinkAttemptReport {
     /// The request and its response.

@@ -28,11 +28,14 @@ use crate::stock::row::Reason;
 /// After this many payment links have failed, no new one is created until the buyer asks again.
 const UNASKED_LINKS_MAX: usize = 2;
 
-/// Records the external shop's report about a payment link, and pays, confirms or ends the order,
-/// or opens a review, accordingly. May also extend the deadline for the buyer's `attempt`, a bank
-/// transfer or their wait for the link, and mail the buyer about a transfer or a late payment. Refuses
-/// an unknown link. Ignores the report of a call that is no longer the current one, unless
-/// `applies_when_stale` accepts it.
+/// Records the external shop's report about a payment link, and accordingly pays, confirms or ends the
+/// order, or opens a staff review.
+///
+/// May also extend the payment deadline for the buyer's payment `attempt`, a bank transfer or the time
+/// they waited for the link. May mail the buyer about a transfer or a late payment.
+///
+/// Refuses an unknown link. Ignores the response to an outdated request, unless `applies_when_stale`
+/// accepts it.
 pub(super) fn apply(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -112,10 +115,12 @@ fn report_failed_authorization(draft: &mut Draft<'_>, order: &mut Order) {
     notify_of_change(draft, order, OrderNotice::AuthorizationFailed);
 }
 
-/// Accepts the order's open mismatch with the external shop, if that is allowed, and schedules a
-/// new read of its payment links. Accepting a different total pays the order, and accepting a
-/// shipped late payment writes off its units. Any other mismatch opens the review again unless the
-/// shops agree by then.
+/// Handles staff closing an order's review: accepts its mismatch with the external shop, if that is
+/// allowed, and schedules a new read of its payment links.
+///
+/// Accepting a different total pays the order. Accepting a late payment whose goods were shipped writes
+/// off those units. A mismatch that cannot be accepted reopens the review, unless the shops agree by
+/// then.
 pub(super) fn close_review(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     let found = mismatch::open(&order).filter(|it| mismatch::can_be_accepted(&order, *it));
     if let Some(found) = found {
@@ -199,7 +204,8 @@ fn next_phase(
         // A link that paid for a sold order stays `Paid`. If the other shop no longer shows it as paid,
         // staff decide in a review.
         (phase, _) if phase.pays() && order.status.is_sold() => Phase::Paid,
-        // The flagged link was refunded. If it is paid or restored again, it will be flagged again.
+        // The payment at this link, which we had put on hold, was refunded. If the link shows as paid
+        // again, it will be put on hold again.
         (Phase::Flagging | Phase::Flagged, LinkState::Closed) => Phase::Over,
         // Staff have corrected the total in the other shop, or the rest of the money has arrived.
         (_, LinkState::Paid | LinkState::Fulfilled | LinkState::OnHold)
@@ -207,14 +213,14 @@ fn next_phase(
         {
             Phase::Releasing
         }
-        // Somebody lifted our hold in the other shop, although no units are
-        // sold for this link. Flag it again.
+        // We had put this link on hold in the other shop, because its payment bought no units. Somebody
+        // has lifted that hold, so request it again.
         (Phase::Flagged, LinkState::Paid) if link.state() == Some(LinkState::OnHold) => {
             Phase::Flagging
         }
         (Phase::Flagging | Phase::Flagged, _) => Phase::Flagged,
         (_, LinkState::Paid | LinkState::Fulfilled) if is_in_time && is_right => Phase::Paid,
-        // No units are sold for this money, so the other shop must not ship any.
+        // This payment bought no units here, so the other shop must not ship any.
         (_, LinkState::Paid | LinkState::Fulfilled) => Phase::Flagging,
         (Phase::Opening, LinkState::Open | LinkState::OnHold)
             if is_right && report.url.is_some() =>
@@ -242,8 +248,9 @@ fn next_phase(
     }
 }
 
-/// Stores the updated payment link `number` in the order; `before` is its previous phase. Clears
-/// the buyer's request once a link is offered, and stops automatic retries after repeated failures.
+/// Stores the updated payment link `number` in the order; `before` is its previous phase. Clears the
+/// buyer's request for a link once one is offered, and stops creating links automatically after repeated
+/// failures.
 fn store_link(order: &mut Order, number: u32, link: PaymentLink, before: Phase) {
     let extra = &mut order.payment.extra;
     let Some(external) = &mut extra.external else { return };
@@ -294,10 +301,10 @@ fn end_as_closed_there(draft: &mut Draft<'_>, order: &mut Order) {
     }
 }
 
-/// Holds an order for a bank transfer that its buyer chose in the external shop: drops any pending
-/// end, moves the payment deadline, and notifies the buyer. An order that was not ending and has
-/// enough time keeps its deadline, without a mail. Acts once per order, and only if a time for such
-/// transfers is configured.
+/// Keeps an order's units for a bank transfer that its buyer chose in the external shop: cancels any
+/// pending end of the order, extends the payment deadline, and notifies the buyer. An order that was not
+/// about to end and has enough time keeps its deadline, and no mail is sent. Acts once per order, and
+/// only if a time for such transfers is configured.
 fn hold_for_transfer(draft: &mut Draft<'_>, order: &mut Order) {
     let Some(hold_ms) = transfer_ms(draft) else { return };
     let extra = &mut order.payment.extra;

@@ -1,4 +1,5 @@
-//! Applies a bank transfer to its order: the money adds to the deposit, pays the order, or is owed back.
+//! Applies a bank transfer to its order: the money counts as a partial payment (the deposit), pays the
+//! order, or must be refunded.
 
 use std::sync::Arc;
 
@@ -17,8 +18,8 @@ use crate::order::lifecycle::{self, note_binding};
 use crate::order::row::{Order, Status};
 use crate::order::short_hold;
 
-/// The most times that a change of address moves an order's partial payments to another tax country.
-/// Each move books two corrections for each transfer, and a buyer could otherwise repeat it at will.
+/// How often address changes may move an order's partial payments to another tax country. Each move
+/// books two corrections per bank transfer, so a buyer must not be able to repeat it without limit.
 const DEPOSIT_MOVES_MAX: u8 = 3;
 
 /// The API route through which staff record money. It determines which events are published, because the
@@ -34,8 +35,8 @@ pub(super) enum Route {
 }
 
 impl Route {
-    /// Returns the route whose events are published for a request to `settlements`. At feature level 5,
-    /// that is `Transfers`.
+    /// Returns which route's events to publish for a request to `settlements`: those of `Transfers` at
+    /// feature level 5, and its own from then on.
     pub(super) fn of_settlements(draft: &Draft<'_>) -> Self {
         if draft.has(Feature::CheckedTransfers) { Self::Settlements } else { Self::Transfers }
     }
@@ -91,7 +92,8 @@ pub(super) fn allocate(
         notify_of_change(draft, &order, OrderNotice::BalanceChanged);
         return draft.put(order);
     }
-    // The order is already paid or has ended. The shop keeps at most what staff had waived.
+    // The order is already paid or has ended. The shop keeps the money only up to the amount that staff
+    // had waived, and owes the rest.
     let kept = pay_waived_part(&mut order, amount);
     if kept < amount {
         // The rest pays for nothing, so it is owed to the buyer.
@@ -107,8 +109,8 @@ pub(super) fn allocate(
     draft.put(order)
 }
 
-/// Adds the money that was taken out of an ended order to the deposit of the order that reinstates
-/// it. Publishes the carry-over event, and events for the ended order's changed refunds.
+/// Credits a reinstated order with the bank transfers that were taken out of the ended order that it
+/// replaces. Publishes the carry-over event, and events for the ended order's changed refunds.
 pub(crate) fn credit_from(
     draft: &mut Draft<'_>,
     ended: &Order,
@@ -121,7 +123,7 @@ pub(crate) fn credit_from(
     credit(order, transfer);
 }
 
-/// Adds a transfer to the deposit of an unpaid order.
+/// Adds a bank transfer to an unpaid order's partial payments (its deposit).
 pub(super) fn credit(order: &mut Order, transfer: Transfer) {
     let balance = order.payment.balance_mut();
     balance.deposit = balance.deposit.saturating_add(transfer.amount);
@@ -142,8 +144,8 @@ fn pay_when_covered(draft: &mut Draft<'_>, mut order: Order, route: Route) -> Ar
     pay(draft, order, paid_at.unwrap_or(draft.now()), route)
 }
 
-/// Pays an unpaid order with its deposit, and waives the rest of the total. Sells the held units,
-/// publishes the events and notifies the buyer.
+/// Marks an unpaid order as paid with the bank transfers received so far, and waives the rest of the
+/// total. Sells the held units, publishes the events and notifies the buyer.
 pub(super) fn waive(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis) -> Arc<Order> {
     let rest = order.amount_missing();
     order.payment.balance_mut().waived = rest;
@@ -185,16 +187,16 @@ pub(super) fn open_waiver(order: &Order) -> i64 {
     if order.status.is_sold() && is_kept { order.payment.waived() } else { 0 }
 }
 
-/// Checks whether the deposit covers the total of an unpaid order. An empty deposit never does,
-/// even if the total is 0. Without an address, the total is not final, so no deposit pays the
-/// order.
+/// Returns whether the bank transfers so far (the deposit) cover the total of an unpaid order. Returns
+/// `false` if there is no money, even for a total of 0, or if the order lacks an address, because its
+/// total is then not final.
 fn is_covered(order: &Order) -> bool {
     order.payment.deposit() > 0 && order.amount_missing() == 0 && !order.lacks_address()
 }
 
-/// Marks the order as paid at `paid_at`, and turns the amount due from its deposit into a capture.
-/// Any surplus is then owed to the buyer. Sells the held units, publishes the events and notifies
-/// the buyer.
+/// Marks the order as paid at `paid_at`, and moves the amount due from its partial payments (the
+/// deposit) into a capture. Any surplus is then owed to the buyer. Sells the held units, publishes the
+/// events and notifies the buyer.
 fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis, route: Route) -> Arc<Order> {
     let amount = order.amount_due();
     let balance = order.payment.balance_mut();
@@ -208,7 +210,7 @@ fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis, route: Route) -
         // The surplus becomes the next capture when the order enters its new status.
         order.payment.extra.surplus = u32::try_from(order.payment.captures.len()).ok();
     }
-    // Earlier part payments were announced when they came, so this event has only the rest.
+    // Earlier partial payments had their own events, so this event reports only the remaining amount.
     let rest = announced.saturating_sub(announced_money(draft, &order)).max(0);
     publish(draft, &order, PaymentEvent::Paid, rest, None);
     lifecycle::pay(draft, order)

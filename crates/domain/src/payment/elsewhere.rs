@@ -1,4 +1,4 @@
-//! Refuses what only the other shop can do with an order.
+//! Refuses order commands that only the external shop, where the checkout takes place, can carry out.
 
 use super::facts::Review;
 use super::mismatch;

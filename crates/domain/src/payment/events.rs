@@ -1,9 +1,9 @@
 //! Publishes the events about an order's money.
 //!
-//! A program that does accounting from events needs each movement exactly once. So from feature level 5
-//! on, individual rules do not choose the events about refunds and about money that pays no order. These
-//! are derived by comparing the order with what has been announced: its state before this decision, plus
-//! the events that the decision has published so far.
+//! A program that does accounting from events needs each movement of money exactly once. So from feature
+//! level 5 on, the events about refunds and about money that pays no order are derived, not chosen by
+//! each rule. The order is compared with what events have reported so far: its state before this
+//! decision, plus the events that the decision has already published.
 
 use std::collections::BTreeMap;
 
@@ -95,7 +95,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
 }
 
-/// Returns the money that the order has received according to its events, in minor units.
+/// Returns how much money the events published so far have reported as received for the order, in minor
+/// units.
 pub(super) fn announced_money(draft: &mut Draft<'_>, order: &Order) -> i64 {
     use PaymentEvent::{DuplicateCapture, Paid, Received, TransferReversed};
     let mut sum = draft.before::<Order>(order.id).map_or(0, |it| it.payment.captured());
@@ -120,8 +121,8 @@ pub(super) fn announced_money(draft: &mut Draft<'_>, order: &Order) -> i64 {
     sum
 }
 
-/// Returns the order's refunds according to its events: the amount of each, and the event for its
-/// status.
+/// Returns the order's refunds as the events published so far have reported them: the amount of each,
+/// and the event for its status.
 fn announced_refunds(
     draft: &mut Draft<'_>,
     order: &Order,

@@ -14,7 +14,7 @@ pub(super) const CODE_CHARS_MAX: usize = 64;
 pub struct RefundEntry {
     /// `rfd_...`; also its idempotency key at the provider.
     pub id: RefundId,
-    /// Which capture it is part of: its position in the list.
+    /// The position of the refunded capture in the payment's `captures`.
     pub capture: u32,
     /// Minor units, in the order's currency.
     pub amount: i64,
@@ -22,11 +22,12 @@ pub struct RefundEntry {
     pub status: RefundStatus,
     /// Why the money goes back.
     pub reason: RefundReason,
-    /// What staff told the customer about it.
+    /// The note that staff wrote to the customer about the refund.
     pub note: Option<BuyerText>,
-    /// The provider's id for it, once the provider has received it.
+    /// The payment provider's id for the refund, once the provider has received it.
     pub provider_ref: Option<String>,
-    /// Why it failed, or [`HELD`] while it is pending for lack of balance.
+    /// Why the refund failed, or [`HELD`] while it is pending because the shop's balance at the provider
+    /// is too low.
     pub failure_code: Option<String>,
     /// When it was requested here, or first reported by the provider.
     pub created_at: Millis,
@@ -52,11 +53,11 @@ impl RefundEntry {
 /// fail.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum RefundStatus {
-    /// Nobody has confirmed it yet.
+    /// Neither the provider nor staff have confirmed the refund yet.
     Pending,
     /// The provider, or staff, confirmed it.
     Succeeded,
-    /// The money did not go back.
+    /// The refund failed, so the buyer did not get the money.
     Failed,
 }
 
@@ -71,7 +72,7 @@ impl RefundStatus {
     }
 }
 
-/// Why money goes back.
+/// The reason for a refund.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum RefundReason {
     /// The order was canceled.
@@ -84,7 +85,7 @@ pub enum RefundReason {
     AtProvider,
     /// Staff refunded money without canceling or returning the order.
     Granted,
-    /// The buyer withdrew from some of the units. From level 4 on.
+    /// The buyer used their legal right of withdrawal for some of the units. From feature level 4 on.
     Withdrawn,
 }
 
@@ -106,10 +107,10 @@ impl RefundReason {
 /// have closed a wallet's dialog.
 pub const ACTION_REQUIRED: &str = "action_required";
 
-/// The buyer's bank asks for the money back.
+/// A payment dispute, in which the buyer's bank asks for the money back.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Dispute {
-    /// The provider's id for it.
+    /// The payment provider's id for the dispute.
     pub provider_ref: String,
     /// Its status.
     pub status: DisputeStatus,
@@ -122,9 +123,9 @@ pub struct Dispute {
 pub struct DisputeCase {
     /// Its id, status and amount.
     pub dispute: Dispute,
-    /// It is an inquiry: no money has been taken back, and a refund ends it.
+    /// Whether the dispute is only an inquiry: no money has been taken back, and a refund ends it.
     pub is_inquiry: bool,
-    /// When the shop must have responded.
+    /// The deadline for the shop's response to the dispute.
     pub due_at: Option<Millis>,
 }
 
@@ -166,22 +167,22 @@ pub enum Review {
     /// A dispute was opened, or lost.
     Disputed,
     /// The order was paid in the other shop after its payment link, or the order itself, had ended in
-    /// this shop. From feature level 4 on, as is `ClosedElsewhere`.
+    /// this shop. This variant and `ClosedElsewhere` need feature level 4.
     PaidLate,
     /// The other shop has closed its order, which was paid.
     ClosedElsewhere,
     /// The order was paid in the other shop through a link that was created before its address changed
     /// in this shop. This and the following reviews are from feature level 5 on.
     AddressDiffers,
-    /// It was paid in the other shop for another total.
+    /// The order was paid in the other shop, but for a different total.
     TotalDiffers,
-    /// It is sold here, but the other shop no longer shows it as paid.
+    /// The order counts as sold in this shop, but the other shop no longer shows it as paid.
     UnpaidElsewhere,
-    /// The payment is authorised in the other shop, and must be captured there. From feature level 6 on,
-    /// as is `PaymentInterrupted`.
+    /// The payment is authorised in the other shop, and must be captured there. This variant and
+    /// `PaymentInterrupted` need feature level 6.
     AwaitingCapture,
-    /// We canceled its order in the other shop after the buyer had begun to pay, so a gateway may have taken
-    /// money that the other shop does not show.
+    /// We canceled the order in the other shop after the buyer had begun to pay, so a payment gateway
+    /// may have taken money that the other shop does not show.
     PaymentInterrupted,
 }
 
@@ -206,11 +207,11 @@ impl Review {
 /// Why a provider will never take a payment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Unpayable {
-    /// Below its minimum.
+    /// The amount is below the provider's minimum.
     AmountTooSmall,
-    /// Above its maximum.
+    /// The amount is above the provider's maximum.
     AmountTooLarge,
-    /// It does not support the currency.
+    /// The provider does not support the currency.
     CurrencyNotSupported,
 }
 
@@ -225,10 +226,10 @@ impl Unpayable {
     }
 }
 
-/// Money that a provider took for a payment, and what became of it there.
+/// Money that a provider took for a payment, with its refunds and its latest dispute.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Charge {
-    /// The provider's id for it.
+    /// The payment provider's id for the charge.
     pub provider_ref: String,
     /// Minor units that were taken, in the order's currency.
     pub amount: i64,
@@ -241,11 +242,11 @@ pub struct Charge {
 /// A refund as its provider reports it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ChargeRefund {
-    /// The provider's id for it.
+    /// The payment provider's id for the refund.
     pub provider_ref: String,
-    /// Our id, if it was requested here.
+    /// Our id for the refund, if this shop requested it.
     pub id: Option<RefundId>,
-    /// Minor units.
+    /// The refunded amount, in minor units.
     pub amount: i64,
     /// Its status.
     pub status: RefundStatus,

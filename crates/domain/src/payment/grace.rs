@@ -1,7 +1,9 @@
-//! Extra time for a buyer who has begun to pay when their order is due. From level 6 on.
+//! A grace period for a buyer who has begun to pay when their order is about to expire. From feature
+//! level 6 on.
 //!
-//! Canceling a payment that is under way takes the unit from a buyer who paid in time, and some gateways of
-//! the other shop take the money all the same. So the order waits first, with its payment still open.
+//! Canceling a payment in progress would take the unit from a buyer who paid in time, and some payment
+//! gateways of the external shop would take the money anyway. So the order first waits, with its payment
+//! still open.
 
 use super::hold::ANSWER_WAIT_MS;
 use super::link::{Ending, LinkAttempt};
@@ -94,7 +96,8 @@ pub(super) fn hold_for_capture(draft: &mut Draft<'_>, order: &mut Order) {
     if std::mem::replace(&mut extra.grace.get_or_insert_default().was_held_for_capture, true) {
         return;
     }
-    // The same hold must not be extended again as if it were for a bank transfer.
+    // Mark the extension for a bank transfer as used too, so that this deadline is not extended a second
+    // time.
     extra.comparison.get_or_insert_default().was_held_for_transfer = true;
     extra.external.iter_mut().for_each(|it| it.ending = None);
     let pay_by = draft.now().plus(CAPTURE_WAIT_MS);

@@ -1,8 +1,10 @@
-//! Extends the hold of an order that waits for its provider, from level 2 on.
+//! Extends the payment deadline of an order that waits for its payment provider, from feature level 2
+//! on.
 //!
-//! A buyer who confirmed in time keeps the units until the provider has answered, for
-//! [`ANSWER_WAIT_MS`] at most. A buyer who may have authorised the payment and never came back gets
-//! one final lookup. Both move `pay_by` by a short step, so that it never has to move back.
+//! A buyer who confirmed the payment in time keeps the units until the provider has answered, for
+//! [`ANSWER_WAIT_MS`] at most. If a buyer may have authorised the payment but never came back, the
+//! payment is looked up one last time. Both cases extend `pay_by` in short steps, so that it never has
+//! to be shortened again.
 
 use super::row::PaymentStatus;
 use crate::draft::Draft;

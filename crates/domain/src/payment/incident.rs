@@ -12,8 +12,8 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::{Level, Versioned};
 
-/// The latest failure of each subject, such as a provider's API key or endpoint, that has not worked
-/// since. The newest comes first.
+/// The unresolved failures at payment providers, newest first. Only the latest is kept for each thing
+/// that can fail, such as an API key or an endpoint.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Incidents(pub Vec<(Millis, IncidentReport)>);
 
@@ -22,7 +22,7 @@ pub struct Incidents(pub Vec<(Millis, IncidentReport)>);
 pub struct IncidentReport {
     /// At which provider.
     pub provider: Provider,
-    /// What it concerns, such as the key or an endpoint.
+    /// What failed or works again, such as the API key or an endpoint.
     pub subject: String,
     /// The error code, optionally followed by the provider's own explanation. `None` if the subject
     /// works again.

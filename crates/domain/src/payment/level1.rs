@@ -7,7 +7,7 @@ use crate::draft::Draft;
 use crate::journal::event::PaymentEvent;
 use crate::order::row::Order;
 
-/// Requests the refund of every capture that the shop has kept, and publishes that.
+/// Requests the refund of every capture that the shop has kept, and publishes the event for it.
 pub(super) fn refund(draft: &mut Draft<'_>, order: &mut Order) {
     order.payment.status = PaymentStatus::RefundPending;
     let mut amount = 0i64;
@@ -19,8 +19,8 @@ pub(super) fn refund(draft: &mut Draft<'_>, order: &mut Order) {
     publish_refund(draft, order, PaymentEvent::RefundRequested, amount, None);
 }
 
-/// Marks each capture that awaits its refund and that `went_back` selects as refunded, and publishes
-/// that.
+/// Marks captures as refunded if their refund is pending and `went_back` returns `true` for them, and
+/// publishes the event for it.
 pub(super) fn record_refunded(
     draft: &mut Draft<'_>,
     order: &mut Order,

@@ -15,7 +15,8 @@ use crate::order::row::{Order, Status};
 use crate::order::unpaid_end;
 use crate::outcome::{Done, Refusal};
 
-/// Applies a report to an order, whose links are `external`.
+/// Applies the external shop's report about a payment link to `order`. `external` holds the order's
+/// payment links.
 pub(super) fn apply(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -58,10 +59,9 @@ enum Effect {
     Refunded,
 }
 
-/// Updates a payment link from the external shop's report, and
-/// returns what must happen to the order. Refuses an unknown link. Ignores the report of a call
-/// that is no longer the current one, unless it reveals a new link or a payment and the link is not
-/// already known to have taken money.
+/// Updates a payment link from the external shop's report, and returns what must happen to the order.
+/// Refuses an unknown link. Ignores the response to an outdated request, unless it reveals a new link or
+/// a payment and the link is not already known to have taken money.
 fn follow(
     draft: &Draft<'_>,
     order: &Order,

@@ -9,7 +9,7 @@ use super::facts::Review;
 use crate::kernel::id::OrderId;
 use crate::kernel::value::{Millis, Revision, Sealed};
 
-/// The most links of one order.
+/// The most payment links that one order can have.
 const LINKS_MAX: usize = 20;
 
 /// The state of a payment link, as the other shop reports it.
@@ -19,7 +19,7 @@ pub enum LinkState {
     Open,
     /// It was paid.
     Paid,
-    /// Its goods have left.
+    /// The other shop has shipped the goods.
     Fulfilled,
     /// It was canceled, refunded or deleted.
     Closed,
@@ -48,7 +48,7 @@ impl LinkState {
     }
 }
 
-/// How far a buyer has got with paying at a link that is not paid. From level 6 on.
+/// How far a buyer has got with paying at a payment link that is still unpaid. From feature level 6 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum LinkAttempt {
     /// The buyer has sent the payment form to a gateway, which may still take the money.
@@ -65,7 +65,7 @@ pub enum LinkAttempt {
 /// The stage of a payment link's life cycle, as this shop tracks it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub enum Phase {
-    /// It is being made.
+    /// The link is being created in the other shop.
     #[default]
     Opening,
     /// The buyer can pay there.
@@ -74,13 +74,13 @@ pub enum Phase {
     Closing,
     /// The link was closed at this time. A payment that was already in progress may still arrive.
     Closed(Millis),
-    /// It has ended unpaid.
+    /// The link has ended without a payment.
     Over,
-    /// It has paid for the order.
+    /// The payment at this link has paid for the order.
     Paid,
     /// It was paid too late or for a different total, and the other shop must put it on hold.
     Flagging,
-    /// The other shop was told to put it on hold, so that it is not shipped.
+    /// The other shop was told to put the link's order on hold, so that it is not shipped.
     Flagged,
     /// The link's payment was moved to the new order that reinstated this link's order.
     Moved,
@@ -108,7 +108,7 @@ pub enum LinkCall {
     Open,
     /// Close it, unless it is paid.
     Close,
-    /// Put it on hold, so that it is not shipped.
+    /// Put the link's order on hold in the other shop, so that it is not shipped.
     Flag,
     /// Read the link's state. Holds the revision of the log entry that requested the read.
     Read(Revision),
@@ -141,13 +141,14 @@ pub struct ExternalOrderState {
 pub struct PaymentLink {
     /// The link's current phase.
     pub phase: Phase,
-    /// The last report.
+    /// The link's order as the other shop last reported it.
     pub seen: Option<ExternalOrderState>,
-    /// Where the buyer pays, if it was ever offered to them.
+    /// The URL at which the buyer pays, if the link was ever offered to them.
     pub url: Option<Sealed>,
     /// The log entry that requested a new read of the link's state, if a read is pending.
     pub news: Option<Revision>,
-    /// The other shop refused it, or made it with another total.
+    /// Whether creating the link failed: the other shop refused it, or created it with a different
+    /// total.
     pub is_failed: bool,
 }
 
@@ -184,7 +185,7 @@ impl PaymentLink {
 /// Who or what ends an unpaid order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Ending {
-    /// Its time ran out.
+    /// The order's payment deadline has passed.
     Unpaid,
     /// The buyer cancels the order.
     ByCustomer {
@@ -196,18 +197,18 @@ pub enum Ending {
         /// Whether its units go back into stock.
         restock: bool,
     },
-    /// Its sale was called off, which has a mail of its own.
+    /// Staff canceled the order's whole sale. A separate mail tells buyers about that.
     CalledOff,
     /// Its link was closed in the other shop, by staff or by the buyer. From level 5 on.
     ClosedElsewhere,
 }
 
-/// One difference between a link and its order.
+/// A difference between an order and one of its payment links in the other shop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Mismatch {
     /// The link's number.
     pub link: u32,
-    /// The review that it opens.
+    /// The kind of staff review that this mismatch opens.
     pub review: Review,
     /// The link's total, as in [`ExternalOrderState::total`].
     pub total: Option<i64>,
@@ -223,26 +224,27 @@ pub struct Comparison {
     pub accepted: Vec<Mismatch>,
     /// The link that was paid in time, but for another total. The order keeps its units until staff decide.
     pub disputed_link: Option<u32>,
-    /// The hold was extended for a bank transfer, which happens only once.
+    /// Whether the payment deadline was extended for a bank transfer, which happens only once.
     pub was_held_for_transfer: bool,
     /// The order has ended because its link was closed in the other shop.
     pub was_closed_there: bool,
-    /// Several links have failed, so the next one is only made when the buyer asks again.
+    /// Whether several payment links have failed, so that the next one is created only when the buyer
+    /// asks again.
     pub awaits_click: bool,
     /// The payment links up to this number were created before the order's address last changed.
     pub last_link_with_old_address: u32,
 }
 
-/// The part of a payment that is made in the other shop.
+/// The state of a payment whose checkout is in the seller's other shop.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct External {
     /// The other shop may add tax to the total.
     pub adds_tax: bool,
-    /// Oldest first. Only the last can be paid. They are numbered from 1.
+    /// The order's payment links, oldest first and numbered from 1. Only the last can be paid.
     pub links: Vec<PaymentLink>,
     /// When the buyer first asked for a link.
     pub asked_at: Option<Millis>,
-    /// The buyer waits for a link.
+    /// Whether the buyer has requested a payment link and is still waiting for it.
     pub is_asked: bool,
     /// How the order will end once its payment link is closed, unless the link turns out to be paid.
     pub ending: Option<Ending>,
@@ -307,9 +309,9 @@ impl External {
         self.links.iter().any(|it| it.phase.is_flagged() && it.state() != Some(LinkState::Closed))
     }
 
-    /// Schedules a new status request for every payment link that the external shop has reported
-    /// on, although a `Moved` link is never read. `news` is the revision of the log entry that asks
-    /// for it.
+    /// Schedules a new status request for every payment link that the external shop has reported on. No
+    /// request is sent for a link in the phase `Moved`. `news` is the revision of the log entry that
+    /// asks for the requests.
     pub(crate) fn read_again(&mut self, news: Revision) {
         for link in self.links.iter_mut().filter(|it| it.seen.is_some()) {
             link.news = Some(news);
@@ -334,8 +336,8 @@ impl External {
         }
     }
 
-    /// Starts a new payment link if the buyer has requested one, every earlier link is over or has
-    /// taken money that does not pay for the order, and the limit on links is not reached.
+    /// Starts a new payment link if the buyer has requested one and the limit on links is not reached.
+    /// Every earlier link must have ended, or have taken money that does not pay for the order.
     pub(crate) fn open_next(&mut self) {
         let is_free = |it: &PaymentLink| it.phase == Phase::Over || it.phase.is_flagged();
         if self.is_asked && self.links.iter().all(is_free) && self.links.len() < LINKS_MAX {

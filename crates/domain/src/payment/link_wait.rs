@@ -11,10 +11,11 @@ use crate::order::row::{Order, Status};
 
 /// Waits shorter than this are normal for any link, so they do not extend the deadline or publish an event.
 const NOTICED_MS: i64 = 1_000;
-/// The least by which a deadline moves while the buyer is still waiting.
+/// The smallest extension of the payment deadline while the buyer is still waiting for a payment link.
 const STEP_MS: i64 = 60_000;
 
-/// Starts to count the wait, if the buyer has asked for a link and is not already waiting.
+/// Starts to measure the buyer's wait for a payment link, if they have requested one and are not already
+/// waiting.
 pub(super) fn begin(draft: &Draft<'_>, order: &mut Order) {
     let extra = &mut order.payment.extra;
     if draft.has(Feature::PaymentGrace) && extra.external.as_ref().is_some_and(|it| it.is_asked) {
@@ -43,8 +44,8 @@ pub(super) fn end_if_over(draft: &mut Draft<'_>, order: &mut Order) {
     }
 }
 
-/// Returns the new deadline, `earliest` or later, for a due order whose buyer is still waiting for a
-/// payment link. Adds the extension to `given_back_ms`.
+/// Returns the new deadline, `earliest` or later, for an order that is about to expire while its buyer
+/// still waits for a payment link. Adds the extension to `given_back_ms`.
 pub(super) fn next_deadline(draft: &mut Draft<'_>, order: &mut Order, earliest: Millis) -> Millis {
     let owed_ms = take_wait(draft, order, STEP_MS);
     let (Some(pay_by), Some(grace)) = (order.pay_by, &mut order.payment.extra.grace) else {

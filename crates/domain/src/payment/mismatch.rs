@@ -91,15 +91,16 @@ fn old_address(order: &Order) -> Option<Mismatch> {
     Some(Mismatch { link, review: Review::AddressDiffers, total: None })
 }
 
-/// Records that the order's address has changed, so that all its links so far have an old one.
+/// Records that the order's address has changed, which marks all its existing payment links as having an
+/// outdated address.
 pub(crate) fn after_new_address(order: &mut Order) {
     let last = order.payment.extra.external.as_ref().map_or(0, |it| it.last_number());
     order.payment.extra.comparison.get_or_insert_default().last_link_with_old_address = last;
 }
 
 /// Returns the most serious difference between the two shops that staff have not accepted yet. A
-/// difference in the link that paid for the order ranks above a late payment at another link, and that
-/// ranks above money which may or may not come.
+/// difference in the link that paid for the order ranks highest, then a late payment at another link,
+/// then a payment whose result is still uncertain.
 pub(super) fn open(order: &Order) -> Option<Mismatch> {
     let accepted = order.payment.extra.comparison.as_ref().map_or(&[][..], |it| &it.accepted);
     let found = all(order).map(|(it, _)| it).chain(old_address(order));
@@ -120,10 +121,11 @@ pub fn allows_cancellation(order: &Order) -> bool {
 }
 
 /// Returns whether staff may accept this mismatch with the external shop for good, by closing its
-/// review. If not, the review reopens for as long as the shops differ, because the units would stay
-/// unsold or could be shipped twice. A late payment can be accepted only once it has shipped, and a
-/// link that was closed there only if the order is confirmed. Every other mismatch with the
-/// external shop can always be accepted.
+/// review. A late payment can be accepted only once its goods have shipped, a link that was closed there
+/// only if the order is confirmed, and all other mismatches always.
+///
+/// A mismatch that cannot be accepted reopens the review for as long as the shops differ, because the
+/// units would stay unsold or could be shipped twice.
 pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
     match mismatch.review {
@@ -140,9 +142,10 @@ pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     }
 }
 
-/// Retires the payment link that paid for an order which has just ended unsold. An open link is
-/// scheduled to be closed, and one that still has the money is flagged, so that the external shop
-/// does not ship. Also clears any dispute about the total, and recomputes the staff review.
+/// Updates the payment link that had paid for an order, after that order has ended without a sale. An
+/// open link is scheduled to be closed, and one that still has the money is put on hold, so that the
+/// external shop does not ship. Also clears any dispute about the total, and recomputes the staff
+/// review.
 pub(crate) fn after_end(order: &mut Order) {
     let Some(external) = &mut order.payment.extra.external else { return };
     for link in external.links.iter_mut().filter(|it| it.phase.pays()) {

@@ -1,4 +1,4 @@
-//! Sells an order for money that the other shop has taken.
+//! Marks an order as paid with money that the seller's other shop has taken.
 
 use std::sync::Arc;
 
@@ -13,10 +13,11 @@ use crate::kernel::feature::Feature;
 use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
 
-/// Marks `order` as paid with money that reached the external shop too late for `late`, the ended
-/// order that it replaces. Moves the paid link from `late` to `order`, and updates their staff
-/// reviews. If `order` awaits no payment, or `late` had no external checkout, only clears the
-/// review of `late` and stores `order` unchanged.
+/// Moves a late payment in the external shop from the ended order `late` to `order`, which replaces it.
+/// Marks `order` as paid, gives it the paid link, and updates the staff reviews of both.
+///
+/// If `order` awaits no payment, or `late` had no external checkout, only clears the review of `late`
+/// and stores `order` unchanged.
 pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Order) -> Arc<Order> {
     let compares = draft.has(Feature::ComparedStates);
     late.payment.extra.review = None;

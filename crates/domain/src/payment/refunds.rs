@@ -1,8 +1,8 @@
-//! The refunds of a payment, from level 2 on: a list of facts, from which the state of each capture
-//! and the status of the payment follow.
+//! The refunds of a payment, from feature level 2 on. The state of each capture and the status of the
+//! payment are derived from this list.
 //!
-//! Invariant: the refunds of a capture that have not failed add up to no more than the capture.
-//! Level 1 stores only the state of each capture; [`listed`] shows that as a list too.
+//! Invariant: the refunds of a capture that have not failed add up to no more than the capture. Level 1
+//! stores only the state of each capture; [`listed`] shows that as a list too.
 
 use super::events::publish_refund;
 use super::facts::{Charge, ChargeRefund, RefundEntry, RefundReason, RefundStatus, Review};
@@ -35,14 +35,15 @@ pub fn unsent(order: &Order, capture: u32) -> Option<RefundEntry> {
     listed(order).iter().find(|refund| refund.capture == capture && refund.is_unsent()).cloned()
 }
 
-/// Returns the refund that the next call to a provider makes, if it makes one.
+/// Returns the refund that the payment's next provider call will send, or `None` if that call is not a
+/// refund.
 pub fn next_to_send(order: &Order) -> Option<RefundId> {
     let Some(Call::Refund { capture }) = order.payment.next_call() else { return None };
     unsent(order, capture).map(|refund| refund.id)
 }
 
-/// Gives an entry in the order's stored refund list to each refund from feature level 1, which
-/// recorded refunds only as a state of the capture. Call this before changing the list.
+/// Adds any refunds from feature level 1 to the order's stored refund list. That level recorded a refund
+/// only as a state of its capture. Call this before changing the list.
 pub(crate) fn adopt(order: &mut Order) {
     order.payment.extra.refunds = listed(order).into_owned();
 }
@@ -79,7 +80,8 @@ pub(crate) fn request(draft: &mut Draft<'_>, payment: &mut Payment, new: NewRefu
     }
 }
 
-/// Requests a new refund for what failed refunds of a capture still owe, and returns the amount.
+/// Requests a new refund for the part of a capture that is still owed because refunds failed, and
+/// returns that amount.
 pub(super) fn request_shortfall(
     draft: &mut Draft<'_>,
     order: &mut Order,
@@ -134,8 +136,8 @@ pub(crate) fn refuse(draft: &mut Draft<'_>, order: &mut Order, id: RefundId, cod
 pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, charge: &Charge) {
     let before = order.payment.extra.refunds.clone();
     let is_kept = order.payment.capture(capture).is_some_and(|it| it.refund == RefundState::None);
-    // Match the refunds that carry our id first. Failed ones go last, so that they do not match a stored
-    // refund that belongs to another.
+    // Match the refunds that carry our id first. Match failed ones last, so that they do not claim a
+    // stored entry that belongs to a different refund.
     let mut reported: Vec<&ChargeRefund> = charge.refunds.iter().collect();
     reported.sort_by_key(|refund| (refund.id.is_none(), refund.status == RefundStatus::Failed));
     for theirs in reported {
@@ -174,17 +176,19 @@ pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, char
     let payment = &mut order.payment;
     trim(payment, capture);
     if payment.extra.granted > 0 {
-        // Count refunds made directly at the provider towards `granted`. They make up for a refund that
-        // has already failed, but not for one that is pending or fails later.
+        // Count refunds made directly at the provider towards `granted`, the part of the payment that is
+        // to be refunded. They make up for a refund that has already failed, but not for one that is
+        // pending or fails later.
         payment.extra.granted = payment.extra.granted.max(payment.refunded_or_pending(0));
     }
     announce(draft, order, &before);
 }
 
-/// Returns the index in `refunds` of our entry for the provider's refund `theirs`, if any. Matches
-/// by id, or else by amount among entries without a provider id (recorded by staff or at feature
-/// level 1, or made at the provider before we sent ours). If `is_kept`, the shop keeps part of the
-/// capture, and unsent entries do not match by amount, because two partial refunds may be equal.
+/// Returns the index in `refunds` of our entry for the provider's refund `theirs`, if any.
+///
+/// Matches by id, or else by amount among entries without a provider id: those recorded by staff or at
+/// feature level 1, or made at the provider before we sent ours. If the shop keeps part of the capture
+/// (`is_kept`), unsent entries do not match by amount, because two partial refunds may be equal.
 fn position_of(
     refunds: &[RefundEntry],
     capture: u32,

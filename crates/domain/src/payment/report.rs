@@ -1,5 +1,5 @@
-//! Provider reports, from level 2 on. They may arrive twice, late or in any order: facts only move
-//! forward, and a duplicate writes nothing.
+//! Applies reports from payment providers, from feature level 2 on. Reports may arrive twice, late or in
+//! any order, so a status never goes back, and a duplicate writes nothing.
 
 use super::checkout::start_attempt;
 use super::command::{PaymentReport, ProviderReport};
@@ -23,7 +23,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 
-/// The most charges in one report: one for each attempt, and as many again that staff recorded.
+/// The most charges in one provider report: one for each payment attempt, plus the same number for
+/// charges that staff recorded.
 const CHARGES_MAX: usize = 20;
 
 impl Rule for PaymentReport {
@@ -209,7 +210,8 @@ fn record_all(
         }
         refunds::merge(draft, &mut order, position, charge);
         if was_covered && !refunds::to_retry(&order).is_empty() {
-            // Money is owed, and no refund covers it, whatever the cause.
+            // Money is owed to the buyer and no refund is under way for it. Whatever the cause, staff
+            // must review that.
             order.payment.extra.review.get_or_insert(Review::RefundFailed);
         }
     }

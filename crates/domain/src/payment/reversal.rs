@@ -49,7 +49,8 @@ impl Rule for TransferReverse {
         // The money that was recorded but never arrived. It is negative if staff raise the amount.
         let lost = wrong.amount.saturating_sub(right.as_ref().map_or(0, |it| it.amount));
         order.payment.balance_mut().transfers.extend(right);
-        // Take it from the deposit and pending refunds first. Only the rest touches the payment.
+        // Take the missing money from partial payments and pending refunds first. Only the rest comes
+        // out of the capture that paid for the order.
         let rest = lost.saturating_sub(take_unspent(&mut order, lost.max(0)));
         let cancels =
             rest > 0 && !take_from_payment(draft, actor, &mut order, rest, is_correction)?;
@@ -94,8 +95,9 @@ impl TransferReverse {
     }
 }
 
-/// Applies the `amount` by which a corrected transfer exceeds the wrong one. If that money is owed
-/// back, the buyer is told of a correction, because they made no further transfer.
+/// Credits the order with `amount`, by which a corrected bank transfer exceeds the one it replaces. If
+/// that money must be refunded, the buyer's mail calls it a correction, because they made no further
+/// transfer.
 fn add_difference(draft: &mut Draft<'_>, order: Order, amount: i64) -> Arc<Order> {
     if order.status == Status::PaymentPending || !draft.has(Feature::MailFacts) {
         return deposit::allocate(draft, order, amount, Route::Transfers);
@@ -132,10 +134,11 @@ fn mark_reversed(order: &mut Order, number: u32) -> Result<Transfer, Refusal> {
     Ok(transfer.clone())
 }
 
-/// Takes the transfers that are still owed back out of an order that ended unpaid, as far as
-/// `take_unspent` can remove them, and returns them as one transfer for the order that reinstates
-/// it. Returns `None` if it removed nothing. Records the amount in the balance of `ended` as
-/// carried over.
+/// Takes the money out of an order that ended unpaid, so that it can be credited to the order that
+/// reinstates it. Returns it as one transfer, or `None` if there is none.
+///
+/// Only bank transfers that are still owed back and that `take_unspent` can remove are taken. Their
+/// amount is recorded in `ended` as carried over.
 pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
     let received_at = ended.payment.extra.balance.as_ref()?.last_received_at()?;
     let amount = if ended.paid_at().is_none() { take_unspent(ended, i64::MAX) } else { 0 };
@@ -146,9 +149,10 @@ pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
     Some(Transfer { amount, received_at, reference: None, status: TransferStatus::CarriedOver })
 }
 
-/// Removes up to `most` of transferred money that pays for nothing: first from the order's deposit,
-/// then from captures that await a refund, whose refunds shrink too. Returns the amount removed.
-/// Only captures at the end of the list can go, because refunds refer to captures by position.
+/// Removes up to `most` minor units of bank transfers that pay for nothing, and returns the amount
+/// removed. Takes them first from the order's partial payments, then from captures that await a refund,
+/// whose refunds shrink too. Only captures at the end of the list can be removed, because refunds refer
+/// to captures by position.
 fn take_unspent(order: &mut Order, most: i64) -> i64 {
     let mut taken = order.payment.deposit().min(most);
     if taken > 0 {
@@ -206,11 +210,15 @@ fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
     refunds::update(order);
 }
 
-/// Subtracts `amount` of a reversed transfer from the capture that paid for the order, and returns
-/// whether the order stays paid. It does if staff had waived that much, or if `is_correction` and
-/// some money remains, which waives the difference. Otherwise the payment is canceled, and its rest
-/// becomes a deposit again. Refuses if the order has refunds or further captures, has progressed
-/// too far, or the actor's refund limit is exceeded.
+/// Subtracts `amount` of a reversed bank transfer from the capture that paid for the order, and returns
+/// whether the order stays paid.
+///
+/// It stays paid if staff had waived that much, or if `is_correction` is set and some money remains, in
+/// which case the difference is waived. Otherwise the payment is canceled, and the remaining money
+/// counts as a partial payment again.
+///
+/// Refuses if the order has refunds or further captures, has progressed too far, or the actor's refund
+/// limit is exceeded.
 fn take_from_payment(
     draft: &mut Draft<'_>,
     actor: Actor,

@@ -69,7 +69,7 @@ impl Rule for PaymentReview {
     }
 }
 
-/// Requests new refunds for the money that failed refunds still owe.
+/// Requests new refunds for the money that is still owed because refunds failed.
 pub(crate) fn retry(
     draft: &mut Draft<'_>,
     mut order: Order,

@@ -18,15 +18,15 @@ use crate::kernel::value::{Currency, Millis, Revision, Sealed};
 pub struct Grace {
     /// The grace period was given, which happens only once.
     pub was_given: bool,
-    /// The hold was extended for an authorised payment, which happens only once.
+    /// Whether the payment deadline was extended for an authorised payment, which happens only once.
     pub was_held_for_capture: bool,
     /// Whether the deadline was extended because the last lookup before the order's expiry failed. That
     /// happens only once.
     pub was_held_for_lookup: bool,
     /// The attempt at each payment link that has one, by the link's number.
     pub attempts: BTreeMap<u32, LinkAttempt>,
-    /// The start of the part of the buyer's wait for a payment link that has not yet been added to their
-    /// deadline.
+    /// Since when the buyer has been waiting for a payment link, leaving out any time that was already
+    /// added to their deadline.
     pub waiting_since: Option<Millis>,
     /// The total time by which the deadline was extended while the buyer waited for links.
     pub given_back_ms: i64,
@@ -148,7 +148,7 @@ pub struct Capture {
     /// The provider that took it; `None` if it was paid outside any provider, so staff must refund
     /// it themselves.
     pub provider: Option<Provider>,
-    /// The provider's id for it; 1..=200 characters.
+    /// The payment provider's id for the capture; 1..=200 characters.
     pub provider_ref: String,
     /// Minor units, in the order's currency.
     pub amount: i64,
@@ -171,7 +171,7 @@ pub struct Payment {
     pub has_news: bool,
     /// An abandoned payment method whose authorisation must be released.
     pub to_void: Option<Box<Method>>,
-    /// What was taken.
+    /// The captures: each amount that was received for this payment.
     pub captures: Vec<Capture>,
     /// The last decline's code.
     pub last_code: Option<String>,
@@ -193,20 +193,22 @@ optional_fields! {
         pub review: Option<Review>,
         /// Providers to check for updates, each with the log entry that last requested the check.
         pub checks: Vec<(Provider, Revision)>,
-        /// Providers at which an attempt may still take money, although it has ended here.
+        /// The providers at which a payment attempt is still open and may take money, although this shop
+        /// considers it ended.
         pub open_at: Vec<Provider>,
         /// Providers that will never take this payment.
         pub refusals: Vec<(Provider, Unpayable)>,
-        /// How much of the first capture must be refunded, in minor units, while the rest is kept.
-        /// Once staff have granted anything, this includes refunds made at the provider. Reset to 0
-        /// when the order has ended and the whole capture must be refunded.
+        /// For a partial refund: how much of the first capture must be refunded, in minor units. Once
+        /// staff have granted any refund, this includes refunds made directly at the provider. Reset to
+        /// 0 when the order has ended and the whole capture must be refunded.
         pub granted: i64,
-        /// The price of the units that a refund was for, by tax rate. From level 3 on.
+        /// For each refund of units, the price of those units by tax rate. From feature level 3 on.
         pub refunded_units: Vec<(RefundId, BTreeMap<u16, i64>)>,
         /// The amount that staff accepted as full payment, minus the order's total. This and the later
         /// fields are set from feature level 4 on.
         pub difference: i64,
-        /// The times of arrival that staff entered, each with the position of its capture.
+        /// The times at which bank transfers arrived, as staff entered them, each with the position of
+        /// its capture.
         pub received: Vec<(u32, Millis)>,
         /// The payment links, if the order's checkout is in the other shop.
         pub external: Option<Box<External>>,
@@ -216,13 +218,13 @@ optional_fields! {
         /// The bank transfers that staff have recorded. From level 5 on.
         pub balance: Option<Box<Balance>>,
         /// The position of the capture that holds an overpayment recorded through the `settlements`
-        /// route. It is cleared when staff request a refund of that amount, which then adds no second
-        /// debt. From feature level 6 on.
+        /// route. Cleared when staff request a refund of that amount, so that the amount is not owed
+        /// twice. From feature level 6 on.
         pub surplus: Option<u32>,
         /// The extra time that the buyer has been given. From level 6 on.
         pub grace: Option<Box<Grace>>,
-        /// All its disputes, oldest first, each with the position of its capture. Read them with
-        /// [`Payment::disputes`]. This and the later ones are from level 7 on.
+        /// All disputes of the payment, oldest first, each with the position of its capture. Read them
+        /// with [`Payment::disputes`]. This field and the ones after it are set from feature level 7 on.
         pub dispute_cases: Vec<(u32, DisputeCase)>,
         /// How many attempts ended before the buyer had authorised anything. They do not count towards
         /// the limit on attempts.
@@ -270,7 +272,7 @@ pub enum Call {
     Link {
         /// The link's number.
         link: u32,
-        /// What it is asked.
+        /// The request to send.
         call: LinkCall,
     },
 }
@@ -372,8 +374,8 @@ impl Payment {
         self.provider_to_poll().map(|provider| Call::Poll { provider })
     }
 
-    /// Returns the number of the payment link that was paid in time in the external shop, but for
-    /// another total.
+    /// Returns the number of the payment link that was paid in time in the external shop, but for a
+    /// different total.
     pub fn disputed_link(&self) -> Option<u32> {
         self.extra.comparison.as_ref()?.disputed_link
     }
@@ -404,14 +406,14 @@ impl Payment {
         self.captures.get(usize::try_from(position).ok()?)
     }
 
-    /// Returns the time of arrival that staff entered for a capture at feature level 4, if any.
-    /// Later levels record that time in the transfers of the balance instead.
+    /// Returns the time of arrival that staff entered for a capture at feature level 4, if any. Later
+    /// levels store that time with each bank transfer instead.
     pub fn received_at(&self, capture: u32) -> Option<Millis> {
         self.extra.received.iter().find(|it| it.0 == capture).map(|it| it.1)
     }
 
-    /// Returns whether a failed refund has left money owed, and no other is under way for it.
-    /// Ignores refunds from feature level 1 that have no entry in the list of refunds.
+    /// Returns whether money is still owed because a refund failed, and no other refund is under way for
+    /// it. Ignores refunds from feature level 1 that have no entry in the list of refunds.
     pub fn has_refund_to_retry(&self) -> bool {
         let mut positions = (0u32..).zip(&self.captures).map(|(position, _)| position);
         positions.any(|it| !self.is_unlisted(it) && self.shortfall(it) > 0)
@@ -460,7 +462,7 @@ impl Payment {
         self.extra.difference.min(0).saturating_neg()
     }
 
-    /// Returns whether the capture at this position was made from the transfers in the balance.
+    /// Returns whether the capture at this position consists of bank transfers that staff recorded.
     pub(crate) fn is_from_balance(&self, position: u32) -> bool {
         self.extra.balance.as_ref().is_some_and(|it| it.captures.contains(&position))
     }
@@ -525,8 +527,8 @@ impl Payment {
         refunds.map(|refund| refund.amount).fold(0, i64::saturating_add)
     }
 
-    /// Returns its disputes, oldest first, each with the position of its capture. Below level 7, only the
-    /// latest was kept.
+    /// Returns the payment's disputes, oldest first, each with the position of its capture. Below
+    /// feature level 7, only the latest was kept.
     pub fn disputes(&self) -> Vec<(u32, DisputeCase)> {
         match &self.extra.dispute {
             Some((capture, only)) if self.extra.dispute_cases.is_empty() => {
@@ -554,7 +556,7 @@ impl Payment {
         lost.map(|(_, case)| case.dispute.amount).fold(0, i64::saturating_add)
     }
 
-    /// Returns the attempts that count towards the shop's limit.
+    /// Returns the number of payment attempts that count towards the shop's limit on attempts.
     pub fn attempts_used(&self) -> u32 {
         self.attempt.saturating_sub(self.extra.unused_attempts)
     }

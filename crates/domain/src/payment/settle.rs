@@ -157,8 +157,8 @@ fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusa
                 return Err(Refusal::OrderNotPayable { status });
             }
             require_address(&order)?;
-            // Money that staff record is a transfer of whatever is still missing, so that it adds up
-            // with earlier part payments.
+            // When staff mark an order as paid, record a bank transfer of the amount that is still
+            // missing, so that it adds up with earlier partial payments.
             if status == Status::PaymentPending && draft.has(Feature::Balances) {
                 require_price(draft, &order)?;
                 let transfer =
@@ -191,7 +191,8 @@ fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusa
                 method.client_secret.clone_from(client_secret);
             }
             if order.status.is_terminal() {
-                // The order ended while the provider was creating the object.
+                // The order ended while the provider was creating its object for the payment, so void
+                // that object.
                 release(&mut order.payment);
             }
         }
@@ -295,10 +296,11 @@ pub(super) fn capture(
     if live { order::done(order::fail(draft, order)) } else { order::done(draft.put(order)) }
 }
 
-/// Records that the provider declined payment attempt number `attempt`. The buyer may try again,
-/// unless the decline `is_final` or no attempts are left: then the payment and the unpaid order
-/// fail. The decline is ignored once the payment has a result, or another attempt has begun.
-/// Between attempts, only a final decline counts.
+/// Records that the provider declined payment attempt number `attempt`. If the decline `is_final` or no
+/// attempts are left, the payment and the unpaid order fail. Otherwise the buyer may try again.
+///
+/// The decline is ignored once the payment has a result, or another attempt has begun. Between attempts,
+/// only a final decline counts.
 fn decline(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -337,8 +339,8 @@ fn decline(
     order::done(if live { order::fail(draft, order) } else { draft.put(order) })
 }
 
-/// Marks the money owed on each capture that `went_back` selects as refunded, and publishes that.
-/// The payment counts as refunded once nothing more is owed.
+/// Marks the money owed on a capture as refunded, for each capture for which `went_back` returns `true`,
+/// and publishes the events. The payment counts as refunded once nothing more is owed.
 fn record_refunded(draft: &mut Draft<'_>, order: &mut Order, went_back: impl Fn(&Capture) -> bool) {
     if !draft.has(Feature::ProviderReports) {
         return level1::record_refunded(draft, order, went_back);

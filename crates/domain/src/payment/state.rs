@@ -73,7 +73,8 @@ pub(crate) fn refund(
     }
     refunds::end_failure_review(order);
     if order.reason == Some(EndReason::ByStaff) {
-        // By ending the order, staff have settled any review except that of a failed refund.
+        // By ending the order, staff have dealt with any open review, so close it. Only the review of a
+        // failed refund stays open.
         order.payment.extra.review.take_if(|review| *review != Review::RefundFailed);
     }
     if amount > 0 {
@@ -81,9 +82,9 @@ pub(crate) fn refund(
     }
 }
 
-/// Requests the partial refund `new` of an order's payment, and publishes it. If `is_for_units`, it
-/// comes on top of what failed refunds still owe. Otherwise it counts towards that debt, because
-/// staff are trying again.
+/// Requests the partial refund `new` of an order's payment, and publishes its event. A refund for units
+/// (`is_for_units`) is in addition to any money that is still owed because refunds failed. Any other
+/// refund counts towards that debt, because staff are trying again.
 pub(crate) fn grant(draft: &mut Draft<'_>, order: &mut Order, new: NewRefund, is_for_units: bool) {
     let amount = new.amount;
     if amount == 0 {
@@ -92,8 +93,8 @@ pub(crate) fn grant(draft: &mut Draft<'_>, order: &mut Order, new: NewRefund, is
     adopt(order);
     let payment = &mut order.payment;
     let shortfall = payment.shortfall(0);
-    // A refund of units is added to the shortfall from failed refunds. Any
-    // other refund includes that shortfall.
+    // `shortfall` is the money still owed because refunds failed. A refund for units is in addition to
+    // it, and any other refund counts towards it.
     let more = if is_for_units { shortfall.saturating_add(amount) } else { shortfall.max(amount) };
     let kept = payment.uncovered(0).saturating_sub(more).max(0);
     payment.extra.granted = payment.amount_of(0).saturating_sub(kept);

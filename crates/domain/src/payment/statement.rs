@@ -39,7 +39,7 @@ pub struct StatementRecord {
     pub gist: Option<Digest>,
     /// The order that the money is for.
     pub order: OrderId,
-    /// What has arrived.
+    /// The amount that arrived.
     pub money: Money,
     /// When it arrived.
     pub received_at: Millis,
@@ -57,11 +57,12 @@ impl Versioned for StatementRecord {}
 /// state no longer allows that.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Purpose {
-    /// It pays exactly what an unpaid order lacks. Only this needs no decision by staff.
+    /// The money is exactly the amount still due on an unpaid order. This is the only purpose that needs
+    /// no decision by staff.
     PayExactly,
     /// It counts towards an unpaid order, even if it is too little or too much.
     Pay,
-    /// It pays a new order, which takes the place of one that has ended.
+    /// The money pays for a new order, which replaces one that has ended.
     Reinstate {
         /// A fresh id.
         id: OrderId,
@@ -72,12 +73,12 @@ pub enum Purpose {
     PayBack,
 }
 
-/// Why a line cannot be recorded for an order and a purpose.
+/// Why a bank statement's line cannot be applied to an order in the requested way.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Obstacle {
     /// The order is in another currency.
     OtherCurrency,
-    /// The purchase already has a transfer of this amount.
+    /// The order, or one linked to it by reinstatement, already has a bank transfer of this amount.
     SameAmount,
     /// A statement line with the same day, amount, and order or payer was already recorded, but for
     /// another order, or its transfer was reversed.
@@ -86,7 +87,8 @@ pub enum Obstacle {
     Paid,
     /// The order has expired, failed or was canceled.
     Ended,
-    /// The order awaits payment, so it can be neither reinstated nor paid back.
+    /// The order still awaits payment, so it cannot be reinstated, and the money cannot be marked for a
+    /// refund.
     Unpaid,
     /// The order lacks its address, so its total is not final.
     NoAddress,

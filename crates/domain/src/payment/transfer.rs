@@ -10,9 +10,9 @@ use crate::order::row::{Order, Status};
 /// The time allowed for a bank transfer to arrive, which takes a working day. If buyers have less time
 /// than this to pay, staff are warned. If they have more, they get a payment reminder.
 pub const TRANSFER_MS: i64 = 24 * 60 * 60 * 1_000;
-/// Schedules a payment reminder, halfway to the deadline, for each order written by this decision
-/// that has over a day left for its bank transfer. Deletes the reminders of orders that are no
-/// longer unpaid.
+/// Schedules a payment reminder for each order that this decision wrote, if it has over a day left for
+/// its bank transfer. The reminder is due halfway to the deadline. Deletes the reminders of orders that
+/// are no longer unpaid.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     // Include reservations that a transfer has paid in part: the buyer is asked for the rest, even if
     // they have not committed to the order.

@@ -15,7 +15,7 @@ use crate::order::row::Order;
 use crate::outcome::Refusal;
 use crate::view::{RowSource, View as _};
 
-/// The maximum age of a transfer, which is as far back as the daily revenue goes.
+/// The maximum age of a bank transfer that staff record. The daily revenue figures go back no further.
 const AGE_MAX_MS: i64 = 366 * TRANSFER_MS;
 /// How far in the future a transfer's time of arrival may be, to allow for clock skew.
 const SKEW_MAX_MS: i64 = 60 * 1_000;
@@ -67,7 +67,8 @@ pub fn require_new_reference(
     field::require(!is_known, "/reference", "already_recorded")
 }
 
-/// Returns the order, and all orders that are linked to it by reinstating and are not archived.
+/// Returns the order, and every unarchived order that reinstates it or that it reinstates, directly or
+/// indirectly.
 pub(crate) fn purchase(rows: &dyn RowSource, order: &Order) -> Vec<Arc<Order>> {
     let steps: [fn(&Order) -> Option<OrderId>; 2] =
         [|it| it.extra.reinstates, |it| it.extra.reinstated_as];
@@ -82,9 +83,9 @@ pub(crate) fn purchase(rows: &dyn RowSource, order: &Order) -> Vec<Arc<Order>> {
     orders
 }
 
-/// Checks whether the order has a capture or an unreversed transfer with this bank reference.
-/// Captures made from the transfers in the balance do not count, so the reference of a reversed
-/// transfer can be used again.
+/// Returns whether the order has a capture or an unreversed bank transfer with this bank reference.
+/// Captures that consist of recorded transfers are ignored, so that the reference of a reversed transfer
+/// can be used again.
 fn has_reference(order: &Order, reference: &BuyerText) -> bool {
     let payment = &order.payment;
     let mut transfers = payment.extra.balance.iter().flat_map(|it| it.unreversed());

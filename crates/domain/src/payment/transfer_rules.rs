@@ -141,10 +141,10 @@ impl TransferRecord {
         field::check().buyer_text("/reference", self.reference.as_ref()).amount(self.amount)
     }
 
-    /// Records a transfer of `amount` in the order's balance. An unpaid order always becomes paid:
-    /// any missing amount is waived, within the actor's refund limit. Refuses if that limit is
-    /// exceeded, the amount is too large, the bank reference is already recorded, or the order has
-    /// too many transfers or refunds.
+    /// Records a bank transfer of `amount` for the order. An unpaid order always becomes paid: any
+    /// missing amount is waived, within the actor's refund limit. Refuses if that limit is exceeded, the
+    /// amount is too large, the bank reference is already recorded, or the order has too many transfers
+    /// or refunds.
     fn write_balance(
         &self,
         draft: &mut Draft<'_>,

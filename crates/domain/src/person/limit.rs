@@ -21,7 +21,7 @@ const FORGOTTEN_MAX: usize = 32;
 #[derive(Clone, Copy)]
 pub(crate) struct Buyer {
     pub(crate) id: UserId,
-    /// The identity claim from their token, if this command has one.
+    /// The hash of the claim in the buyer's token that identifies the person, if the command has one.
     pub(crate) claim: Option<Digest>,
 }
 
@@ -48,7 +48,8 @@ fn limit_by(draft: &mut Draft<'_>, sale: &Sale) -> LimitBy {
     sale.extra.admission.limit_by.unwrap_or_else(|| draft.settings().limit_by)
 }
 
-/// Returns whether the sale limits by mailbox, and staff have blocked an account of the customer's mailbox.
+/// Returns whether the sale's purchase limit is per mailbox, and staff have blocked an account that
+/// shares the customer's mailbox.
 pub(crate) fn has_blocked_mailbox(draft: &mut Draft<'_>, sale: &Sale, customer: UserId) -> bool {
     if !limit_by(draft, sale).mailbox || !draft.has(Feature::BlockedMailboxes) {
         return false;

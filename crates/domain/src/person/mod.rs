@@ -1,8 +1,8 @@
-//! One chance per person: a sale's limit and its draw count identities, not only accounts.
+//! Applies a sale's purchase limit and its draw per person, not only per account.
 //!
-//! An identity is a keyed hash in the user's row: of their mailbox, or of a claim in their token.
-//! Usage stays with the identity when the user changes their address or is erased, and is dropped
-//! when the sale closes.
+//! A person is recognised by an identity, which is a keyed hash in the user's row: of their mailbox, or
+//! of a claim in their token. The count of purchased units stays with the identity when the user changes
+//! their e-mail address or is erased, and is deleted when the sale closes.
 
 pub mod command;
 pub(crate) mod limit;

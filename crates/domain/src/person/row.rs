@@ -13,7 +13,7 @@ use crate::kernel::version::Versioned;
 pub struct PersonUsage {
     /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
-    /// The identity.
+    /// The keyed hash that identifies the person: of their mailbox, or of a claim in their token.
     pub identity: Digest,
     /// The units that this identity holds or has bought.
     pub used: u64,

@@ -22,7 +22,7 @@ pub struct ProductCreate {
     pub description: Option<String>,
     /// 1..=500 characters.
     pub image_url: Option<String>,
-    /// Orders of it need no address.
+    /// Whether the product is not shipped, so that its orders need no address.
     pub no_shipping: bool,
     /// Price of one unit.
     pub price: Money,
@@ -47,7 +47,7 @@ pub struct ProductUpdate {
     pub description: Option<Option<String>>,
     /// New image; `Some(None)` removes it.
     pub image_url: Option<Option<String>>,
-    /// Whether orders of it need no address.
+    /// Whether the product is not shipped, so that its orders need no address.
     pub no_shipping: Option<bool>,
     /// New price, same currency.
     pub price: Option<Money>,
@@ -68,7 +68,7 @@ optional_fields! {
         pub sku: Option<Option<String>>,
         /// Whether only staff see it.
         pub is_draft: Option<bool>,
-        /// Whether its general stock cannot be ordered.
+        /// Whether the product can be bought only in sales, and not from its general stock.
         pub is_sale_only: Option<bool>,
         /// All its pictures. A variant without any shows its parent's.
         pub images: Option<Vec<ProductImage>>,
@@ -129,9 +129,9 @@ impl ProductUpdate {
         }
     }
 
-    /// Returns the fields that a variant inherits from its parent, each with whether this update
-    /// sets it. If `level` has `Feature::VariantImages`, a variant may have its own pictures, so
-    /// `/images` never counts as set.
+    /// Returns the fields that a variant inherits from its parent, each with a flag that says whether
+    /// this update sets it. If `level` has `Feature::VariantImages`, a variant may have its own
+    /// pictures, so the flag of `/images` is always `false`.
     pub(super) fn inherited(&self, level: Level) -> impl IntoIterator<Item = (&'static str, bool)> {
         [
             ("/name", self.name.is_some()),

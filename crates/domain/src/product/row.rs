@@ -24,15 +24,15 @@ pub struct Product {
     pub description: Option<String>,
     /// 1..=500 characters.
     pub image_url: Option<String>,
-    /// Orders of it need no address.
+    /// Whether the product is not shipped, so that its orders need no address.
     pub no_shipping: bool,
     /// Price of one unit; its currency is fixed at creation.
     pub price: Money,
-    /// No new orders on the product and its sales.
+    /// Whether the product is discontinued: neither it nor its sales take new orders.
     pub discontinued: bool,
     /// Whether customers may join a waitlist when it is sold out.
     pub waitlist: bool,
-    /// When the next promotion from its waitlist is due.
+    /// When its waitlist is next due to be served.
     pub due_at: Option<Millis>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -45,13 +45,13 @@ optional_fields! {
     pub struct ProductExtra {
         /// Buyers cannot return it.
         pub is_final_sale: bool,
-        /// For a pre-order: the first day on which a timer may ship it.
+        /// For a pre-order: the first day on which a timer may mark its orders as shipped.
         pub ships_from: Option<Date>,
         /// Its stock keeping unit, unique among all products.
         pub sku: Option<String>,
         /// Only staff see it and its sales.
         pub is_draft: bool,
-        /// Its general stock cannot be ordered.
+        /// Whether the product can be bought only in sales, and not from its general stock.
         pub is_sale_only: bool,
         /// Its pictures, in order.
         pub images: Vec<ProductImage>,
@@ -65,7 +65,8 @@ optional_fields! {
         pub options: Options,
         /// For a variant: its price does not follow the parent's.
         pub has_own_price: bool,
-        /// For a variant: it stays discontinued when the parent is offered again.
+        /// For a variant: whether it was discontinued separately, and so stays discontinued when its
+        /// parent is offered again.
         pub is_discontinued_alone: bool,
         /// The time from which buyers can no longer cancel a paid order.
         #[since(CancellationTerms)]

@@ -7,7 +7,7 @@ use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Money, RowStamp};
 use crate::payment::row::Provider;
 
-/// Findings that a report lists; the others are only counted.
+/// The most differences that a report lists. Any further ones are only counted.
 pub const FINDINGS_MAX: usize = 100;
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
@@ -63,7 +63,7 @@ pub struct Finding {
 pub struct Report {
     /// Log time at which comparing began. What happened later may be missing.
     pub begun_at: Millis,
-    /// How many payments of the provider and captures of ours were compared.
+    /// The number of the provider's payments and of our captures that were compared.
     pub compared: u64,
     /// The differences, at most [`FINDINGS_MAX`].
     pub findings: Vec<Finding>,

@@ -37,7 +37,8 @@ impl Rule for ReconciliationReport {
         let mut names = self.report.findings.iter().map(|finding| &finding.provider_ref);
         names.try_for_each(|name| field::text("/provider_ref", name, PROVIDER_REF_CHARS_MAX))?;
         let row = known(draft, self.day, self.provider);
-        // Keep a request pending if it was made after this report's comparison began.
+        // If staff requested a reconciliation after this report's comparison began, keep that request
+        // pending.
         let wanted_at = row.wanted_at.filter(|wanted_at| *wanted_at > self.report.begun_at);
         let report = Some(self.report.clone());
         let row = draft.put(Reconciliation { wanted_at, report, ..row });

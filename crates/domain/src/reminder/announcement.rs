@@ -1,4 +1,4 @@
-//! Serves buyers' requests to be told of a product's next sale, once such a sale is published.
+//! Notifies the buyers who asked to be told of a product's next sale, once such a sale is published.
 
 use std::sync::Arc;
 
@@ -78,8 +78,8 @@ impl Service {
 }
 
 impl NextDropList {
-    /// Returns the request lists of the products that have a public sale whose requests are still to be
-    /// served.
+    /// Returns the request list of each product that has a new public sale which the waiting buyers have
+    /// yet to be told of.
     pub fn announced(view: &dyn RowSource) -> Vec<Arc<Self>> {
         let first = ProductId::new(0);
         let last = ProductId::new(u128::MAX);
@@ -87,8 +87,9 @@ impl NextDropList {
         products.into_iter().filter_map(|product| view.get::<Self>(product)).collect()
     }
 
-    /// Returns the first of this list's newly public sales that can serve buyers' requests at `now`,
-    /// with the revision at which it became public and how it handles the requests.
+    /// Returns the first newly public sale in this list that the waiting buyers' requests can be
+    /// processed for at `now`. Also returns the revision at which it became public, and what to do with
+    /// the requests.
     pub fn next(
         &self,
         view: &dyn RowSource,
@@ -127,8 +128,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
 }
 
-/// Serves the next batch of requests to be told of a product's next sale. A duplicated command is
-/// harmless: it takes the following step.
+/// Processes the next batch of requests to be told of a product's next sale. A duplicated command is
+/// harmless: it processes the batch after that.
 impl Rule for NextDropStep {
     const SINCE: Level = Feature::NextDropRequests.level();
 
@@ -187,8 +188,9 @@ pub fn sale_of_variant(view: &dyn RowSource, sale: &Sale, chosen: ProductId) -> 
     Some(own.id)
 }
 
-/// Returns whether a buyer gets the mail about a sale, and counts it towards their daily limit if so. They
-/// get none if they have no mailbox, or hear of the sale through a reminder.
+/// Returns whether to mail a buyer about a new sale, and if so counts the mail towards their daily
+/// limit. They get none if they have no active account, have reached that limit, or hear of the sale
+/// through a reminder.
 fn should_mail(draft: &mut Draft<'_>, sale: SaleId, customer: UserId) -> bool {
     let reminder = draft.get::<SaleReminder>((sale, customer));
     let booking = reminder.and_then(|it| Booking::of(&draft.after(), &it, None));

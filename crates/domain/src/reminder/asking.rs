@@ -25,7 +25,8 @@ impl NextDropRequest {
     }
 }
 
-/// Asking again keeps the request's place in the list, and takes the newly chosen variant.
+/// Records a buyer's request to be told of a product's next sale. A repeated request keeps its position
+/// in the list, and switches to the newly chosen variant.
 impl Rule for NextDropAsk {
     const SINCE: Level = Feature::NextDropRequests.level();
 

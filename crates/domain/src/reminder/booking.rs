@@ -21,7 +21,7 @@ const MAILS_MAX: usize = 3;
 /// The most reminders of one buyer that are read at once. A buyer has at most one for each scheduled sale.
 const PER_BUYER_MAX: usize = 500;
 
-/// Whether a reminder is mailed for the sale's current opening, and why not.
+/// Whether a reminder is mailed for the sale's current opening time, and if not, why.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum MailStatus {
     /// It will be mailed.
@@ -49,7 +49,7 @@ pub struct Booking {
     pub booked_at: Millis,
     /// When the sale opens.
     pub opens_at: Millis,
-    /// What becomes of its mail.
+    /// Whether the reminder's mail is scheduled, was sent, or will not be sent.
     pub status: MailStatus,
     /// When the buyer's session ends, unless it is renewed.
     pub session_ends_at: Option<Millis>,

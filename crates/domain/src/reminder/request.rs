@@ -33,8 +33,9 @@ pub struct NextDropList {
     pub product: ProductId,
     /// The number of its requests.
     pub requests: u32,
-    /// The public sales that the waiting buyers are yet to be told of, oldest first. Each has the
-    /// revision at which it became public, and serves only the requests made before that revision.
+    /// The public sales that the waiting buyers have yet to be told of, oldest first, each with the
+    /// revision at which it became public. A sale applies only to the requests made before that
+    /// revision.
     pub announced: Vec<(SaleId, Revision)>,
 }
 

@@ -7,7 +7,8 @@ use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{Millis, Revision, Stamp};
 use crate::kernel::version::Versioned;
 
-/// How long before the opening reminders are mailed, unless the relay needs longer: one hour.
+/// How long before a sale's opening its reminders are mailed: one hour, unless the mail server needs
+/// longer to send them all.
 pub const LEAD_MS: i64 = 60 * 60 * 1_000;
 
 /// One buyer's reminder of one sale. It is deleted when the sale opens or closes.
@@ -19,8 +20,8 @@ pub struct SaleReminder {
     pub customer: UserId,
     /// The sale of the variant that the buyer had chosen. The mail shows it and links to it.
     pub variant: Option<SaleId>,
-    /// The log entry that booked it. `None` after a cancellation: the row stays, so that booking again does
-    /// not reset `mailed_for`.
+    /// The log entry that booked the reminder, or `None` if it was canceled. A canceled reminder keeps
+    /// its row, so that booking again does not reset `mailed_for`, the record of mails already queued.
     pub booked: Option<Stamp>,
     /// The login sessions that booked the reminder. They are kept open until after the sale's opening.
     pub sessions: Vec<SessionId>,
@@ -35,14 +36,16 @@ pub struct ReminderList {
     pub sale: SaleId,
     /// The sale's opening time. When it changes, the cursors `next_mail` and `next_sessions` start over.
     pub opens_at: Millis,
-    /// When it is too late to mail. This is the opening, or an hour after it if staff opened the sale early.
+    /// The time after which no more reminders are mailed: the sale's opening, or an hour after it if
+    /// staff opened the sale early.
     pub mail_until: Millis,
     /// Reminders that are booked and not canceled. The number stays after their rows are deleted.
     pub booked: u32,
-    /// The number of booked reminders that the `next_mail` cursor has not reached yet.
+    /// The number of booked reminders that have not been considered for a mail yet, because the
+    /// `next_mail` cursor has not reached them.
     pub pending: u32,
-    /// The cursor for extending buyers' sessions to a new opening time: the revision at which the next
-    /// reminder to process was booked.
+    /// The progress of extending buyers' login sessions after the sale was postponed: the revision at
+    /// which the next reminder to process was booked.
     pub next_sessions: Option<Revision>,
     /// The cursor for mailing: reminders booked at this revision or later have not been considered for a
     /// mail yet.

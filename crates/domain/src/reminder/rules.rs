@@ -27,7 +27,8 @@ use crate::view::{RowSource, View as _};
 /// How long after the opening a session that booked a reminder stays open without a visit: one day.
 const SESSION_GRACE_MS: i64 = 24 * 60 * 60 * 1_000;
 
-/// Booking again keeps the reminder's place in the list, and adds the session and the chosen variant.
+/// Books a reminder of a sale. Booking again keeps the reminder's position in the list, and records the
+/// current session and the chosen variant.
 impl Rule for ReminderBook {
     const SINCE: Level = Feature::Reminders.level();
 
@@ -164,9 +165,9 @@ pub(super) fn extend_sessions(draft: &mut Draft<'_>, reminder: &SaleReminder, op
     }
 }
 
-/// Returns the idle expiry time of a session that is being renewed: `usual`, or later if a reminder
-/// has extended it. The extension counts only up to `SESSION_GRACE_MS` after the sale's current
-/// opening time.
+/// Returns the idle timeout of a session that is being renewed: `usual`, or later if the session was
+/// extended because it booked a sale reminder. Such an extension lasts at most until `SESSION_GRACE_MS`
+/// after the sale's current opening time.
 pub(crate) fn renewed_idle_until(view: &dyn RowSource, session: &Session, usual: Millis) -> Millis {
     if session.idle_until <= usual {
         return usual;

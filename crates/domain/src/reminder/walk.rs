@@ -60,7 +60,8 @@ impl ReminderList {
             return None;
         }
         if sale.is_over(now) || self.mail_until <= now {
-            // The notice that the sale will never open still needs the reminders to find its recipients.
+            // If a mail is still going out to say that the sale will never open, keep the reminders:
+            // that mail needs them to find its recipients.
             let notice =
                 if sale.opened { None } else { view.get::<Mailing>(Content::plan_id(sale.id)) };
             return if notice.is_none_or(|it| !it.is_sending()) {
@@ -76,8 +77,8 @@ impl ReminderList {
     }
 }
 
-/// Processes the next batch of a sale's reminders. A duplicated command is harmless: it takes the
-/// following step.
+/// Processes the next batch of a sale's reminders. A duplicated command is harmless: it processes the
+/// batch after that.
 impl Rule for ReminderStep {
     const SINCE: Level = Feature::Reminders.level();
 
@@ -117,7 +118,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         if opens_at > old.opens_at {
             extend_next_sessions(draft, &mut list, REVISIONS.0);
         } else if opens_at < now.plus(LEAD_MS) && !is_draw {
-            // Staff open the sale early and at short notice. A mail that says it is open is better than none.
+            // Staff have moved the opening forward at short notice, so keep mailing reminders after it.
+            // A mail that says that the sale is open is better than none.
             list.mail_until = opens_at.max(now).plus(LEAD_MS);
         } else if old.next_sessions.is_some() {
             list.next_sessions = Some(REVISIONS.0);

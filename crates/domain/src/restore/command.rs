@@ -1,4 +1,5 @@
-//! What follows a restore: holding effects, dropping credentials, and releasing the hold.
+//! The commands that follow a restore: pausing mails and provider calls, removing credentials, and
+//! reopening the shop.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,31 +9,32 @@ use crate::kernel::value::{Revision, Sealed};
 use crate::kernel::version::Versioned;
 use crate::payment::row::Provider;
 
-/// The first command after a restore or a recovery.
+/// Puts the shop on hold, so that no mail or provider call goes out. It is the first command after a
+/// restore or a recovery.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EffectsHold {
-    /// For the audit log.
+    /// Whether the data came from a backup or a surviving node, for the audit log.
     pub source: RestoreSource,
 }
 
-/// Where the rows came from.
+/// Where the restored data came from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum RestoreSource {
-    /// `firstcome backup restore`
+    /// A backup, restored with `firstcome backup restore`.
     Backup,
-    /// `firstcome recover apply`
+    /// A surviving node, recovered with `firstcome recover apply`.
     Survivor,
 }
 
-/// `DELETE /v1/cluster/alarms/restored`
+/// `DELETE /v1/cluster/alarms/restored`: ends the hold that a restore put on the shop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EffectsRelease {
     /// For the audit log: the operator did not wait for payments to be reconciled.
     pub is_forced: bool,
 }
 
-/// Removes the invitations and the ACME account from restored data, so that a copy cannot act as the
-/// live shop. The live shop would answer that account's challenges.
+/// Removes the invitations for new hosts and the ACME account from restored data, so that a copy cannot
+/// act as the live shop. If a copy used that account, the live shop would answer its ACME challenges.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CredentialsDrop {
     /// Whether the restored data is the live shop from now on. If not, it also loses its connections to
@@ -61,9 +63,9 @@ pub struct StaleDataReport {
     pub shared_until: Option<Revision>,
 }
 
-/// Records in the audit log that a payment without an order is refunded. At feature level 6, this
-/// command comes after the refund and notifies the buyer. From level 7 on, it comes before the refund,
-/// and [`LostPaymentClose`] follows.
+/// Records in the audit log the refund of a payment that has no order in the restored data. At feature
+/// level 6, this command comes after the refund and notifies the buyer. From level 7 on, it comes before
+/// the refund, and [`LostPaymentClose`] follows.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnknownPaymentRefund {
     /// The payment provider that received the payment.
@@ -99,14 +101,14 @@ pub struct ReopeningReport {
 pub enum ReopeningStep {
     /// An attempt to reopen the shop begins, and takes the lease that keeps other attempts from running.
     Begin,
-    /// The attempt is still running.
+    /// The attempt is still running, and renews its lease.
     Renew,
     /// The attempt has claimed the backup bucket, and compared the shop's data with it.
     Compare,
     /// The attempt has ended without opening the shop.
     Abort,
-    /// The backup bucket was cleaned up after an aborted attempt, or a comparison with it after the shop
-    /// reopened has found nothing missing.
+    /// The last step: either the backup bucket was cleaned up after an aborted attempt, or the reopened
+    /// shop was compared with the bucket and nothing is missing.
     Finish,
     /// A comparison with the backup bucket, made after the shop reopened, has found lost orders.
     FindLostOrders,

@@ -17,12 +17,12 @@ pub fn restore_after(view: &dyn RowSource, revision: Revision) -> Option<Stamp> 
     entry_after(view, revision).map(|entry| entry.stamp)
 }
 
-/// Checks whether a restore from backup has discarded `revision`. Returns the log time that the
-/// shop went back to if so, and otherwise `None`.
+/// Returns the log time that the shop went back to if a restore from backup has discarded `revision`,
+/// and otherwise `None`.
 ///
-/// A revision is known to have survived if it, or a later one before the restore, has left a trace
-/// in the journal or the audit log. The last few before a backup may have left none. They count as
-/// lost, which only makes a reader load the state once more than necessary.
+/// A revision is known to have survived if the journal or the audit log has an entry from it, or from a
+/// later revision before the restore. The last few revisions before a backup may have no such entry.
+/// They count as lost, which only makes a reader reload the state unnecessarily.
 pub fn lost_by_restore(view: &dyn RowSource, revision: Revision) -> Option<Millis> {
     let restore = entry_after(view, revision)?;
     let traces = [

@@ -21,14 +21,15 @@ use crate::view::{RowSource, View as _};
 pub enum ShopMode {
     /// The shop is open, and runs normally.
     Open,
-    /// The data was restored, and no operator has reopened the shop. Holds the data's feature level.
+    /// The data was restored, and no operator has reopened the shop yet. The value is the data's feature
+    /// level.
     Restored(Level),
     /// The shop is closed, because its backup bucket has newer data.
     Stale,
 }
 
 impl ShopMode {
-    /// Returns the mode that these rows are in.
+    /// Returns the shop's mode (open, restored or stale) according to the rows in `view`.
     pub fn of(view: &dyn RowSource) -> Self {
         if view.get::<StaleData>(()).is_some() {
             Self::Stale
@@ -69,18 +70,19 @@ impl ShopMode {
     }
 }
 
-/// Returns when the earliest timer is due, or `None` if there is none or timers stand still.
+/// Returns when the earliest timer is due, or `None` if there is none or timers are paused, as after a
+/// restore.
 pub fn next_timer(view: &dyn RowSource) -> Option<Millis> {
     let due = view.next_due()?;
     if ShopMode::of(view).runs_timers() { Some(due) } else { None }
 }
 
-/// Returns whether a restore is replaying a command that was decided after its backup. The
-/// command's preconditions were met at the time, although the restored rows do not show it, so
-/// rules skip them.
+/// Returns whether a restore is replaying a command that was decided after the backup was made. Rules
+/// then skip the command's preconditions, which were met at the time, although the restored rows do not
+/// show it.
 ///
-/// No token can name this actor. Such commands are applied offline and appear in no log, so this
-/// does not change the rules of feature level 1.
+/// No token can name the actor that such commands use. They are applied offline and appear in no log, so
+/// this does not change the rules of feature level 1.
 pub(crate) fn is_repeat(draft: &mut Draft<'_>, actor: Actor) -> bool {
     actor == Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin }
         && draft.get::<Restored>(()).is_some()

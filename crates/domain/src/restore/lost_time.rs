@@ -36,18 +36,19 @@ pub fn may_change_orders(action: &Action) -> bool {
 }
 
 /// Returns whether a sale's draw must wait until staff resume the sale. That applies if the draw was due
-/// in the period that the latest restore has lost, because buyers may already have seen other winners.
+/// in the period that the latest restore has lost, because it may have been held then, and buyers may
+/// have seen different winners.
 pub fn is_draw_held(view: &dyn RowSource, sale: &Sale) -> bool {
     sale.paused && view.get::<RestorePoint>(()).is_some_and(|it| sale.opens_at <= it.lost_until)
 }
 
-/// The sales that a restore has paused and the products that it has withdrawn, except those whose
+/// The sales that a restore has paused and the products that it has discontinued, except those whose
 /// state staff have set since.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Stopped {
     /// The paused sales. A sale with variants is listed by its parent sale.
     pub sales: BTreeSet<SaleId>,
-    /// Products and variants.
+    /// The discontinued products and variants.
     pub products: BTreeSet<ProductId>,
 }
 
@@ -75,13 +76,15 @@ pub fn was_bucket_removed(view: &dyn RowSource) -> bool {
         .any(|entry| entry.action == "ConnectionRemove" && entry.target == Service::Backup.as_str())
 }
 
-/// Returns whether the data was restored as a copy for a rehearsal. That stays so after its reopening.
+/// Returns whether the data was restored as a copy for a rehearsal. This stays true after the copy is
+/// reopened.
 pub fn is_rehearsal(view: &dyn RowSource) -> bool {
     if let Some(point) = view.get::<RestorePoint>(()) {
         return point.is_rehearsal;
     }
-    // Below feature level 6, a restore stores no `RestorePoint`. Use its declared purpose, which is kept
-    // until the shop reopens. After that, a copy is recognised by its paused certificate orders.
+    // Below feature level 6, a restore stores no `RestorePoint`, so use the stored `RestorePurpose`.
+    // That row is deleted when the shop reopens. From then on, a rehearsal copy is recognised by having
+    // its TLS certificate orders paused.
     match view.get::<RestorePurpose>(()) {
         Some(purpose) => *purpose == RestorePurpose::Rehearsal,
         None => view.get::<Acme>(()).is_some_and(|acme| acme.is_paused),
@@ -97,7 +100,8 @@ fn audit_since_restore(view: &dyn RowSource) -> Vec<Arc<AuditEntry>> {
     view.rows::<AuditEntry>(hold, usize::MAX)
 }
 
-/// Adds the target of an audit entry to `ids` if the restore acted, and removes it if staff did.
+/// Adds the target of an audit entry to `ids` if the restore made that entry, and removes it from `ids`
+/// if staff did.
 fn follow<Id: FromStr + Ord>(ids: &mut BTreeSet<Id>, entry: &AuditEntry) {
     let Ok(id) = entry.target.parse() else { return };
     if entry.actor == AuditEntry::CLUSTER {

@@ -64,7 +64,8 @@ impl Rule for ReopeningReport {
     }
 }
 
-/// Gives the lease to an attempt, if the shop is on hold and no other attempt is running.
+/// Starts an attempt to reopen the shop and gives it the exclusive lease, if the shop is on hold and no
+/// other attempt is running.
 fn begin(draft: &mut Draft<'_>, attempt: u64) -> Result<Done, Refusal> {
     let restored = draft.get::<Restored>(()).ok_or(OUT_OF_TURN)?;
     if draft.get::<Reopening>(()).is_some_and(|row| row.stage.is_running()) {

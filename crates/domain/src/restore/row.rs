@@ -63,12 +63,13 @@ pub struct RestorePoint {
     /// The end of the lost period: the latest time at which the shop may have changed something before
     /// the restore.
     pub lost_until: Millis,
-    /// If the operator chose to restore an earlier point in time, the time up to which they gave up all
-    /// changes.
+    /// If the operator chose to restore to an earlier point in time: the end of the period whose changes
+    /// they deliberately discarded.
     pub given_up_until: Option<Millis>,
     /// Whether the data is a copy for a rehearsal.
     pub is_rehearsal: bool,
-    /// Lost orders whose payments an operator chose to keep. A later reopening does not refund them.
+    /// The orders that the restore lost, but whose payments an operator chose to keep. A later reopening
+    /// of the shop does not refund them.
     pub accepted: Vec<OrderId>,
 }
 

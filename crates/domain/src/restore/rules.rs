@@ -40,7 +40,7 @@ impl Rule for EffectsHold {
         if stale_since.is_some() {
             draft.delete::<StaleData>(());
         }
-        // A backup may hold the progress of an earlier reopening.
+        // Delete any progress of an earlier reopening that the backup contained.
         if draft.get::<Reopening>(()).is_some() {
             draft.delete::<Reopening>(());
         }
@@ -68,8 +68,8 @@ impl Rule for CredentialsDrop {
             draft.put(Acme { account: None, is_paused: !self.keeps_connections, ..(*row).clone() });
         }
         if let Some(row) = draft.get::<ShopNames>(()) {
-            // Discard the probe results, because they came from the lost hosts and may not hold for
-            // the new ones.
+            // Discard the results of probing the shop's IP addresses, because they describe the old
+            // hosts and may not hold for the new ones.
             draft.put(ShopNames { reached: Vec::new(), fault: None, ..(*row).clone() });
         }
         if self.keeps_connections {

@@ -6,7 +6,7 @@ use crate::order::row::Order;
 use crate::order::tax::{ByRate, Taxed, split};
 use crate::payment::balance::{Balance, TransferStatus};
 
-/// A transaction, and the part of it that is for goods or shipping.
+/// A transaction, with the breakdown by tax rate of the part that is for goods or shipping.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Booking {
     /// The transaction.
@@ -54,8 +54,8 @@ impl Booking {
     /// that move the tax to a new date of payment, or transfers to a new tax country.
     pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
         let others = Transaction::between(before, order, now).into_iter();
-        // Check whether the order was already paid, because a duplicate payment can have the same
-        // timestamp as the one that paid it.
+        // If the order was already paid, a new payment is a duplicate and buys nothing. Its timestamp
+        // cannot show that, because it may equal that of the first payment.
         let was_paid = before.is_some_and(|it| it.paid_at().is_some());
         let booked = |it: Transaction| match it.kind {
             TransactionKind::Payment if was_paid => Self::of(it, None),
@@ -87,8 +87,8 @@ impl Booking {
                 }
             }
         }
-        // Book any remaining change in tax on the transfer, for example when a waived amount
-        // arrives after all.
+        // Book any change in the order's tax that is still unbooked on the bank transfer, for example
+        // when the buyer pays a waived amount after all.
         let booked: Vec<_> = all.iter().chain(&others).map(|it| it.taxed.clone()).collect();
         if let Some(transfer) = all.first_mut() {
             transfer.add(&order.kept_by_rate(), 1);
@@ -139,7 +139,8 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
             TransferStatus::Reversed => of(it.amount.saturating_neg()),
         }
     });
-    // Money that moved on to a reinstating order is subtracted here, and added there.
+    // Money that was carried over to the order that reinstates this one is subtracted from this order,
+    // and added to that one.
     let moved = earlier.carried_over.saturating_sub(balance.carried_over);
     let mut all: Vec<_> = changed.collect();
     if moved != 0 {

@@ -62,7 +62,7 @@ impl Transaction {
     }
 
     /// Returns the payments, refunds, chargebacks and reversals caused by an order's change from
-    /// `before` (`None` if it is new) to `order`. Incoming transfers in its balance are booked
+    /// `before` (`None` if it is new) to `order`. Incoming bank transfers that staff recorded are booked
     /// separately.
     pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
         let known = before.map_or(0, |it| it.payment.captures.len());
@@ -88,8 +88,9 @@ impl Transaction {
         let earlier = before.map_or_default(refunds::listed);
         for refund in refunds::listed(order).iter() {
             let was = earlier.iter().find(|it| it.id == refund.id).map_or(0, booked_amount);
-            // Book the change in this refund, but no more than `rest`. A failed refund that is
-            // still owed leaves `rest` at 0, so neither the failure nor its retry is booked.
+            // Book the change in this refund, but no more than `rest`, the unbooked change in outgoing
+            // money. A failed refund is still owed and does not change that amount, so neither the
+            // failure nor its retry is booked.
             let part = booked_amount(refund).saturating_sub(was).clamp(rest.min(0), rest.max(0));
             if part != 0 {
                 all.push(Self::refund(order, refund, now, part));
@@ -99,7 +100,7 @@ impl Transaction {
         let kind = match rest {
             // The refunds explain the whole change.
             0 => return all,
-            // Money that was booked as gone stays with the shop after all.
+            // Money that was booked as refunded or lost in a dispute stays with the shop after all.
             ..0 => TransactionKind::Reversal,
             // The shop lost a dispute, and the buyer's bank took the money back.
             _ if order.payment.charged_back_in_all()
@@ -160,11 +161,12 @@ impl Transaction {
         for refund in refunds.iter() {
             let has_failed = refund.status == RefundStatus::Failed;
             if has_failed && refund.reason == RefundReason::AtProvider {
-                // The shop never owed this refund, and no money moved.
+                // This refund was made directly at the provider and failed, so the shop never owed it,
+                // and no money moved.
                 continue;
             }
-            // A failed refund is booked once, and stays owed. Of a later refund, only the part above
-            // that owed amount is booked.
+            // A failed refund is booked once, and stays owed. So book only the part of a later refund
+            // that exceeds the amount still owed.
             let owed = to_retry.entry(refund.capture).or_default();
             let part = refund.amount.saturating_sub(*owed).max(0);
             *owed = if has_failed {
@@ -176,7 +178,8 @@ impl Transaction {
                 all.push(Self::refund(order, refund, refund.created_at, part));
             }
         }
-        // What the refunds do not explain was charged back, up to the amount of the lost dispute.
+        // Book any outgoing money that the refunds do not account for as a chargeback, up to the amount
+        // of the lost disputes.
         let counted = all.iter().map(|it| it.amount.min(0)).fold(0, i64::saturating_add);
         let rest =
             outgoing_total(order).saturating_add(counted).min(order.payment.charged_back_in_all());

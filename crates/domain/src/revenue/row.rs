@@ -16,13 +16,13 @@ pub const fn quarter_of(at: Millis) -> Millis {
 /// The revenue of one quarter of an hour in which money moved.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Revenue {
-    /// When it began.
+    /// The start of the quarter of an hour.
     pub from: Millis,
-    /// The sums per currency, with sandbox payments (`true`) kept separate.
+    /// The sums for each currency. The flag is `true` for sandbox payments, which are summed separately.
     pub sums: Vec<(Currency, bool, Sums)>,
 }
 
-/// Amounts in minor units.
+/// The number of paid orders, and the money received and refunded in minor units.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Sums {
     /// Orders that were paid.

@@ -27,7 +27,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     let now = draft.now();
     for (before, order) in moved {
         let Sums { orders, paid, refunded } = difference(before, order);
-        // A transfer whose date is corrected changes none of these sums, but moves to another day.
+        // Do not skip an order with bank transfers even if its sums are unchanged: correcting a
+        // transfer's date moves its money to another day.
         let is_unchanged =
             (orders, paid, refunded) == (0, 0, 0) && order.payment.extra.balance.is_none();
         if is_unchanged || !draft.has(Feature::Revenue) {

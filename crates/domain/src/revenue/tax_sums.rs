@@ -11,9 +11,10 @@ use crate::kernel::version::Versioned;
 /// The sums by country and tax rate for one quarter of an hour in which money moved.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct TaxSums {
-    /// When it began.
+    /// The start of the quarter of an hour.
     pub from: Millis,
-    /// The first log entry whose transactions it includes. Earlier ones were recorded below level 5.
+    /// The first log entry whose transactions these sums include. Earlier transactions were recorded
+    /// below feature level 5.
     pub since: Revision,
     /// One entry for each group that had a transaction.
     pub lines: Vec<TaxLine>,

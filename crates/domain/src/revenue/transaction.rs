@@ -17,7 +17,7 @@ pub struct Transaction {
     pub position: u16,
     /// When the money came, or its refund was granted.
     pub at: Millis,
-    /// What moved.
+    /// The kind of transaction, such as a payment or a refund.
     pub kind: TransactionKind,
     /// The order.
     pub order: OrderId,
@@ -49,10 +49,11 @@ pub enum TransactionKind {
     Refund,
     /// A dispute was lost.
     Chargeback,
-    /// Money that was counted as gone stays with the shop after all.
+    /// Money that was booked as refunded or lost in a dispute stays with the shop after all.
     Reversal,
-    /// A transfer was reversed, or moved to a reinstated order or to another tax country, or the order's tax
-    /// moved to the day on which it counts as paid. From level 5 on.
+    /// A correction of earlier transactions, from feature level 5 on. Either a bank transfer was
+    /// reversed, or moved to a reinstated order or another tax country, or an order's tax moved to the
+    /// day on which it counts as paid.
     Correction,
 }
 

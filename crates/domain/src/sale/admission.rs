@@ -18,7 +18,7 @@ pub struct Admission {
     pub draw: Option<Box<DrawPlan>>,
     /// The most waitlist entries that become orders in one second, over all variants.
     pub per_second: Option<u32>,
-    /// What counts as one person; `None` uses the shop's setting.
+    /// What counts as one person for the purchase limit; `None` uses the shop's setting.
     pub limit_by: Option<LimitBy>,
     /// Whether orders and entries need an access code.
     pub needs_code: bool,
@@ -31,7 +31,8 @@ pub struct AdmissionChanges {
     pub draw: Option<Option<Box<DrawPlan>>>,
     /// The new limit on admissions per second. `Some(None)` removes it.
     pub per_second: Option<Option<u32>>,
-    /// What counts as one person. A change applies only to later orders and waitlist entries.
+    /// What counts as one person for the purchase limit. A change applies only to later orders and
+    /// waitlist entries.
     pub limit_by: Option<Option<LimitBy>>,
     /// Whether an access code is required. A change applies only to later orders and waitlist entries.
     pub needs_code: Option<bool>,

@@ -1,5 +1,5 @@
-//! The safe defaults for a new sale, and the warnings about one. The console and the command line share
-//! both. The API keeps its own defaults, and returns the warnings.
+//! The safe defaults for a new sale, and the warnings about its settings. The console and the command
+//! line use both. The API has its own defaults, but returns the same warnings.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
@@ -19,7 +19,7 @@ const HOUR_SECONDS: i64 = 3_600;
 const DRAW_PAY_WITHIN_SECONDS: i64 = 12 * HOUR_SECONDS;
 /// The time to pay that is proposed to a shop that takes bank transfers. It covers a long weekend.
 pub const TRANSFER_PAY_WITHIN_SECONDS: i64 = 5 * 24 * HOUR_SECONDS;
-/// The most open sales of one product that are compared with a sale.
+/// The most open sales of a product that are read to check whether any overlaps with a given sale.
 const OTHER_SALES_MAX: usize = 20;
 
 /// The terms that a new sale should get unless its seller chooses others.
@@ -32,7 +32,8 @@ pub struct SafeDefaults {
 }
 
 impl SafeDefaults {
-    /// Returns the defaults for a sale with or without a draw, in a shop with this time to pay.
+    /// Returns the defaults for a sale with or without a draw. `shop_seconds` is the shop's setting for
+    /// the time to pay.
     pub fn of(is_draw: bool, shop_seconds: i64) -> Self {
         let pay_within_seconds =
             if is_draw { Some(DRAW_PAY_WITHIN_SECONDS.max(shop_seconds)) } else { None };

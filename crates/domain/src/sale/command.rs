@@ -28,11 +28,11 @@ pub struct SaleCreate {
     pub price: Option<Money>,
     /// When it opens.
     pub opens_at: Millis,
-    /// Later than `opens_at`.
+    /// When the sale closes. It must be later than `opens_at`.
     pub closes_at: Option<Millis>,
-    /// 1..=100.
+    /// The most units that one customer may buy, 1..=100.
     pub per_customer_limit: u32,
-    /// 1 min..=14 days.
+    /// How long an order may stay unpaid, 1 min..=14 days; `None` uses the shop's setting.
     pub pay_within_ms: Option<i64>,
     /// What the public sees of the stock.
     pub disclosure: Disclosure,
@@ -85,7 +85,7 @@ pub struct SaleUpdate {
     pub opens_at: Option<Millis>,
     /// New closing, later than now; `Some(None)`: until closed by staff.
     pub closes_at: Option<Option<Millis>>,
-    /// New limit. Lowering it takes no units away.
+    /// The new purchase limit per customer. Lowering it takes no units away from anybody.
     pub per_customer_limit: Option<u32>,
     /// New time to pay; `Some(None)` uses the shop's setting.
     pub pay_within_ms: Option<Option<i64>>,
@@ -121,7 +121,7 @@ optional_fields! {
 pub enum Allotment {
     /// From the product's available stock to the sale.
     UpFromGeneral,
-    /// New units, through the product's ledger, to the sale.
+    /// Newly added units, which are recorded in the product's ledger and then moved to the sale.
     UpFromNew,
     /// From the sale's available units back to the product.
     Down,

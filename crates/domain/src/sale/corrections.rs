@@ -126,7 +126,8 @@ impl SaleCallOff {
     }
 }
 
-/// Closes a sale, if it is not closed, and starts the mailing that undoes its orders.
+/// Cancels a sale: closes it if needed, and starts the background pass (a mailing) that undoes its
+/// orders.
 impl Rule for SaleCallOff {
     const SINCE: Level = Feature::Mailings.level();
 

@@ -14,12 +14,12 @@ use crate::seeded::values as seeded;
 /// How much of a sale's stock the public sees.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub enum Disclosure {
-    /// The exact numbers of units.
+    /// Buyers see the exact numbers of units.
     #[default]
     Exact,
-    /// Only a rough level of stock: none, low or plenty.
+    /// Buyers see only a rough level of stock: none, low or plenty.
     Bucketed,
-    /// No numbers, only the sale's phase, such as open or sold out.
+    /// Buyers see no numbers, only the sale's phase, such as open or sold out.
     Hidden,
 }
 
@@ -50,9 +50,10 @@ pub struct Sale {
     pub product: ProductId,
     /// 1..=100 characters.
     pub title: String,
-    /// First instant at which it can be bought.
+    /// The first instant at which buyers can order from the sale.
     pub opens_at: Millis,
-    /// First instant at which it can no longer be bought; `None`: until closed by staff.
+    /// The first instant at which buyers can no longer order from the sale; `None` keeps it open until
+    /// staff close it.
     pub closes_at: Option<Millis>,
     /// Units one customer may hold or own, 1..=100.
     pub per_customer_limit: u32,
@@ -69,7 +70,7 @@ pub struct Sale {
     /// Whether the sale has closed for good. Its leftover units went back to the product's general
     /// stock.
     pub closed: bool,
-    /// Whether `sale.opened` was published.
+    /// Whether the event `sale.opened` was published.
     pub opened: bool,
     /// When its next timer is due: to open it, close it, or serve its waitlist.
     pub due_at: Option<Millis>,
@@ -90,7 +91,8 @@ optional_fields! {
         pub admission: Admission,
         /// Until it opens, its price follows its product's. From level 3 on.
         pub follows_product: bool,
-        /// The openings that were postponed after somebody had entered its draw, oldest first.
+        /// The sale's earlier opening times, oldest first. Only those are listed that were postponed
+        /// after somebody had entered the draw.
         pub earlier_openings: Vec<Millis>,
         /// When staff called it off.
         pub called_off_at: Option<Millis>,
@@ -104,8 +106,8 @@ optional_fields! {
         pub units_to_take: u64,
         /// For a draft: the new units that were added for it. They are removed if it is never published.
         pub units_added: u64,
-        /// The warnings about it when it was created. They are stored so that a replay of the request
-        /// has the same response.
+        /// The warnings about the sale at its creation. They are stored so that a retry of that request
+        /// gets the same response.
         pub first_warnings: Vec<Warning>,
         /// Where and when its buyers get an item that is not shipped, in place of the shop's
         /// instructions. From level 7 on.
@@ -132,8 +134,9 @@ pub enum Warning {
     DrawWithoutEntries,
     /// Its own first day of shipping was already past when it was created.
     ShipsFromPast,
-    /// It has no first day of shipping of its own, although its product's last sale is a pre-order that has
-    /// not begun to ship. It is given only when the sale is created, from level 7 on.
+    /// The sale has no first day of shipping, although its product's previous sale is a pre-order that
+    /// has not begun to ship. This warning is given only when the sale is created, from feature level 7
+    /// on.
     LastSalePreOrder,
 }
 
@@ -166,7 +169,8 @@ impl Sale {
         !self.extra.variants.is_empty()
     }
 
-    /// Returns the whole sale, to which the limit per customer applies: its parent, or else itself.
+    /// Returns the id of the sale that the per-customer limit applies to: the parent sale if there is
+    /// one, and otherwise this sale.
     pub fn whole(&self) -> SaleId {
         seeded::parent_sale(self.extra.parent).unwrap_or(self.id)
     }
@@ -222,7 +226,7 @@ indexes! {
     /// All sales but those of variants, by the log entry that created them.
     SalesByTicket(1020, "sales_by_ticket", IndexKind::Appended { term_bytes: 0 }):
         (Revision, SaleId);
-    /// Sales that are closed, and those that are not.
+    /// All sales, by whether they are closed.
     SalesByClosed(1021, "sales_by_closed", IndexKind::Stored): (bool, Revision, SaleId);
     /// Sales of a product, closed or not.
     SalesByProduct(1022, "sales_by_product", IndexKind::Stored):

@@ -77,7 +77,7 @@ impl SaleCreate {
         })
     }
 
-    /// Returns the price that the command gives to this variant alone.
+    /// Returns the separate price that the command sets for this variant, if any.
     pub(super) fn own_price(&self, variant: ProductId) -> Option<Money> {
         self.extra.variant_prices.iter().find(|it| it.0 == variant).map(|it| it.1)
     }
@@ -378,7 +378,8 @@ fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> 
 
 /// Moves units between a sale and its product's general stock, or brings new ones in.
 fn allot(draft: &mut Draft<'_>, command: &SaleAllot) -> Result<Done, Refusal> {
-    // Stored refusals use the command's field names, not the request's.
+    // A refusal may be stored for retries, so name the fields as the command does, not as the API
+    // request does.
     command.check_as("/quantity", "/note").refuse()?;
     let sale = load(draft, command.id)?;
     if sale.is_parent() {
@@ -552,8 +553,8 @@ fn load(draft: &mut Draft<'_>, id: SaleId) -> Result<Sale, Refusal> {
     draft.get::<Sale>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Sale))
 }
 
-/// Stores the sale of a further variant without any units, and adds it to its parent. The parent may be closed,
-/// and keeps its timer.
+/// Stores the sale of an additional variant, with no units, and adds it to its parent sale. The parent
+/// may already be closed, and its timer is not changed.
 pub(crate) fn add_empty_variant(draft: &mut Draft<'_>, mut own: Sale) {
     let Some(parent) = draft.get::<Sale>(own.whole()) else { return };
     let mut parent = Arc::unwrap_or_clone(parent);

@@ -46,8 +46,9 @@ pub(super) fn stock(draft: &mut Draft<'_>, sale: &mut Sale, units: u64) {
     allot(draft, sale, units.saturating_sub(sale.extra.units_to_take));
 }
 
-/// Moves into a published sale the units that it left in general stock while it was a draft, as far as
-/// they are still available. Does nothing for a draft. The caller stores the sale.
+/// Moves the units that were planned for a draft sale from general stock into the sale, once it is
+/// published. Takes fewer if not all are still available. Does nothing while the sale is a draft. The
+/// caller stores the sale.
 pub(super) fn take_rest(draft: &mut Draft<'_>, sale: &mut Sale) {
     if sale.extra.is_draft {
         return;

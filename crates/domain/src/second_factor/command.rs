@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 /// `POST /v1/me/second-factor`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactorBegin {
-    /// The actor.
+    /// The user who sends the command.
     pub user: UserId,
     /// The version of the password that was verified.
     pub password_version: u32,
@@ -23,9 +23,9 @@ pub struct SecondFactorBegin {
 /// `POST /v1/me/second-factor/confirm`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactorConfirm {
-    /// The actor.
+    /// The user who sends the command.
     pub user: UserId,
-    /// The app's first code.
+    /// The result of checking the first code from the authenticator app.
     pub code: CheckedCode,
     /// The MACs of the first recovery codes.
     pub recovery_codes: Vec<[u8; 32]>,
@@ -36,20 +36,20 @@ pub struct SecondFactorConfirm {
 /// `POST /v1/me/second-factor/recovery-codes`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactorRenew {
-    /// The actor.
+    /// The user who sends the command.
     pub user: UserId,
     /// The version of the password that was verified.
     pub password_version: u32,
     /// The result of checking the code that the user typed.
     pub code: CheckedCode,
-    /// The MACs of the codes that replace all others.
+    /// The MACs of the new recovery codes, which replace all earlier ones.
     pub recovery_codes: Vec<[u8; 32]>,
 }
 
 /// `POST /v1/me/second-factor/removals`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactorRemove {
-    /// The actor.
+    /// The user who sends the command.
     pub user: UserId,
     /// The version of the password that was verified.
     pub password_version: u32,

@@ -1,7 +1,7 @@
-//! The setting that makes a second factor mandatory.
+//! The setting that makes a second factor mandatory for staff.
 //!
-//! It applies to logins made after it was switched on. A login made without a code has only the
-//! customer role until its user sets up a second factor in that session.
+//! It applies to logins made after it was switched on. A login made without a second-factor code has
+//! only the customer role, until its user sets up a second factor in that session.
 
 use crate::permission::is_staff;
 use crate::session::row::{Session, SessionKind};

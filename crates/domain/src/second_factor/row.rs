@@ -10,7 +10,7 @@ pub const RECOVERY_CODES: usize = 10;
 /// How long the user has to confirm a new second factor with its first code: enough to install an app.
 const SETUP_MS: i64 = 30 * 60 * 1000;
 
-/// What codes are checked against.
+/// The secret and the recovery codes that a typed second-factor code is checked against.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Credentials {
     /// The secret shared with the app, sealed under the user's data key.
@@ -38,13 +38,14 @@ pub enum CheckedCode {
 /// A second factor, confirmed or still being set up.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactor {
-    /// What codes are checked against.
+    /// The secret and the recovery codes that a typed code is checked against.
     pub credentials: Credentials,
     /// The log entry that stored the secret.
     pub begun: Stamp,
-    /// Whether the app has given a right code. Until then, logins do not ask for one.
+    /// Whether the user has entered a correct code from the authenticator app. Until then, logins do not
+    /// ask for a code.
     pub is_confirmed: bool,
-    /// The time step of the last accepted code. Only later ones count.
+    /// The TOTP time step of the last accepted code. Only codes of later steps are accepted.
     pub last_step: u64,
     /// Wrong codes since the last right one.
     pub failures: u32,

@@ -27,7 +27,8 @@ pub(crate) fn after_reset(user: &User, next: User) -> User {
     if armed(Bug::ResetKeepsEpoch) { user.clone() } else { next }
 }
 
-/// Calls `close_sessions` unless [`Bug::ResetKeepsEpoch`] is armed, since that would hide the bug.
+/// Calls `close_sessions` unless the deliberate bug [`Bug::ResetKeepsEpoch`] is armed, because closing
+/// the sessions would hide that bug.
 pub(crate) fn at_reset(close_sessions: impl FnOnce()) {
     if !armed(Bug::ResetKeepsEpoch) {
         close_sessions();

@@ -35,8 +35,8 @@ pub(crate) fn to_freeze(draft: &mut Draft<'_>, mut draw: Draw) -> Draw {
     Draw { entries: last, ..draw }
 }
 
-/// If [`Bug::DrawTakesLateEntry`] is armed, adds an entry to a frozen draw, resets the cursor, and
-/// returns the entry's lot. Otherwise returns `None`.
+/// If the deliberate bug [`Bug::DrawTakesLateEntry`] is armed, adds an entry to a draw whose list is
+/// already frozen, restarts the draw, and returns the entry's `Lot`. Otherwise returns `None`.
 pub(crate) fn late_lot(
     draft: &mut Draft<'_>,
     sale: SaleId,

@@ -107,8 +107,8 @@ pub(crate) fn timer_start(entered_at: Millis, order: &Order) -> Millis {
     if armed(Bug::TimerFromCreation) { order.ticket.now } else { entered_at }
 }
 
-/// Returns whether the seeded bug [`Bug::CallOffSkipsShippedOrders`] is armed, which makes a
-/// call-off go by the order's status instead of its lines.
+/// Returns whether the deliberate bug [`Bug::CallOffSkipsShippedOrders`] is armed. Canceling a sale then
+/// checks each order's status instead of its lines, and so skips partly shipped orders.
 pub(crate) fn skips_shipped_orders() -> bool {
     armed(Bug::CallOffSkipsShippedOrders)
 }

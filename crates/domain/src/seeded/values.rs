@@ -13,8 +13,8 @@ pub(crate) fn available(units: u64) -> u64 {
     if armed(Bug::OversellOffByOne) { units.saturating_add(1) } else { units }
 }
 
-/// Returns a bucket's remaining `units` unchanged. If [`Bug::OversellOffByOne`] is armed, an
-/// underflow (`None`) becomes 0.
+/// Returns `units`, the balance that is left after a stock movement, unchanged. If the deliberate bug
+/// [`Bug::OversellOffByOne`] is armed, an underflow (`None`) becomes 0.
 pub(crate) fn left(units: Option<u64>) -> Option<u64> {
     if units.is_none() && armed(Bug::OversellOffByOne) { Some(0) } else { units }
 }

@@ -28,7 +28,7 @@ const ISSUED_MAX: usize = 100;
 pub enum SessionKind {
     /// With a password or a sign-in code; renewed by its refresh token.
     Login,
-    /// Issued to a shop's server, for a single access token.
+    /// Issued to the seller's own server for one of its customers, for a single access token.
     Issued,
 }
 
@@ -56,7 +56,7 @@ pub struct Session {
     pub epoch: u32,
     /// The number of the key that its refresh tokens are made with.
     pub refresh_key: u32,
-    /// How often it was renewed; the refresh token names it.
+    /// How many times the session was renewed. The refresh token contains this number.
     pub generation: u32,
     /// When it was renewed last.
     pub rotated_at: Millis,

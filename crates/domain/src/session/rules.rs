@@ -78,8 +78,9 @@ impl Rule for SessionIssue {
     }
 }
 
-/// Resolves the actor: a session becomes its user with their current role, capped at the role of
-/// the command, and an API key gets what it may do now. Blocked users are refused.
+/// Resolves a command's actor to its current permissions. A session becomes its user with their current
+/// role, but no higher than the role in the command. An API key is likewise limited to its current role
+/// and scopes. Blocked users are refused.
 pub(crate) fn resolve(draft: &mut Draft<'_>, actor: Actor) -> Result<Actor, Refusal> {
     match actor {
         Actor::Node | Actor::Anyone => Ok(actor),
@@ -177,9 +178,9 @@ pub(crate) fn log_in(
     })
 }
 
-/// Renews a session. The previous token yields the same successor for a grace period, because two
-/// tabs may renew at once, and a response may be lost. Any other old token must have been copied,
-/// so the session is closed.
+/// Renews a session by rotating its refresh token. For a grace period, the previous token yields the
+/// same new token, because two tabs may renew at once, and a response may be lost. Any other old token
+/// must have been stolen, so the session is closed.
 fn rotate(draft: &mut Draft<'_>, command: SessionRotate) -> Result<Done, Refusal> {
     let now = draft.now();
     let session = draft.get::<Session>(command.id).filter(|it| it.kind == SessionKind::Login);

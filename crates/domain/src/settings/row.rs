@@ -16,9 +16,9 @@ pub(super) const MINUTE: i64 = 60 * SECOND;
 pub(super) const HOUR: i64 = 60 * MINUTE;
 pub(super) const DAY: i64 = 24 * HOUR;
 
-/// The one settings row. Durations are in milliseconds. A changed value applies to statuses entered
-/// later, and stored due times are kept. From level 2 on, a timer that is switched off stops at
-/// once.
+/// The single settings row. Durations are in milliseconds. A changed duration applies to an order from
+/// its next change of status, so running timers keep their due times. From feature level 2 on, a timer
+/// that is switched off stops at once.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Settings {
     /// How long an order may stay unpaid: 1 min..=14 days.
@@ -68,7 +68,8 @@ pub struct Settings {
     /// The revision at which `require_second_factor` was last switched. Logins from before it keep their
     /// roles. The update rule sets this, and ignores the value in the command.
     pub second_factor_since: Revision,
-    /// What counts as one person in sales without their own `limit_by`. From level 2 on.
+    /// What counts as one person for the purchase limit, in sales without their own `limit_by`. From
+    /// feature level 2 on.
     pub limit_by: LimitBy,
     /// Version and stamps; version 0 while nobody changed the defaults.
     pub row: RowStamp,
@@ -166,10 +167,10 @@ optional_fields! {
         /// are sold.
         #[since(Mailings)]
         pub line_mails: bool,
-        /// Whether customers can sign in with a code.
+        /// Whether customers can sign in with a code that is mailed to them.
         #[since(CodeLogin)]
         pub code_login: bool,
-        /// Whether staff see the customers of orders without giving a reason.
+        /// Whether staff can see who placed an order without giving a reason.
         #[since(OrderListReveals)]
         pub show_customers: bool,
         /// Whether new orders are paid in the seller's other shop.
@@ -178,14 +179,15 @@ optional_fields! {
         /// Whether the seller's other shop, which handles checkout, may add tax to the totals of orders.
         #[since(OtherShop)]
         pub adds_external_tax: bool,
-        /// How many mails a buyer's own acts may cause in a day; `None` for [`BUYER_MAILS_DEFAULT`].
+        /// The most mails per day that a buyer's own actions may trigger; `None` for
+        /// [`BUYER_MAILS_DEFAULT`].
         #[since(MailCap)]
         pub buyer_mails_per_day: Option<u32>,
         /// How long an order keeps its units after its buyer has chosen a bank transfer in the seller's
         /// other shop. With `None`, it gets no extra time.
         #[since(ComparedStates)]
         pub external_transfer_ms: Option<i64>,
-        /// Whether admins have turned the daily mail off.
+        /// Whether admins have turned off the daily mail that tells them what needs their attention.
         #[since(DailyMail)]
         pub is_daily_mail_off: bool,
         /// How long a reservation from the storefront lasts unless its buyer commits to it; `None` for

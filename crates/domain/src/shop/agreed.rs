@@ -19,8 +19,9 @@ pub struct Agreed {
 }
 
 impl Agreed {
-    /// Returns the texts that applied at `revision`. A returns policy or a delivery time that was
-    /// replaced below feature level 6 is lost, so the next known version stands in for it.
+    /// Returns the legal texts and the delivery time that applied at `revision`. Below feature level 6,
+    /// a replaced returns policy or delivery time was not kept, so the next known version is returned in
+    /// its place.
     pub fn at(view: &dyn RowSource, revision: Revision) -> Self {
         let shop = view.shop();
         let former = view.rows::<FormerPromises>(revision, 1).pop();

@@ -17,7 +17,7 @@ pub struct ShopUpdate {
 
 impl Versioned for ShopUpdate {}
 
-/// The leader stores the offsets of the shop's time zone.
+/// Stores the UTC offsets of the shop's time zone. Proposed by the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ZoneOffsetsSet(pub ZoneOffsets);
 

@@ -53,9 +53,9 @@ optional_fields! {
         pub country: Option<CountryCode>,
         /// Its logo.
         pub logo: Option<ImageId>,
-        /// Red, green and blue.
+        /// The shop's accent colour, as red, green and blue.
         pub accent_color: Option<[u8; 3]>,
-        /// Who sells.
+        /// The seller's legal and contact details.
         pub seller: Seller,
         /// Its legal pages.
         pub pages: Pages,
@@ -73,7 +73,8 @@ optional_fields! {
         /// How to pay by bank transfer.
         #[since(ProfileTexts)]
         pub payment_instructions: Option<String>,
-        /// Whether buyers have the function to withdraw from the contract.
+        /// Whether the shop offers buyers an online function for their legal withdrawal from the
+        /// contract.
         #[since(Withdrawals)]
         pub withdrawal: bool,
         /// The shop's language tags, with its main language first. No rule reads this field.
@@ -99,11 +100,11 @@ optional_fields! {
     pub struct Look {
         /// Light or dark; without one, the reader's system decides.
         pub color_scheme: Option<String>,
-        /// Red, green and blue.
+        /// The background colour of the pages, as red, green and blue.
         pub background_color: Option<[u8; 3]>,
         /// The kind of typeface.
         pub typeface: Option<String>,
-        /// The shape of buttons, fields and pictures.
+        /// The shape of the corners of buttons, fields and pictures.
         pub corners: Option<String>,
         /// A picture for the start page.
         pub cover: Option<ImageId>,
@@ -115,15 +116,16 @@ optional_fields! {
 }
 
 optional_fields! {
-    /// The business behind the shop, as an imprint names it.
+    /// The legal and contact details of the business behind the shop, as its legal notice (imprint)
+    /// shows them.
     pub struct Seller {
         /// The name of the company or person.
         pub legal_name: Option<String>,
         /// The postal address; may have several lines.
         pub address: Option<String>,
-        /// Where buyers write to.
+        /// The e-mail address at which buyers can contact the seller.
         pub email: Option<String>,
-        /// Where buyers call.
+        /// The phone number at which buyers can contact the seller.
         pub phone: Option<String>,
         /// Company register and tax numbers; may have several lines.
         pub registration: Option<String>,
@@ -145,7 +147,7 @@ optional_fields! {
 /// What a parcel to some countries costs.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ShippingRule {
-    /// The countries; `None` stands for all that no rule names.
+    /// The countries that the rule applies to. `None` stands for every country that no rule names.
     pub countries: Vec<Option<CountryCode>>,
     /// The fee for one order.
     pub fee: Money,

@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 pub struct NameChange {
     /// What to do. `Use` adds the name if it is missing.
     pub kind: ChangeKind,
-    /// In lower case, and in ASCII.
+    /// The domain name, in lower-case ASCII.
     pub name: String,
     /// For `Use`: the `url` that the shop's profile gets if it has none.
     pub default_url: Option<String>,
@@ -24,7 +24,7 @@ pub enum NameReport {
     /// Creates the list of domain names, unless it exists, and moves the shop's existing certificate
     /// into it.
     Created {
-        /// The name in the leader's settings.
+        /// The domain name from the leader's configuration.
         name: String,
         /// Whether the `www.` form of `name` points to the same hosts, and should be listed too.
         has_www: bool,
@@ -36,7 +36,7 @@ pub enum NameReport {
         /// The step that the certificate order has reached.
         step: OrderStep,
     },
-    /// These addresses have answered a probe for the first time.
+    /// These IP addresses of the shop's domain names have answered a node's probe for the first time.
     Reached {
         /// The id of the node that sent the probe.
         node: u64,

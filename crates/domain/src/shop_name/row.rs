@@ -14,9 +14,9 @@ pub const NAMES_MAX: usize = 10;
 /// certificates.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ShopNames {
-    /// Never empty. The first is the shop's address.
+    /// The domain names; never empty. The first is the shop's main domain.
     pub all: Vec<ListedName>,
-    /// The addresses that have answered a probe, the oldest first.
+    /// The IP addresses of the domain names that have answered a node's probe, oldest first.
     pub reached: Vec<ReachedAddress>,
     /// The current problem, if any, with the IP addresses that the shop's domain names point to.
     pub fault: Option<NameFault>,
@@ -27,7 +27,7 @@ pub struct ShopNames {
 /// One name, with its certificate and the state of its renewal.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ListedName {
-    /// In lower case, and in ASCII.
+    /// The domain name, in lower-case ASCII.
     pub name: String,
     /// Its newest certificate.
     pub certificate: Option<AcmeCertificate>,
@@ -38,8 +38,8 @@ pub struct ListedName {
     /// How many of the failed certificate orders may count against the certificate authority's rate
     /// limits.
     pub refusals: u32,
-    /// The number of certificate orders that were begun since the last reported result. The leader may
-    /// have died during each.
+    /// The number of certificate orders that were begun since the last reported result. Such an order
+    /// has no result if the leader died during it.
     pub unfinished: u32,
     /// Why the last certificate order failed, or what the next one waits for.
     pub problem: Option<String>,
@@ -76,7 +76,7 @@ pub struct NameFault {
 pub enum ChangeKind {
     /// Appends the name.
     Add,
-    /// Makes the name the shop's address, by moving it to the front.
+    /// Makes the name the shop's main domain, by moving it to the front of the list.
     Use,
     /// Removes the name.
     Remove,
@@ -89,7 +89,7 @@ pub struct RecordedChange {
     pub number: u64,
     /// What was done.
     pub kind: ChangeKind,
-    /// The name that was added, made the address, or removed.
+    /// The domain name that was added, made the main domain, or removed.
     pub name: String,
 }
 
@@ -124,8 +124,8 @@ impl ShopNames {
         let Some(other) = acme.certificate.as_ref().filter(|it| it.name != configured) else {
             return Self { all: vec![first], ..Self::default() };
         };
-        // The stored due time is the renewal time of the old name's certificate, so the new name is due
-        // at once. If the new name was already tried, keep the stored time.
+        // The stored time of the next certificate order is the renewal time of the old name's
+        // certificate. So the new name is due at once, unless an order for it was already tried.
         let is_untried = acme.failures == 0 && acme.unfinished == 0;
         let first = ListedName {
             next_at: if is_untried { Millis::default() } else { first.next_at },

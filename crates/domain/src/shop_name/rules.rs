@@ -24,7 +24,7 @@ const NAME_CHARS_MAX: usize = 253;
 const ADDRESS_CHARS_MAX: usize = 45;
 /// The most records of IP addresses that have answered a probe. Beyond this, the oldest is dropped.
 const REACHED_MAX: usize = 512;
-/// How many changes are kept for the mails about them.
+/// How many changes of the domain name list are kept, for the mails that tell admins about them.
 const CHANGES_MAX: usize = 32;
 
 impl Rule for NameChange {
@@ -85,10 +85,12 @@ impl Rule for NameChange {
 }
 
 impl NameChange {
-    /// Returns the `url` that the shop's profile needs after this change, so that links in mails lead to
-    /// the main domain name. Returns `None` if the URL stays, as when it points to another front end. It
-    /// changes only if a name becomes the main one, or the URL's own host is removed. A profile without
-    /// a URL gets `default_url` when a name becomes the main one.
+    /// Returns the new `url` for the shop's profile after this change, so that links in mails lead to
+    /// the main domain. Returns `None` if the URL stays as it is, as when it points to another front
+    /// end.
+    ///
+    /// The URL changes only if a name becomes the main domain, or the URL's own host is removed. A
+    /// profile without a URL gets `default_url` when a name becomes the main domain.
     fn profile_url(
         &self,
         current: Option<&str>,
@@ -127,7 +129,7 @@ impl Rule for NameReport {
             Self::Created { name, has_www } => return create(draft, name, *has_www),
             Self::Order { name, step } => {
                 let mut row = stored(draft)?;
-                // The name may have been removed while its order was under way.
+                // The domain name may have been removed while its certificate order was under way.
                 let entry = row.all.iter_mut().find(|it| it.name == *name);
                 schedule::record(entry.ok_or_else(no_such_name)?, step, draft.now())?;
                 row

@@ -8,8 +8,8 @@ use crate::kernel::value::Millis;
 use crate::outcome::Refusal;
 
 const MINUTE_MS: i64 = 60_000;
-/// The minutes to wait after each failure in a row. That makes four orders in the first hour, and
-/// Let's Encrypt allows five failed validations an hour.
+/// The minutes to wait after each consecutive failed certificate order. They allow four orders in the
+/// first hour, which is below Let's Encrypt's limit of five failed validations an hour.
 const RETRY_MINUTES: [i64; 6] = [1, 10, 30, 60, 120, 240];
 /// The wait between attempts once `RETRY_MINUTES` is exhausted.
 const WAIT_MAX_MS: i64 = 360 * MINUTE_MS;

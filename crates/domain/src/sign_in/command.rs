@@ -31,7 +31,7 @@ impl SignInCode {
 /// `POST /v1/auth/sign-in-codes`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SignInRequest {
-    /// Which address.
+    /// The keyed hash of the e-mail address.
     pub email: EmailIndex,
     /// The new code.
     pub code: SignInCode,
@@ -47,7 +47,7 @@ pub struct SignInRequest {
 optional_fields! {
     /// The optional fields of a [`SignInRequest`] and a [`SignIn`].
     pub struct SignInExtra {
-        /// This address has signed in on the device before.
+        /// Whether a user with this e-mail address has signed in on the device before.
         #[since(DeviceCodes)]
         pub is_known_device: bool,
     }

@@ -141,8 +141,8 @@ fn is_on(draft: &mut Draft<'_>) -> bool {
 }
 
 impl SignInCode {
-    /// Prepares this sign-in code for verification against `address`. Its rate limit is that of the
-    /// mailbox.
+    /// Prepares this sign-in code for verification against the e-mail `address`. Attempts are counted
+    /// per mailbox, that is, across all spellings of the address.
     pub fn typed_for(self, address: EmailIndex) -> TypedCode {
         let mailbox = Self::row_index(self.mailbox);
         TypedCode::counted_under(CodePurpose::SignIn, mailbox, address, self.mac)

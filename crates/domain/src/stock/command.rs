@@ -8,13 +8,13 @@ use crate::kernel::version::Versioned;
 /// How units are corrected.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Adjustment {
-    /// outside -> available
+    /// Adds units to the available stock.
     In,
-    /// available -> outside
+    /// Removes available units from the stock.
     Out,
-    /// available -> scrapped
+    /// Writes off available units as scrapped.
     Scrap,
-    /// scrapped -> available
+    /// Makes scrapped units available again.
     Unscrap,
 }
 

@@ -9,7 +9,7 @@ use crate::kernel::value::RowStamp;
 use crate::kernel::version::Versioned;
 use crate::seeded::values as seeded;
 
-/// The place units are counted: a product's general stock, or a sale's allotment.
+/// Identifies a pool of stock: a product's general stock, or the units allotted to a sale.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum PoolId {
     /// General stock of a product.
@@ -78,7 +78,7 @@ impl Balances {
 pub struct Pool {
     /// Which pool.
     pub id: PoolId,
-    /// Where its units stand.
+    /// How many of its units are available, held, sold and scrapped.
     pub balances: Balances,
     /// Entries on its waitlist.
     pub waiting: u32,
@@ -173,9 +173,9 @@ impl Reason {
 /// Units going from one state of a pool to another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Movement {
-    /// The state that shrinks.
+    /// The state that the units leave.
     pub from: UnitState,
-    /// The state that grows.
+    /// The state that the units enter.
     pub to: UnitState,
     /// Units, at least 1.
     pub quantity: u64,
@@ -199,7 +199,7 @@ pub struct Usage {
     pub row: RowStamp,
 }
 
-/// A byte for the kind, then the id.
+/// Encodes a pool id in a key as one byte for its kind (product or sale), followed by the id.
 impl KeyPart for PoolId {
     const WIDTH: usize = 17;
 

@@ -1,4 +1,5 @@
-//! How far log time is ahead of the clocks; no row while it was never moved.
+//! The row that stores how far log time is ahead of the nodes' clocks. It does not exist until the test
+//! clock is first advanced.
 
 use serde::{Deserialize, Serialize};
 

@@ -9,7 +9,8 @@ use crate::kernel::version::Versioned;
 /// `POST /v1/auth/login` and `/v1/me/password`, after the password was wrong.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LoginFail {
-    /// The address it was tried for, with an account or without.
+    /// The keyed hash of the e-mail address that the login was tried for, whether or not it has an
+    /// account.
     pub email: EmailIndex,
     /// Where the password was typed.
     pub device: Device,

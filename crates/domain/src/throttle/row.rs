@@ -16,9 +16,9 @@ pub enum Device {
     Known,
 }
 
-/// The number of rows for each kind of device. It is fixed so that invented addresses cannot fill
-/// the disk. Addresses that share a slot are throttled together, which is rare and delays their
-/// owners by minutes.
+/// The number of rows that count failed logins, for each kind of device. It is fixed so that invented
+/// e-mail addresses cannot fill the disk. Addresses that share a row are throttled together, which is
+/// rare and delays their owners by minutes.
 pub const SLOTS: u32 = 1 << 18;
 
 /// Wrong passwords since the last right one.
@@ -26,8 +26,9 @@ pub const SLOTS: u32 = 1 << 18;
 pub struct LoginFailures {
     /// The key of this row, derived from the e-mail address and the kind of device.
     pub slot: u32,
-    /// The address; `None` once a second address has failed in this slot. A correct password then
-    /// clears nothing, so that nobody can clear the failures of others.
+    /// The hash of the e-mail address whose failures this row counts; `None` once a second address
+    /// shares the row. A correct password then does not reset the count, so that nobody can clear the
+    /// failures of others.
     pub email: Option<EmailIndex>,
     /// The number of wrong passwords.
     pub count: u32,

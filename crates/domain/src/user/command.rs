@@ -13,8 +13,8 @@ use crate::kernel::value::Language;
 use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Versioned;
 
-/// The user data stored for a customer who has none yet. It accompanies their first order or
-/// address, and is decided together with that command.
+/// The user data to store for a customer who has none yet. It is sent with the command for their first
+/// order or address, and decided in the same log entry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NewCustomer {
     /// The user's id.
@@ -62,7 +62,7 @@ pub struct AdminBootstrap {
 pub struct UserUpdate {
     /// The version that was edited, so that a concurrent change is not lost.
     pub if_version: u64,
-    /// Name and phone number as a whole.
+    /// The user's name and phone number, sealed together. Both are replaced.
     pub profile: Sealed,
     /// Its optional fields.
     #[serde(skip)]
@@ -72,7 +72,7 @@ pub struct UserUpdate {
 optional_fields! {
     /// The optional fields of a [`UserUpdate`].
     pub struct UserUpdateExtra {
-        /// Another language for mails.
+        /// A new language for the user's mails.
         #[since(Storefront)]
         pub language: Option<Language>,
     }
@@ -119,7 +119,7 @@ pub struct EmailChangeRequest {
 /// `POST /v1/me/email-changes/confirm`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EmailChangeConfirm {
-    /// The version of the user that `mac` and `letter` were made for.
+    /// The version of the user's row for which `mac` and `letter` were computed.
     pub if_version: u64,
     /// The MAC of the code that the user typed.
     pub mac: [u8; 32],

@@ -86,8 +86,8 @@ impl Rule for EmailChangeConfirm {
             return Err(Refusal::IdInUse);
         }
         TypedCode::of(CodePurpose::EmailChange, email_index, self.mac).require(draft)?;
-        // Checked after the code, so that only the owner of that address can learn that it is
-        // taken.
+        // Check whether the new address is taken only after verifying the code, so that only the owner
+        // of that address can learn it.
         if by_email(draft.base(), email_index).is_some() {
             return Err(Refusal::EmailTaken);
         }

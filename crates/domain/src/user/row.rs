@@ -52,7 +52,8 @@ pub struct User {
     pub status: UserStatus,
     /// A counter that revokes sessions: those opened under an earlier value are closed.
     pub token_epoch: u32,
-    /// When the epoch was last incremented. Older tokens from a shop's own issuer are refused.
+    /// When `token_epoch` was last incremented. Older tokens from the shop's own token issuer are
+    /// refused.
     pub epoch_at: Option<Millis>,
     /// The user's data key, wrapped by a version of the master key. All their personal data is
     /// sealed under it, including addresses. `None` until they have any personal data.
@@ -85,9 +86,10 @@ optional_fields! {
         /// The new e-mail addresses for which they recently requested a code, each with the MAC of that
         /// code. This field and the ones after it are set from feature level 7 on.
         pub address_requests: Vec<(EmailIndex, [u8; 32])>,
-        /// The notices to their former addresses that may still be unsent.
+        /// The queued mails to the user's former e-mail addresses that may still be unsent.
         pub former_address_mails: Vec<EffectId>,
-        /// How often their password was reset. Each reset ends the tokens of known devices.
+        /// How many times the user's password was reset. Each reset invalidates the tokens that mark a
+        /// device as known.
         pub password_resets: u32,
     }
 }

@@ -198,7 +198,8 @@ pub(crate) fn insert(
     data_key: &Sealed,
     account: Account,
 ) -> Arc<User> {
-    // Revoke any pending change of another account to this address. Level 1 has no such codes.
+    // Revoke the code of any other account that is about to change to this e-mail address. Feature level
+    // 1 has no such codes.
     email_code::revoke(draft, (CodePurpose::EmailChange, account.email_index));
     let data_key = Some(data_key.clone());
     let user = draft.put(User { data_key, account: Some(account), ..user });
@@ -326,8 +327,8 @@ fn manage(draft: &mut Draft<'_>, command: &UserManage, actor: Actor) -> Result<D
     Ok(Done::User(command.id))
 }
 
-/// Returns whether the command's data key is the one that the new customer will keep. Another of
-/// their commands may have stored a different key first.
+/// Returns whether the data key in `new` is the one that the customer will keep. It is not if another
+/// command of theirs has stored a different key first.
 pub(crate) fn has_their_key(draft: &mut Draft<'_>, new: &NewCustomer) -> bool {
     let user = draft.get::<User>(new.id);
     user.and_then(|user| user.data_key.clone()).is_none_or(|key| key == new.data_key)
@@ -337,7 +338,8 @@ pub(crate) fn has_their_key(draft: &mut Draft<'_>, new: &NewCustomer) -> bool {
 pub(crate) fn keep(draft: &mut Draft<'_>, new: &NewCustomer) {
     let user = draft.get::<User>(new.id);
     let user = user.map_or_else(|| User::unknown(new.id), |user| (*user).clone());
-    // An erased customer must not get a key again. What the command has sealed stays unreadable.
+    // An erased customer must not get a data key again. The data that the command sealed under the new
+    // key stays unreadable.
     if user.status == UserStatus::Erased && draft.has(Feature::SealedTexts) {
         return;
     }
@@ -397,7 +399,7 @@ fn is_last_admin(draft: &Draft<'_>, user: &User) -> bool {
     user.is_active_admin() && active_admins(draft).len() < 2
 }
 
-/// Returns the user with the epoch incremented, which invalidates all earlier sessions and tokens.
+/// Returns the user with `token_epoch` incremented, which invalidates all earlier sessions and tokens.
 fn next_epoch(user: &User, draft: &Draft<'_>) -> User {
     let token_epoch = user.token_epoch.saturating_add(1);
     User { token_epoch, epoch_at: Some(draft.now()), ..user.clone() }

@@ -30,8 +30,9 @@ pub(crate) fn head(draft: &Draft<'_>, pool: PoolId, small: u8, large: u8) -> Opt
     }
     let first = (pool, small, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (pool, large, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // The index does not include this decision's writes, so check the written entries too. At feature
-    // level 2, a written entry counts only if it is in a draw whose cursor has passed it.
+    // The index does not include this decision's writes, so also check the entries that it has written.
+    // At feature level 2, such an entry counts only if it is in a draw that has been served past its
+    // position.
     let written = || draft.written::<WaitlistEntry>().map(|(_, entry)| entry);
     let keys = draft.base().scan::<WaitingBySize>(first, last, written().count().saturating_add(1));
     let mut heads = keys.into_iter().map(|(_, size, rank, id)| Head { size, rank, id });

@@ -1,10 +1,10 @@
-//! Waitlists: the queue behind a sold-out pool.
+//! Waitlists: the queue for a sold-out product or sale.
 //!
-//! An entry is one customer's place. Entries are served in log order, after those of a
-//! [draw](crate::draw). An entry that wants more than is available is passed over, because units
-//! must not sit idle while somebody is waiting for fewer. The decision that frees units also hands
-//! them out ([`promotion`]): the entry becomes an unpaid order. While an entry that fits is
-//! waiting, nobody else gets the units.
+//! An entry is one customer's position in the queue. Entries are served in log order, after those of a
+//! [draw](crate::draw). An entry that wants more units than are available is skipped, so that units do
+//! not sit idle while somebody is waiting for fewer. The decision that frees units also hands them out
+//! ([`promotion`]), by turning an entry into an unpaid order. Nobody else gets the units while a waiting
+//! entry can take them.
 
 pub mod command;
 pub(crate) mod heads;

@@ -7,9 +7,9 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// How late an admission from the waitlist may be without delaying the next, in microseconds: two
-/// periods of the leader's timer. Each second's admissions are spread over a second plus this slack, so
-/// that no second exceeds the rate.
+/// How late a waitlist entry may be served without delaying the next one, in microseconds: two periods
+/// of the leader's timer. The entries allowed per second are spread over a second plus this slack, so
+/// that no second exceeds the sale's rate limit.
 const SLACK_US: u64 = 40_000;
 
 /// The rate limiter for serving the waitlists of one sale, over all its variants.
@@ -19,7 +19,8 @@ pub struct Pace {
     pub sale: SaleId,
     /// When the next waitlist entry may be served, in microseconds of log time.
     pub next_us: u64,
-    /// The sale whose waitlist had the last turn: the waitlists of variants take turns.
+    /// The sale whose waitlist was served last. The waitlists of a sale's variants are served
+    /// round-robin.
     pub line: SaleId,
 }
 

@@ -22,7 +22,7 @@ pub fn position(view: &dyn RowSource, entry: &WaitlistEntry, most: usize) -> Opt
 /// How many entries are ahead on a waitlist with a draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Ahead {
-    /// An upper bound.
+    /// An upper bound on the number of entries ahead.
     pub at_most: u32,
     /// Whether the bound is exact.
     pub is_exact: bool,
@@ -51,8 +51,8 @@ pub fn ahead_in_draw(
     let Some(place) = place else {
         return Some(Ahead { at_most: listed.saturating_add(unreached), is_exact: true });
     };
-    // This is an upper bound: whether an entrant between the draw's cursor and this place has left is
-    // only known when the cursor reaches them.
+    // This is only an upper bound: entrants whom the draw has not reached yet may have left, which is
+    // known only when it reaches them.
     let between = place.saturating_sub(draw.cursor).min(unreached.saturating_sub(1));
     let is_exact = between == 0 || unreached == draw.entries.saturating_sub(draw.cursor);
     Some(Ahead { at_most: listed.saturating_add(between), is_exact })

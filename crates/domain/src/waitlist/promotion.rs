@@ -42,7 +42,7 @@ use crate::view::View as _;
 
 /// The most entries served in one log entry.
 const SERVED_MAX: usize = 64;
-/// The most places of a draw visited in one log entry.
+/// The most drawn positions that one log entry examines while it serves a draw.
 const PLACES_MAX: u32 = 128;
 /// The most open sales checked when their product is offered again.
 const SALES_MAX: usize = 1_000;
@@ -87,8 +87,8 @@ fn changed(draft: &mut Draft<'_>) -> Vec<PoolId> {
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
     pools.extend(draft.written::<Draw>().map(|(_, draw)| PoolId::Sale(draw.sale)));
-    // Include draws whose records changed, even if nobody is waiting: entries that staff removed may be
-    // all that is left.
+    // Include the sales whose draw reports or removal records changed, even if nobody is waiting: the
+    // draw may have only entries left that staff removed.
     pools.extend(draft.written::<DrawReport>().map(|(_, it)| PoolId::Sale(it.sale)));
     pools.extend(draft.written::<RemovedAhead>().map(|(_, it)| PoolId::Sale(it.sale)));
     if draft.has(Feature::KeptPlaces) {
@@ -125,7 +125,7 @@ fn is_orderable(draft: &mut Draft<'_>, pool: PoolId) -> bool {
 
 /// Who is next on a waitlist.
 enum Turn {
-    /// The first entry in the waitlist's index whose quantity is available.
+    /// The first entry in the waitlist's index that wants no more units than are available.
     Listed(Head),
     /// The entry at the cursor of this draw.
     Drawn(Arc<Draw>),
@@ -166,10 +166,11 @@ fn serve(draft: &mut Draft<'_>, pool: PoolId) {
     }
 }
 
-/// Picks who on a pool's waitlist is served next, or returns `None` if nobody can be now. Entries
-/// that a draw skipped earlier come first, then the rest of the draw, then entries that joined
-/// later. If the free units are too few for any entry of the draw, this may start to hold them
-/// back, and set a timer.
+/// Picks who on a pool's waitlist is served next, or returns `None` if nobody can be served now. Entries
+/// that a draw skipped earlier come first, then the rest of the draw, then entries that joined later.
+///
+/// If the available units are too few for any entry of the draw, this may reserve them for the draw, and
+/// set a timer.
 fn next_turn(draft: &mut Draft<'_>, pool: PoolId, sale: Option<&Sale>) -> Option<Turn> {
     let draw = sale.and_then(|sale| draw::of(draft, sale));
     if draw.as_ref().is_some_and(|draw| draw.randomness.is_none()) {
@@ -198,9 +199,9 @@ fn next_turn(draft: &mut Draft<'_>, pool: PoolId, sale: Option<&Sale>) -> Option
     head.map(Turn::Listed)
 }
 
-/// Moves a draw's cursor past the next drawn position, and returns the waitlist entry at that
-/// position if it can be served now. Otherwise returns `None`; a waiting entry, such as one that
-/// wants more than is available, keeps its position for later.
+/// Advances a draw to its next position, and returns the waitlist entry at that position if it can be
+/// served now. Otherwise returns `None`. An entry that is still waiting, such as one that wants more
+/// units than are available, keeps its position for later.
 fn advance(
     draft: &mut Draft<'_>,
     sale: Option<&Sale>,
@@ -240,7 +241,8 @@ fn must_wait(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
 fn quantity(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> u32 {
     let sale = if draft.has(Feature::KeptPlaces) { queue::sale_of(draft, entry) } else { None };
     let buyer = Buyer { id: entry.customer, claim: None };
-    // With no allowance left, order one unit, so that the order is refused for the limit.
+    // If the customer has reached the purchase limit, still order one unit, so that the order is refused
+    // with that reason.
     sale.map_or(entry.quantity, |sale| {
         create::allowance(draft, buyer, &sale).clamp(1, entry.quantity)
     })
@@ -272,9 +274,11 @@ fn pace_of(draft: &mut Draft<'_>, sale: &Sale) -> Option<(Pace, u32)> {
     ))
 }
 
-/// Places an order for a waitlist entry, with the checks of any order, and notifies the buyer.
-/// Returns whether it was placed. If not, the entry ends, unless its customer only has an unpaid
-/// order on the sale: then it is skipped and keeps its place.
+/// Places an order for a waitlist entry, with the checks of any order, and notifies the buyer. Returns
+/// whether the order was placed.
+///
+/// If it is refused, the entry ends. The exception is a customer who already has an unpaid order on the
+/// sale: their entry is skipped and keeps its position.
 fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
     if reentry::end_if_served(draft, entry.id) {
         return false;
@@ -309,8 +313,8 @@ fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
     let mut created = create_order(draft, &command);
     let is_not_served = matches!(created, Err(Refusal::CountryNotServed { .. }));
     if is_not_served || matches!(created, Err(Refusal::Backlog)) {
-        // Retry with an address that the buyer provides later, because the shipping rules have changed
-        // or the country is not known yet.
+        // The shipping rules have changed, or the entry's country is not known yet. Retry without an
+        // address, which the buyer then provides later.
         command.address = Some(ShipTo::Later);
         created = create_order(draft, &command);
     }

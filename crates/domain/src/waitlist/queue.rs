@@ -86,9 +86,9 @@ pub(crate) fn own(draft: &mut Draft<'_>, customer: UserId) -> Vec<Arc<WaitlistEn
 
 /// Copies a saved address that is being removed into the waitlist entries that refer to it.
 ///
-/// Below feature level 3, [`head`] skips these rewritten entries for the rest of this decision. That
-/// cannot serve anybody out of turn, because removing an address frees no units, and the waitlists have
-/// already been served.
+/// Below feature level 3, [`head`], which finds the next entry to serve, skips the changed entries for
+/// the rest of this decision. Nobody is served out of turn because of that: removing an address frees no
+/// units, and the waitlists have already been served.
 pub(crate) fn keep_copy(draft: &mut Draft<'_>, saved: &Address) {
     for entry in own(draft, saved.customer) {
         if entry.saved_address == Some(saved.id) {
@@ -117,7 +117,8 @@ pub(crate) fn end(
         | EntryEnd::RemovedByShop => EntryStatus::Closed,
     };
     places::end_entry(draft, entry, reason);
-    // A closing sale sends no notice here, because one notice goes to its whole waitlist instead.
+    // When a sale closes, do not notify each entry here, because one mailing goes to its whole waitlist
+    // instead.
     let is_bought_for = reason == EntryEnd::Bought
         && draft.is_staff_act_on(entry.customer)
         && draft.has(Feature::Acts);
@@ -225,9 +226,11 @@ pub(super) fn rewrite(draft: &mut Draft<'_>, before: &WaitlistEntry, now: Waitli
     }
 }
 
-/// Marks a customer's waitlist entries for the other variants of a sale as skipped while they have
-/// an unpaid order for `line` (`is_holding`), and as waiting again when it ends. Only sales with a
-/// draw are marked in advance; others are checked when the entry is served.
+/// Marks a customer's waitlist entries for the other variants of a sale as skipped while they have an
+/// unpaid order for `line` (`is_holding`). Marks them as waiting again when that order ends.
+///
+/// This is done only in sales with a draw. Other sales check for an unpaid order when the entry is
+/// served.
 pub(crate) fn follow_hold(draft: &mut Draft<'_>, customer: UserId, line: &Line, is_holding: bool) {
     let Some(whole) = line.extra.parent_sale else {
         return;
@@ -235,8 +238,8 @@ pub(crate) fn follow_hold(draft: &mut Draft<'_>, customer: UserId, line: &Line, 
     if !draft.has(Feature::KeptPlaces) {
         return;
     }
-    // Without a draw, an unpaid order is checked for when the entry is served. With a draw, the entry
-    // must be marked now, or units would be held back for it.
+    // A sale without a draw checks for an unpaid order when it serves the entry. With a draw, the entry
+    // must be marked as skipped now, or units would be reserved for it.
     if is_holding && draft.get::<Sale>(whole).is_some_and(|it| it.extra.admission.draw.is_none()) {
         return;
     }
@@ -272,7 +275,8 @@ pub(crate) fn close(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     let written = draft.written::<WaitlistEntry>().count();
     let first = (pool, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // Scan the full limit, because entries that this decision wrote may be among the keys.
+    // Scan `CLOSED_MAX` keys even if fewer entries can be ended, because the index still lists entries
+    // that this decision has written.
     let keys = draft.base().scan::<WaitingByTicket>(first, last, CLOSED_MAX);
     let room = CLOSED_MAX.saturating_sub(written);
     let ids = keys.into_iter().map(|(.., id)| id);

@@ -1,4 +1,4 @@
-//! The waitlist entries of a buyer whose lost order staff have entered again after a restore. From
+//! Handles the waitlist entry of a buyer whose order was lost in a restore and re-entered by staff. From
 //! feature level 7 on.
 //!
 //! An order normally ends its buyer's entry on that waitlist. But staff may have picked the wrong buyer,

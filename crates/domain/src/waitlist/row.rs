@@ -11,8 +11,8 @@ use crate::kernel::value::{CountryCode, Millis, Revision, RowStamp, Sealed};
 use crate::kernel::version::Versioned;
 use crate::stock::row::PoolId;
 
-/// The status of an entry. An entry that has ended never waits again, unless it re-enters a draw
-/// before the opening.
+/// The status of a waitlist entry. An entry that has ended stays ended, unless its customer re-enters a
+/// draw before the sale opens.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum EntryStatus {
     /// On the waitlist.
@@ -104,7 +104,7 @@ pub struct WaitlistEntry {
     /// The saved address that `address` is a copy of, from level 2 on and while it exists. The
     /// order uses that address as it is at promotion.
     pub saved_address: Option<AddressId>,
-    /// Its lot in the sale's draw, if it entered before the opening.
+    /// The entry's data for the sale's draw, if it was made before the sale opened.
     pub lot: Option<Lot>,
     /// The access code that it uses while it waits.
     pub access_code: Option<Digest>,
@@ -123,15 +123,16 @@ impl WaitlistEntry {
         self.status == EntryStatus::Waiting
     }
 
-    /// Returns whether the entry is waiting in a draw that has not yet been served up to its
-    /// position.
+    /// Returns whether the entry is waiting in a draw that has not reached its position yet.
     pub fn is_unreached(&self) -> bool {
         self.is_waiting() && self.lot.is_some_and(|lot| lot.passed_at.is_none())
     }
 
     /// Returns the entry's sort key on its waitlist: the revision at which it joined or, in a draw, its
-    /// drawn position. Entries that the draw has not reached yet sort last. A drawn position is always
-    /// lower than the revision of a later entry, because each entrant used up one revision.
+    /// drawn position. Entries that the draw has not reached yet sort last.
+    ///
+    /// Drawn entries sort before those that joined later. Each entrant used up one revision, so every
+    /// drawn position is lower than a later entry's revision.
     pub fn rank(&self) -> Revision {
         let Some(lot) = self.lot else { return self.row.created.revision };
         lot.passed_at.map_or(REVISIONS.1, |place| Revision::new(place.into()))
@@ -217,7 +218,7 @@ impl Row for EntryRemoval {
     }
 }
 
-/// The latest period for which a draw's free units were held back.
+/// The latest period for which a sale's available units were reserved for the entries of its draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnitsWait {
     /// The draw's sale.
@@ -239,7 +240,8 @@ impl Row for UnitsWait {
     }
 }
 
-/// Marks a waiting entry that becomes a reservation at its turn. It is deleted when the entry ends.
+/// Marks a waitlist entry whose order will start as a reservation, which does not bind the buyer yet.
+/// The row is deleted when the entry ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReservingEntry {
     /// The entry.
@@ -278,7 +280,7 @@ impl Row for ShortHoldEntry {
     }
 }
 
-/// How many orders that one account got from one waitlist have ended unpaid.
+/// The number of orders that an account got from one waitlist and then left unpaid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnpaidTurns {
     /// The pool whose waitlist the count is for.

@@ -201,8 +201,8 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
     let entrant = match (&collecting, known) {
         (None, _) => None,
         (Some(_), Some(known)) => Some(*known),
-        // A node that does not know yet that the cluster is at feature level 2 sends no salt. Refuse its
-        // command for now.
+        // The draw needs a salt, but a node that has not yet learned that the cluster is at feature
+        // level 2 sends none. Refuse such a command for now.
         (Some(draw), None) => {
             Some(draw::add(draft, draw, customer, *id, salt.ok_or(Refusal::Backlog)?))
         }

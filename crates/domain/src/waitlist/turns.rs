@@ -1,8 +1,8 @@
 //! Counts the orders from a waitlist that end unpaid. From feature level 7 on.
 //!
-//! Two accounts could keep passing a unit to each other, each time causing a mail and a 24-hour hold. So
-//! once an account has let several such orders lapse, its later orders from that waitlist get a short
-//! hold and no mail.
+//! Two accounts could keep passing a unit to each other, each time causing a mail and holding the unit
+//! for 24 hours. So once an account has let several such orders lapse, its later orders from that
+//! waitlist get a short deadline and no mail.
 
 use super::row::UnpaidTurns;
 use crate::draft::Draft;
@@ -11,7 +11,7 @@ use crate::kernel::id::UserId;
 use crate::stock::row::PoolId;
 
 /// Once this many of an account's orders from a waitlist have ended unpaid, its later ones get a short
-/// hold and no mail.
+/// deadline and no mail.
 const UNPAID_MAX: u8 = 3;
 
 fn count(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) -> u8 {
@@ -21,8 +21,8 @@ fn count(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) -> u8 {
     draft.get::<UnpaidTurns>((pool, customer)).map_or(0, |row| row.count)
 }
 
-/// Returns whether the customer has let so many orders from this waitlist lapse that further ones get a
-/// short hold and no mail.
+/// Returns whether the customer has left so many orders from this waitlist unpaid that further ones get
+/// a short deadline and no mail.
 pub(crate) fn are_used_up(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) -> bool {
     count(draft, pool, customer) >= UNPAID_MAX
 }

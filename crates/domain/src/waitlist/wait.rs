@@ -44,9 +44,9 @@ fn has_entries(draft: &Draft<'_>, draw: &Draw) -> bool {
     !draw.unreached.is_empty() || heads.any(|head| draw.has_passed(head.rank))
 }
 
-/// Returns whether this decision freed units in a sale that had none available, and they were not
-/// already reserved for its draw during the period `last`. Units from an order placed after that
-/// period count as already reserved.
+/// Returns whether this decision freed units that should start a new period of reserving them for the
+/// sale's draw. That requires that the sale had none available before. Units of an order placed after
+/// the previous period, `last`, do not count, because they were reserved once already.
 fn are_new(draft: &mut Draft<'_>, last: UnitsWait) -> bool {
     let pool = PoolId::Sale(last.sale);
     let freed = draft.movements().iter();

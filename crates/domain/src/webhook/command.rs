@@ -75,12 +75,13 @@ pub struct WebhookReplay {
 pub struct WebhookReport {
     /// Which webhook.
     pub id: WebhookId,
-    /// The version of the progress row when this round of deliveries started. A second report for that
-    /// version changes nothing.
+    /// The version of the webhook's progress row when this round of deliveries started. A second report
+    /// for that version changes nothing.
     pub if_version: u64,
     /// All events up to this position were delivered, or are not subscribed to.
     pub after: EventPosition,
-    /// Events between the last position and this revision were removed before they could be sent.
+    /// If events were deleted before they could be sent: the revision at which that gap ends. It starts
+    /// at the previous position.
     pub missed_until: Option<Revision>,
     /// The attempts, oldest first; only the last ones if there were many.
     pub deliveries: Vec<Delivery>,

@@ -10,7 +10,7 @@ use crate::kernel::id::{EventId, WebhookId};
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp, Sealed};
 
-/// Attempts that are kept of each webhook: this many that succeeded, and this many that failed.
+/// How many successful delivery attempts are kept for each webhook, and also how many failed ones.
 pub const DELIVERIES_MAX: usize = 20;
 
 /// An endpoint that receives events.
@@ -24,7 +24,7 @@ pub struct Webhook {
     pub events: Vec<String>,
     /// Who disabled it; `None` while events are sent.
     pub disabled: Option<DisabledBy>,
-    /// Signs what is sent; sealed for the webhook.
+    /// The secret that signs each delivery, sealed for this webhook.
     pub secret: Sealed,
     /// The previous secret, and the instant until which it also signs.
     pub old_secret: Option<(Sealed, Millis)>,
@@ -32,14 +32,14 @@ pub struct Webhook {
     pub row: RowStamp,
 }
 
-/// Why nothing is sent.
+/// Who or what disabled a webhook.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum DisabledBy {
     /// Staff disabled it.
     Staff,
     /// No attempt succeeded for days.
     Failures,
-    /// Its server said that it is gone for good.
+    /// The endpoint responded that it is gone for good (HTTP 410).
     Gone,
 }
 

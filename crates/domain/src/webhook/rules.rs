@@ -22,7 +22,7 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::view::View as _;
 
-/// The most event names in one webhook; more than there are kinds of event.
+/// The most event names that one webhook can subscribe to. This exceeds the number of event types.
 const EVENTS_MAX: usize = 100;
 /// The most characters in an event name, and in a failure code.
 const WORD_CHARS_MAX: usize = 64;
@@ -31,7 +31,7 @@ const WORD_CHARS_MAX: usize = 64;
 const FAILING_MS_MAX: i64 = 3 * DAY;
 /// The longest wait between two attempts.
 const WAIT_MAX_MS: i64 = DAY;
-/// The longest time for which an old secret signs.
+/// The longest time for which deliveries are also signed with the old secret after a rotation.
 const OVERLAP_MAX_MS: i64 = 7 * DAY;
 
 const DAY: i64 = 24 * 60 * 60 * 1000;

@@ -14,14 +14,14 @@ use crate::stock::row::PoolId;
 pub struct WishlistSet {
     /// The pool of the named sale or product.
     pub target: PoolId,
-    /// Units, 1..=100; they replace those of an item that is there.
+    /// The number of units, 1..=100. If the item is already on the wishlist, this replaces its quantity.
     pub quantity: u32,
 }
 
 /// `DELETE /v1/me/wishlist/{target_id}`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WishlistRemove {
-    /// The target of the item.
+    /// The sale or product to remove from the wishlist.
     pub target: PoolId,
 }
 
@@ -35,7 +35,7 @@ pub struct WishlistClear;
 pub struct WishlistOrder {
     /// Fresh id.
     pub id: OrderId,
-    /// Where it goes.
+    /// The shipping address.
     pub address: Option<ShipTo>,
     /// The total that the buyer saw, if the request includes one.
     pub expected_total: Option<Money>,

@@ -28,7 +28,7 @@ pub struct WishlistItem {
 pub struct Wish {
     /// The item.
     pub item: WishlistItem,
-    /// The product that its target is, or is a sale of.
+    /// The item's product. For an item that is a sale, this is the product on sale.
     pub product: ProductId,
     /// The product's name.
     pub name: String,
@@ -38,9 +38,9 @@ pub struct Wish {
     pub unit_price: Money,
     /// Whether the product takes no orders.
     pub discontinued: bool,
-    /// The sale, if the target is one.
+    /// The item's sale, or `None` if the item is a product.
     pub sale: Option<Box<Sale>>,
-    /// The stock of the target.
+    /// The stock of the item's sale or product.
     pub pool: Pool,
 }
 

@@ -1,5 +1,5 @@
-//! Editing and ordering a customer's own wishlist. Nobody else can access it: commands name
-//! targets, never a list's owner.
+//! Editing and ordering a customer's own wishlist. Nobody else can access it, because commands name only
+//! sales and products, never a list's owner.
 
 use super::command::{WishlistClear, WishlistOrder, WishlistRemove, WishlistSet};
 use super::row::{Wish, WishlistByCustomer, WishlistItem};
@@ -127,9 +127,8 @@ pub(crate) fn order(
     create::create_at(draft, customer, &command, Source::Wishlist, None, start)
 }
 
-/// Returns the lines for an order of the whole list, in the order in which they were added, and at
-/// most one more than an order may have. Draft products are left out, as they are when the list is
-/// shown.
+/// Returns the order lines for the whole wishlist, oldest item first. Returns at most one line more than
+/// an order may have. Draft products are left out, as they are when the list is shown.
 pub(crate) fn lines(draft: &mut Draft<'_>, customer: UserId) -> Vec<RequestedLine> {
     let targets = targets(draft, customer, WISHLIST_ITEMS_MAX).into_iter();
     let shown =

@@ -8,14 +8,14 @@ use std::time::Duration;
 use super::locked;
 use crate::File;
 
-/// How a call goes wrong.
+/// The fault that is injected into a disk call.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Action {
     /// `EIO`.
     Eio,
     /// `ENOSPC`.
     Enospc,
-    /// It takes longer.
+    /// The disk call is delayed by this long.
     Slow(Duration),
 }
 

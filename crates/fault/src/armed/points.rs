@@ -8,7 +8,7 @@ use std::time::Duration;
 use super::locked;
 use crate::Point;
 
-/// What happens at a point.
+/// What happens when a failpoint is reached.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Action {
     /// The thread panics, which ends the process as a real bug would.
@@ -30,7 +30,7 @@ struct Points {
     fired: BTreeMap<Point, u64>,
 }
 
-/// Whether any failpoint has a plan, so that the common case costs a single atomic load.
+/// Whether any failpoint has an action set, so that the common case costs a single atomic load.
 static PLANNED: AtomicBool = AtomicBool::new(false);
 static POINTS: Mutex<Points> =
     Mutex::new(Points { plans: BTreeMap::new(), fired: BTreeMap::new() });

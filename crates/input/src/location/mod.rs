@@ -13,7 +13,8 @@ use flate2::read::ZlibDecoder;
 
 use self::metadata::scrub;
 
-/// How much compressed text of one PNG is unpacked. Chunks past that are dropped unread.
+/// The most bytes of compressed text that are unpacked from one PNG. Further compressed chunks are
+/// dropped unread.
 const INFLATED_BYTES_MAX: u64 = 16 << 20;
 
 /// Returns a copy of a JPEG, PNG or WebP file without its GPS metadata, or `None` if nothing was

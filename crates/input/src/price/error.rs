@@ -20,7 +20,8 @@ pub enum PriceError {
     /// The word next to the amount is not a known currency.
     #[error("{0} is not a currency; use a code of ISO 4217, for example 12.50EUR")]
     UnknownCurrency(String),
-    /// Such as `$12` in a shop that sells in euros.
+    /// The symbol stands for several currencies and the default currency is none of them, as with `$12`
+    /// in a shop that sells in euros.
     #[error(
         "{symbol} is ambiguous: it stands for several currencies; write the currency's code, for \
          example {example}"
@@ -28,7 +29,7 @@ pub enum PriceError {
     SharedSymbol {
         /// The symbol, in lower case.
         symbol: &'static str,
-        /// The code of one of its currencies.
+        /// The code of one currency that uses the symbol, as an example for the message.
         example: &'static str,
     },
     /// The price names two different currencies, as in `€12 USD`.

@@ -42,7 +42,7 @@ pub fn read_plain(text: &str, currency: Option<Currency>) -> Result<Money, Price
     Price { style, ..price }.settle(currency)
 }
 
-/// Reads a currency alone, such as `krw` or `원`. An empty text yields `given`.
+/// Parses a currency without an amount, such as `krw` or `원`. Returns `given` for an empty text.
 pub fn read_currency(text: &str, given: Option<Currency>) -> Result<Currency, PriceError> {
     currency_of(Sign::read(&blank::fold(text))?.as_ref(), given).map(|(currency, _)| currency)
 }
@@ -58,7 +58,7 @@ pub struct Price {
 /// Where the price has its symbol, which hints at the writer's convention for separators.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Style {
-    /// A program wrote it.
+    /// The price was written by a program, so a point is always a decimal point.
     Plain,
     /// `1,299` or `1,299EUR`.
     NoSymbol,
@@ -136,7 +136,8 @@ impl Price {
                 // `1,299 $` is French or German style, in which the comma is a decimal separator.
                 (',', Style::Suffix) => among(COMMA_GROUPS) && !among("AUD GBP NZD USD"),
                 (',', _) => among(COMMA_GROUPS),
-                // Programs write a decimal point in every country, and no symbol.
+                // Without a currency symbol, a program may have written the price. Programs use a
+                // decimal point in every country.
                 (_, Style::NoSymbol | Style::Plain) => false,
                 (_, Style::Suffix) => among(POINT_GROUPS) || code == "EUR",
                 _ => among(POINT_GROUPS),

@@ -4,8 +4,8 @@ use firstcome_domain::kernel::currency::currencies;
 
 use super::PriceError;
 
-/// Symbols and words in lower case, with the currencies that use them. The first currency is meant,
-/// unless the shop has one of the others.
+/// Currency symbols and words in lower case, each with the currencies that use it. A symbol means the
+/// first of its currencies, unless the shop's currency is one of the others.
 const SYMBOLS: &[(&str, &str)] = &[
     ("₩ 원 won", "KRW KPW"),
     // Korean code pages have the won sign where ASCII has the backslash, and Japanese ones the yen.

@@ -1,6 +1,8 @@
-//! Checks the ZIP archive of a workbook before calamine opens it, which sets no limits of its own.
+//! Checks the ZIP archive of a workbook before the parser calamine opens it, because calamine sets no
+//! limits of its own.
 //!
-//! Every part is unpacked and counted, because the size that an archive declares may be false.
+//! Every file in the archive is unpacked to measure it, because the size that an archive declares may be
+//! false.
 
 use std::io::{self, BufReader, Cursor, Read};
 
@@ -11,8 +13,9 @@ use super::fault::Cause;
 use super::format;
 use super::limits::{CELLS_MAX, PARTS_MAX, UNPACKED_BYTES_MAX};
 
-/// calamine copies a font's name and a number format into each style that uses them, and a path
-/// into each sheet. This bounds the copies; the 65,490 styles that Excel allows fit.
+/// The most memory for strings that the workbook parser calamine duplicates. It copies a font's name and
+/// a number format into each style that uses them, and a path into each sheet. The 65,490 styles that
+/// Excel allows fit within this limit.
 const COPIED_BYTES_MAX: usize = 128 << 20;
 /// A generous estimate of a style's size, not counting its strings.
 const STYLE_BYTES: usize = 512;

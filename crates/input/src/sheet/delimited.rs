@@ -1,7 +1,7 @@
-//! CSV (RFC 4180), with any of the usual separators and line ends.
+//! Parses CSV (RFC 4180), with any of the usual separators and line ends.
 //!
-//! The `csv` crate only writes here. Its reader never fails: it drops the quotes of `"Moon" lamp`,
-//! and lets an unclosed quote swallow the lines that follow.
+//! The `csv` crate is used only for writing. Its reader never reports a quoting error: it drops the
+//! quotes of `"Moon" lamp`, and lets an unclosed quote swallow the lines that follow.
 
 use std::borrow::Cow;
 
@@ -183,7 +183,8 @@ impl<'a> Rows<'a> {
     }
 }
 
-/// Returns whether the quotes of a cell can only be part of its text: `"Moon" lamp`, `27" screen`.
+/// Returns whether the quotes in a cell must be literal text and not CSV quoting, as in `"Moon" lamp` or
+/// `27" screen`.
 fn has_literal_quotes(text: &str) -> bool {
     let quotes = text.matches('"').count();
     if text.starts_with('"') {

@@ -10,7 +10,8 @@ use std::io;
 
 use crate::blank;
 
-/// What a formula begins with; the last four are what a Korean or Japanese keyboard writes.
+/// The characters that begin a spreadsheet formula. The last four are the full-width forms that Korean
+/// and Japanese keyboards write.
 const FORMULA_STARTS: [char; 8] =
     ['=', '+', '-', '@', '\u{ff1d}', '\u{ff0b}', '\u{ff0d}', '\u{ff20}'];
 /// A spreadsheet that splits lines at semicolons or tabs begins a new cell after each of these.

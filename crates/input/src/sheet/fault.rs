@@ -55,16 +55,17 @@ pub enum Cause {
     #[error("{0}")]
     Encoding(TextError),
 
-    /// No line has a known title. Holds the expected titles.
+    /// No line of the file has a known column title. Holds the expected titles.
     #[error("must name the columns: {0}")]
     NoHeader(String),
     /// The header lacks a required column.
     #[error("this column is missing in the line that names the columns")]
     MissingColumn,
-    /// Two titles are the same.
+    /// Two columns have the same title.
     #[error("is there twice")]
     DuplicateColumn,
-    /// Two titles could mean the column, and their values differ.
+    /// Two of the file's columns could supply the same field, and their values differ in this line.
+    /// Holds their titles.
     #[error("both \"{0}\" and \"{1}\" could be this column, and they differ in this line")]
     RivalColumns(String, String),
     /// The column mapping names a title that the file lacks. Holds that title, and the titles that the
@@ -74,10 +75,10 @@ pub enum Cause {
     /// The chosen sheet does not exist. Holds the names of those that do.
     #[error("no sheet has this name; the file has {0}")]
     NoSuchSheet(String),
-    /// Titles that the layout does not have.
+    /// The header has column titles that this kind of file does not allow.
     #[error("unknown columns: {unknown}; the known ones are {known}")]
     UnknownColumns {
-        /// The titles.
+        /// The unknown column titles.
         unknown: String,
         /// The names of the layout's columns.
         known: String,
@@ -88,12 +89,13 @@ pub enum Cause {
     )]
     AboveHeader(usize),
 
-    /// A quote opens a cell, and none closes it, or only one that belongs to a later line.
+    /// A cell begins with a quote that is never closed, or is closed only by a quote that belongs to a
+    /// later line.
     #[error(
         "a quote is missing: a cell of this line begins with a quote and does not end with one"
     )]
     UnclosedQuote,
-    /// A quote in a place where it has two meanings.
+    /// A quote is ambiguous: it could be CSV quoting or part of the cell's text.
     #[error(
         "a quote is missing or one too many; put the whole cell in quotes and double those inside \
          it: \"the \"\"Moon\"\" lamp\""
@@ -111,7 +113,7 @@ pub enum Cause {
          {separator:?} in quotes"
     )]
     ExtraCell {
-        /// Counted from 1.
+        /// The column's position, counted from 1.
         column: usize,
         /// What separates cells.
         separator: char,
@@ -119,7 +121,7 @@ pub enum Cause {
     /// Content in a workbook column that has no title. Columns count from 1.
     #[error("column {0} has no name in the line that names the columns; name it or empty it")]
     UnnamedColumn(usize),
-    /// What a spreadsheet shows in place of a value.
+    /// A cell holds a spreadsheet error, such as `#N/A`, instead of a value.
     #[error("has the spreadsheet error {0} in place of a value")]
     ErrorValue(String),
     /// A numeric cell with more digits than a spreadsheet keeps.

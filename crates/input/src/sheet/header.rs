@@ -13,9 +13,9 @@ pub struct Header {
     pub(super) width: usize,
     /// The titles, by column position.
     pub(super) titles: BTreeMap<usize, String>,
-    /// The first column position of each title's key.
+    /// Maps each normalized title to the position of the first column that has it.
     pub(super) places: BTreeMap<String, usize>,
-    /// The columns of the layout that it has, with their positions, from left to right.
+    /// The layout's columns that this header has, each with its position, from left to right.
     pub(super) columns: Vec<(usize, &'static Column)>,
     /// The positions of the unrecognised columns. Those that staff or the layout deliberately ignore are
     /// not included.

@@ -10,7 +10,7 @@ const REMARKS: [&str; 4] = ["(required)", "(optional)", "(필수)", "(선택)"];
 /// Longer cells cannot be titles, and are skipped.
 const TITLE_BYTES_MAX: usize = 200;
 
-/// A separator in a column's list of aliases: those after it have a lower priority. See
+/// A marker in a column's list of aliases: the aliases after it have a lower priority. See
 /// [`Several::MustAgree`].
 pub const THEN: &str = "";
 
@@ -21,7 +21,7 @@ pub struct Layout {
     pub required: &'static [Column],
     /// Columns that it may have.
     pub optional: &'static [Column],
-    /// Titles that are known and not read.
+    /// Column titles that are recognised, but whose columns are not read.
     pub ignored: &'static [&'static str],
     /// Whether other columns are ignored too. Otherwise they are refused: one may be misspelled.
     pub ignores_others: bool,
@@ -37,9 +37,9 @@ impl Layout {
 /// A column, and the titles that it may have.
 #[derive(Clone, Copy, Debug)]
 pub struct Column {
-    /// Our name for it, which is also its best title.
+    /// The column's own name, which is also its preferred title.
     pub name: &'static str,
-    /// Other titles, the best first.
+    /// Other accepted titles, in order of preference.
     pub aliases: &'static [&'static str],
     /// What the column contains, for the manual. It is empty in the layouts of other shops' exports.
     pub meaning: &'static str,
@@ -49,15 +49,15 @@ pub struct Column {
     pub(super) names_currency: bool,
 }
 
-/// What happens if a file has several titles for one column.
+/// What happens if several columns of a file have titles that match the same field.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Several {
-    /// The best title is read.
+    /// Only the column with the most preferred title is read.
     Best,
-    /// The column with the best title is read. The file is refused if another column, whose title has
-    /// the same priority, has different numbers.
+    /// The column with the most preferred title is read. The file is refused if another column, whose
+    /// title has the same priority, has different numbers.
     MustAgree,
-    /// All are read.
+    /// All matching columns are read.
     All,
 }
 

@@ -1,4 +1,4 @@
-//! The limits of a file that is read. The message of each refusal has the number.
+//! The size limits for imported files. The error message for each limit states its value.
 
 /// Size of a file. The caller checks it.
 pub const FILE_BYTES_MAX: usize = 10 << 20;
@@ -13,7 +13,7 @@ pub const COLUMNS_MAX: usize = 1_000;
 pub const WIDTH_MAX: usize = 1 << 14;
 /// The most non-empty cells in a file, and the most shared strings in a workbook.
 pub const CELLS_MAX: usize = 1_000_000;
-/// Size of a cell: the 32,767 characters that Excel allows fit in any script.
+/// The maximum size of a cell. It holds the 32,767 characters that Excel allows, in any writing system.
 pub const CELL_BYTES_MAX: usize = 128 << 10;
 /// Size of the cells of a line.
 pub const LINE_BYTES_MAX: usize = 512 << 10;
@@ -22,7 +22,7 @@ pub const LINE_BYTES_MAX: usize = 512 << 10;
 pub const UNPACKED_BYTES_MAX: usize = 32 << 20;
 /// The most cells in a workbook's sheet, including those that have only a format.
 pub const STYLED_CELLS_MAX: usize = 2_000_000;
-/// Sheets of a workbook, and files in its archive.
+/// The most sheets in a workbook, and the most files in its ZIP archive.
 pub const PARTS_MAX: usize = 10_000;
 /// How many non-empty lines are searched for the header.
 pub const HEADER_ROWS_MAX: usize = 50;

@@ -12,7 +12,8 @@ pub struct Line {
     /// The row that a spreadsheet shows it in, counted from 1.
     pub number: usize,
     header: Arc<Header>,
-    /// The cells, one after the other: a string for each would take several times the memory.
+    /// The texts of all cells, concatenated. A separate string for each would take several times the
+    /// memory.
     text: String,
     spans: Vec<Span>,
 }

@@ -17,18 +17,20 @@ const LABEL_CHARS_MAX: usize = 60;
 pub struct Mapping {
     /// The sheet of a workbook.
     pub sheet: Option<String>,
-    /// Titles, each with the name of its column. An empty name means that it is not read.
+    /// Pairs of a title in the file and the name of the column that it is read as. An empty name means
+    /// that the title's column is ignored.
     pub columns: Vec<(String, String)>,
 }
 
-/// How a file was understood, even if it is refused.
+/// A summary of how a file's sheets and columns were interpreted. It is available even if the file is
+/// refused.
 #[derive(Clone, Default, Debug)]
 pub struct Outline {
     /// The sheet that was read.
     pub sheet: Option<String>,
     /// The workbook's other sheets.
     pub other_sheets: Vec<String>,
-    /// Each title, with the column that it became.
+    /// Each title in the file, with the name of the column that it was read as, if any.
     pub columns: Vec<(String, Option<&'static str>)>,
     /// The columns that this kind of file can have.
     pub fields: Vec<&'static str>,

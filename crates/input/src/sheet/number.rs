@@ -1,7 +1,7 @@
-//! The text of a workbook's number or date.
+//! Converts a workbook's number or date to text.
 //!
-//! A cell's format may hold part of its meaning: zeros in front, a percent sign, a currency. That
-//! part is kept. Rounding and grouping are not.
+//! A cell's format may hold part of its meaning: leading zeros, a percent sign or a currency. That part
+//! is kept. Rounding and digit grouping are not.
 
 use crate::price;
 use calamine::ExcelDateTime;
@@ -12,7 +12,7 @@ use super::row::Kind;
 /// The bound below which a spreadsheet stores whole numbers exactly. It keeps 15 digits, and turns
 /// further ones into zeros.
 const EXACT_BELOW: f64 = 1e15;
-/// The day after 9999-12-31, as a spreadsheet counts.
+/// The serial number that a spreadsheet gives to the day after 9999-12-31.
 const DAYS_END: f64 = 2_958_466.0;
 /// The maximum length of a number format. Excel allows nothing longer.
 const FORMAT_BYTES_MAX: usize = 1024;
@@ -39,7 +39,8 @@ pub(super) fn number(value: f64, format: &str) -> (String, Kind) {
         let width = if is_padded { pattern.len() } else { 0 };
         return (format!("{text:0>width$}"), Kind::Number);
     };
-    // Appends a zero to three decimals: as text, 1.299 could be mistaken for 1299.
+    // Append a zero if there are exactly three decimals, because the text 1.299 could be mistaken for
+    // 1299.
     if text.split_once('.').is_some_and(|(_, fraction)| fraction.len() == 3) {
         text.push('0');
     }

@@ -32,9 +32,9 @@ pub(super) struct Cell<'a> {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Kind {
-    /// Text of a CSV file without quotes around it: a separator may have cut it short.
+    /// Unquoted text of a CSV file. A separator within the value may have cut it short.
     Bare,
-    /// Text that a separator cannot have cut short.
+    /// Quoted CSV text or a workbook's text, which a separator cannot have cut short.
     Text,
     /// A workbook's number.
     Number,

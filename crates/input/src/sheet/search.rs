@@ -19,7 +19,7 @@ use crate::blank;
 /// How many titles a message lists.
 const SHOWN_TITLES_MAX: usize = 30;
 
-/// How good a title is for its column; the best comes first.
+/// How well a title matches its column, best first.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 enum Rank {
     Mapped,
@@ -51,9 +51,9 @@ struct Claim<'r> {
 }
 
 impl Claim<'_> {
-    /// Returns the priority group of the alias by which a title matched its column, where 0 is best
-    /// and includes other spellings of the column's name. Returns `None` if the match is no guess:
-    /// staff mapped the title, or it is exactly the column's name.
+    /// Returns the priority of the alias by which a title matched its column. 0 is best, and includes
+    /// other spellings of the column's name. Returns `None` if the match is certain: staff mapped the
+    /// title, or it is exactly the column's name.
     fn tier(&self) -> Option<usize> {
         match self.rank {
             Rank::Mapped => None,
@@ -67,17 +67,17 @@ impl Claim<'_> {
 pub(super) struct Fit {
     pub(super) header: Header,
     pub(super) layout: Layout,
-    /// Which of the layouts it is.
+    /// The index of the layout that the row was matched against.
     pub(super) index: usize,
     /// Titles that the layout does not have, each once.
     pub(super) unknown: Vec<String>,
-    /// Columns that two titles could supply. Each has the column's name, the chosen position, and the
-    /// other position, whose values must agree.
+    /// The fields that two of the file's columns could supply. Each entry has the field's name, the
+    /// position of the chosen column, and that of the other one, whose values must agree.
     pub(super) rivals: Vec<(&'static str, usize, usize)>,
     known: usize,
     /// How many cells look like titles. Counted only if the row has no known title.
     likely: usize,
-    /// Mapped titles that it lacks.
+    /// The titles in the staff's column mapping that this row lacks.
     absent: Vec<String>,
     missing: Vec<&'static str>,
     doubled: Vec<&'static str>,
@@ -138,7 +138,7 @@ impl Fit {
 /// Searches for the header in each way of reading a file: with each separator, or on each sheet.
 pub(super) struct Search<'l> {
     layouts: &'l [Layout],
-    /// The mapping, by folded title.
+    /// The column mapping that staff chose, keyed by normalized title.
     mapped: BTreeMap<String, &'l (String, String)>,
     /// For each layout, maps a title's key to its column and rank, or to `None` if it is ignored.
     meanings: Vec<BTreeMap<String, Option<(&'static Column, Rank)>>>,

@@ -21,7 +21,8 @@ pub(super) fn split_number(row: &Row<'_>, header: &Header, has_extra: bool) -> O
     let text = |place| row.at(place).map(|cell| &*cell.text);
     let bare = |place| row.at(place).filter(|cell| cell.kind == Kind::Bare).map(|cell| &*cell.text);
     let numbers = || header.places_of(Holds::Numbers);
-    // Stops at a cell that is not a number: from there on, the shift has another cause.
+    // Stop at the first cell of a number column that is not a number: any shift from there on has
+    // another cause than a split number.
     numbers().take_while(|place| text(*place).is_none_or(is_amount)).find_map(|place| {
         let left = bare(place)?.trim_start();
         let right = bare(place + 1)?.trim_end();

@@ -14,24 +14,24 @@ use super::search::Fit;
 use super::shift;
 use crate::blank;
 
-/// What a spreadsheet saves in a CSV file for a formula that failed. It takes a text that begins
-/// with `-` or `=` for a formula, too.
+/// The error values that a spreadsheet saves in a CSV file for a failed formula. They also replace a
+/// text that begins with `-` or `=`, which a spreadsheet takes for a formula.
 const ERROR_VALUES: [&str; 8] =
     ["#NAME?", "#N/A", "#REF!", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!", "#ERROR!"];
 
 /// A file that was read to its end.
 #[derive(Debug)]
 pub struct Table {
-    /// The index of its layout: of those whose required columns are present, the first that knows
-    /// the most titles.
+    /// The index of the file's layout. Of the layouts whose required columns are present, this is the
+    /// first that recognises the most titles.
     pub layout: usize,
     /// The line that names the columns.
     pub header: Arc<Header>,
     /// Titles that the layout does not have, each once.
     pub unknown: Vec<String>,
-    /// The lines below it that are neither empty nor wrong.
+    /// The valid, non-empty lines below the header.
     pub lines: Vec<Line>,
-    /// What is wrong with the others.
+    /// The errors of the invalid lines.
     pub faults: Vec<Fault>,
     /// Faults for the unusable cells of [minor](super::Column::minor) columns, such as spreadsheet
     /// errors. Their lines are kept without those cells.
@@ -148,9 +148,11 @@ fn misplaced(
     Some(Fault::of_line(row.number, cause))
 }
 
-/// Returns a fault if two columns that could supply the same field differ in this row, compared as
-/// text without a trailing `.00`. Each of `rivals` is a field's name, the position of the chosen
-/// column, and that of the other. The other cell is ignored if it has no digit or is a price of 0.
+/// Returns a fault if two columns that could supply the same field differ in this row. They are compared
+/// as text, without a trailing `.00`.
+///
+/// Each of `rivals` has a field's name, the position of the chosen column, and that of the other column.
+/// The other column's cell is ignored if it has no digit or is a price of 0.
 fn disagreement(
     row: &Row<'_>,
     header: &Header,

@@ -1,6 +1,7 @@
-//! Workbooks (.xlsx): the chosen sheet, or else the first visible one that has a header.
+//! Reads a workbook (.xlsx): the chosen sheet, or else the first visible one that has a header.
 //!
-//! Cells are streamed. calamine's ranges are dense, so one far-away cell would fill the memory.
+//! Cells are streamed, because the parser calamine stores a range as a dense grid, so one far-away cell
+//! would exhaust the memory.
 
 use std::borrow::Cow;
 use std::collections::BTreeMap;

@@ -34,7 +34,7 @@ fn split_sign(text: &str) -> (String, bool) {
     // In `25.-`, the dash stands for no cents.
     let text = text.strip_suffix(".-").or_else(|| text.strip_suffix(",-")).unwrap_or(text);
     let is_negative = text.contains(['-', '\u{2212}', '(']);
-    // A dash between digits is no sign. It stays, so that the amount is refused.
+    // A dash between digits is not a minus sign. Leave it in, so that the amount is refused.
     let is_digit = |c: char| c.is_ascii_digit();
     let digits = text.find(is_digit).unwrap_or(0)..=text.rfind(is_digit).unwrap_or(0);
     let kept =
@@ -42,8 +42,8 @@ fn split_sign(text: &str) -> (String, bool) {
     (kept.map(|(_, c)| c).collect::<String>().trim().to_owned(), is_negative)
 }
 
-/// Removes the only separator of an amount if three digits follow it. Banks drop zero cents, but write no
-/// more decimals than a currency has, so `2.000` is two thousand.
+/// Removes the only separator of an amount if three digits follow it, so that `2.000` is two thousand.
+/// Banks may omit zero cents, but never write more decimals than the currency has.
 fn without_lone_group(text: &str, currency: Option<Currency>) -> String {
     let has_three_decimals = currency.and_then(|it| exponent(it.as_str())) == Some(3);
     match text.split(['.', ',']).collect::<Vec<_>>()[..] {

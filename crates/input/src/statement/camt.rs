@@ -17,7 +17,7 @@ use crate::sheet::{Cause, Fault};
 
 /// The deepest XML nesting that is accepted. The schema needs about 12 levels.
 const DEPTH_MAX: usize = 32;
-/// The lengths at which banks cut a text into pieces, even within a word.
+/// The lengths at which banks split a transfer's text into pieces, even within a word.
 const PIECE_CHARS: [usize; 3] = [27, 35, 140];
 
 /// `Ntry`: one booking, which may be the sum of several transactions.
@@ -119,7 +119,8 @@ impl Entry {
         match path {
             ["Amt"] => self.amount = content,
             ["CdtDbtInd"] => self.direction = text,
-            // Version 8 has the status one level down, and then none in `Sts` itself.
+            // CAMT version 8 puts the status in a child element of `Sts`, and leaves `Sts` itself
+            // without text.
             ["Sts", ..] => self.status.push_str(&text),
             ["BookgDt", _] => self.booked_on = text,
             ["ValDt", _] => self.valued_on = text,
@@ -133,7 +134,8 @@ impl Entry {
         }
     }
 
-    /// Adds a line for each transaction, or one for the whole entry unless their amounts add up to it.
+    /// Adds a statement line for each transaction of this entry if their amounts add up to the entry's.
+    /// Otherwise adds one line for the whole entry.
     fn add_to(self, statement: &mut Statement) -> Result<(), Fault> {
         if self.details.len() > 1 && self.is_sum_of_details() {
             return self.details.iter().try_for_each(|details| self.add_line(details, statement));

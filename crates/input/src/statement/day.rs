@@ -1,5 +1,6 @@
-//! The days of a statement. Unlike a date that somebody types, they may have a time and a short year, and
-//! they are read together: all have the same order, and none lies in the future.
+//! Parses the dates of a bank statement. Unlike a date that somebody types, they may have a time and a
+//! two-digit year. They are parsed together, because all have the same order of day, month and year, and
+//! none lies in the future.
 
 use firstcome_domain::kernel::date::Date;
 
@@ -38,7 +39,8 @@ pub(super) fn read_all(cells: &[(usize, &str)], context: Context) -> Result<Vec<
     let orders = DateOrder::ALL.into_iter().map(|(_, order)| order);
     let orders = orders.filter(|order| context.date_order.is_none_or(|chosen| chosen == *order));
     let mut readings: Vec<Vec<Date>> = Vec::new();
-    // The reading that gets furthest is probably the right one, so its error is reported.
+    // If no date order fits all lines, report the error of the order that got furthest, which is
+    // probably the right one.
     let mut furthest: Option<Fault> = None;
     for order in orders {
         let read_cell = |&(line, text): &(usize, &str)| {
@@ -80,7 +82,8 @@ fn fault(line: usize, message: String) -> Fault {
     Fault { line, column: Some("date"), cause: Cause::Statement(message) }
 }
 
-/// Reads one date. `order` matters only if it has three numbers, and the first is not a long year.
+/// Parses one date. `order` matters only if the date has three numbers, and the first is not a
+/// four-digit year.
 pub(super) fn read(text: &str, order: DateOrder) -> Result<Date, DateError> {
     let folded = blank::fold(text);
     let text = without_time(&folded);

@@ -60,20 +60,20 @@ pub struct Credit {
     pub day: Date,
     /// More than 0.
     pub money: Money,
-    /// Who sent it. Korean banks have no other text, so buyers write the order number here.
+    /// Who sent the money. Korean banks have no other text field, so buyers write the order number here.
     pub payer: String,
     /// What the payer and the bank wrote about it.
     pub text: String,
 }
 
-/// Why a line is no credit.
+/// Why a line of a statement is not treated as an incoming payment.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Skip {
     /// Money has left the account.
     Outgoing,
     /// The bank has not booked it, or has withdrawn it.
     Pending,
-    /// It has no day or no amount, like a balance or a sum.
+    /// The line has no date or no amount, like a balance or a total.
     NoTransaction,
 }
 

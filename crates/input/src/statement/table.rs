@@ -9,7 +9,7 @@ use super::{Context, Credit, Debit, Skip, Statement, amount, day, one_line};
 use crate::price;
 use crate::sheet::{Cause, Fault, Header, Line, Table, split_currency};
 
-/// What a line has turned out to be.
+/// The classification of a statement's line, such as a credit or a debit.
 enum Kind {
     Credit(Money),
     Debit(Money),
@@ -81,7 +81,8 @@ fn has_date(line: &Line) -> bool {
         || day::read(cell, day::DateOrder::DayFirst).is_ok()
 }
 
-/// Returns the positions of the unread columns in which each transaction has a direction, such as `S` or `H`.
+/// Returns the positions of the unrecognised columns in which every transaction has a debit or credit
+/// marker, such as the German `S` or `H`.
 fn direction_columns(lines: &[Line]) -> BTreeSet<usize> {
     let of_line = |line: &Line| -> BTreeSet<usize> {
         let cells = line.unread().filter(|(_, cell)| is_incoming(cell).is_some());
@@ -111,7 +112,8 @@ impl Reader<'_> {
         if !has_date(line) {
             return Ok(Kind::Skipped(Skip::NoTransaction));
         }
-        // Some banks have all three columns, and fill either the first or the other two.
+        // Some banks have columns for amount, credit and debit, and fill in either the amount or the
+        // other two.
         let credit = self.money(line, "credit")?;
         if credit.is_none()
             && let Some(money) = self.money(line, "debit")?

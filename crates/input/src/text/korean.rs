@@ -29,9 +29,9 @@ pub(super) fn decode(bytes: &[u8]) -> Option<Cow<'_, str>> {
     is_plausible(&text).then_some(text)
 }
 
-/// Detects CP949 text that is valid UTF-8 by chance, and returns it decoded as Korean. Such text
-/// reads as accented Latin letters with a small letter before a capital, and no ASCII letter next
-/// to them.
+/// Detects CP949 (Korean) text that happens to be valid UTF-8, and returns it decoded as Korean. Read as
+/// UTF-8, such text consists of accented Latin letters, has a small letter before a capital, and has no
+/// ASCII letter next to the accented ones.
 pub(super) fn mistaken_for_utf8(text: &str) -> Option<String> {
     if text.is_ascii() {
         return None;

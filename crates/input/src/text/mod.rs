@@ -29,7 +29,7 @@ pub(crate) const END_OF_FILE: char = '\u{1a}';
 /// The encoding of a file. `Display` gives its usual name.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum Encoding {
-    /// Includes ASCII.
+    /// UTF-8, which includes plain ASCII.
     Utf8,
     /// "Unicode" in Notepad, Excel and PowerShell.
     Utf16Le,
@@ -70,7 +70,7 @@ impl fmt::Display for Encoding {
     }
 }
 
-/// Why bytes cannot be read as text. No message repeats any of them.
+/// Why bytes cannot be read as text. The error messages never quote the file's content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TextError {
     /// It has zero bytes or other control codes that no text has.
@@ -93,7 +93,7 @@ pub enum TextError {
         /// The encoding of the rest of the file.
         encoding: Encoding,
     },
-    /// It is in another code page, or reads equally well in two.
+    /// The file is in an unsupported code page, or is equally plausible in two.
     #[error(
         "the encoding of line {line} cannot be told for certain: save the file as UTF-8 \
          (in Excel: CSV UTF-8)"

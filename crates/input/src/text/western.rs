@@ -8,7 +8,7 @@ use std::borrow::Cow;
 
 use encoding_rs::WINDOWS_1252;
 
-/// A long file may have one odd word for every this many good words with accents or symbols.
+/// A file may have one implausible word for every this many plausible words with accents or symbols.
 const GOOD_PER_ODD: usize = 20;
 
 /// The accented letters of German and the Nordic languages, French, Spanish, Portuguese, Italian
@@ -17,9 +17,9 @@ const ALPHABETS: [&str; 6] =
     ["äöüßåæøé", "àâçéèêëîïôœùûü", "áéíóúñü", "áàâãçéêíóôõú", "àèéìíòóùúïç", "éèëïöü"];
 /// The accented letters that may stand alone: one-letter words, and `ø` as the sign for a diameter.
 const LONE_LETTERS: &str = "àáåèéøö";
-/// These may appear next to any letter or symbol.
+/// The punctuation marks that may appear next to any letter or symbol.
 const PUNCTUATION: &str = "\u{a0}‘’“”„«»–—…";
-/// These may appear between two letters.
+/// The non-ASCII symbols that may appear between two letters.
 const JOINERS: &str = "\u{a0}\u{ad}’‘´·–—…®™×";
 /// Symbols that are rarer in Western text than in misread text.
 const RARE_SYMBOLS: &str = "‚ƒˆ‰‹›˜†‡¤¦¨¬¯¶¸¹÷";
@@ -67,8 +67,8 @@ fn is_spelled_well(letters: &str) -> bool {
         let is_umlauts = lower.chars().count() > 1 && accents().all(|c| "äöüß".contains(c));
         return is_lone || is_umlauts || lower == "çà";
     }
-    // Misread Czech and Polish letters look like French and Italian ones, but few letters can
-    // follow those in real words.
+    // Czech and Polish letters, misread as Windows-1252, look like French and Italian ones. Tell them
+    // apart by the next letter, because only a few can follow those in real words.
     let is_misplaced = |(c, next): (char, char)| match c {
         'è' => "aeiouáí".contains(next),
         'ì' | 'ù' => true,

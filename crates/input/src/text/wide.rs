@@ -27,9 +27,9 @@ impl Form {
         self.units(bytes).next() == Some(0xfeff)
     }
 
-    /// Guesses from a file's first code units whether it is in this form of UTF-16 or UTF-32.
-    /// Separators, digits and line ends are ASCII in any language, so ASCII units must outnumber
-    /// those that suggest the other byte order or a single-byte encoding.
+    /// Guesses from a file's first code units whether it is in this form of UTF-16 or UTF-32. The units
+    /// that are ASCII characters must outnumber those that suggest the other byte order or a single-byte
+    /// encoding. That works for any language, because separators, digits and line ends are always ASCII.
     pub(super) fn is_likely(self, bytes: &[u8]) -> bool {
         let is_text = |unit: u32| matches!(unit, 0x09 | 0x0a | 0x0d | 0x1a | 0x20..=0x7e);
         let mut all = 0_usize;
@@ -70,7 +70,8 @@ impl Form {
             let Some(c) = char::from_u32(point) else { return Err(line(&text)) };
             text.push(c);
         }
-        // A tool that knows only bytes may have added a line feed or Ctrl-Z.
+        // Tolerate a trailing single byte: a tool that ignores the encoding may have appended a line
+        // feed or Ctrl-Z.
         match bytes.chunks_exact(self.width).remainder() {
             [] | [b'\n' | 0x1a] => Ok(std::mem::take(&mut *text)),
             _ => Err(line(&text)),

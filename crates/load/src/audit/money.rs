@@ -18,10 +18,12 @@ pub(crate) enum Mismatch {
     ChargedButUnpaid,
 }
 
-/// Checks that a paid order was charged its total exactly once, and that any other order has at
-/// most one charge, which was fully refunded. Unless an unpaid order was charged, its captures must
-/// also match the charges. Returns the mismatch, if any. `charges` has the amount of each charge
+/// Returns how an order disagrees with its charges, if it does. `charges` has the amount of each charge
 /// less its refunds, in minor units.
+///
+/// A paid order must have been charged its total exactly once. Any other order may have at most one
+/// charge, which must be fully refunded. Unless an unpaid order was charged, its captures must also
+/// match the charges.
 pub(crate) fn mismatch(order: &Order, charges: &[i64]) -> Option<Mismatch> {
     match (order.is_paid(), charges) {
         // A second charge is wrong even if it was refunded.

@@ -31,8 +31,8 @@ impl Order {
         self.status == "payment_pending"
     }
 
-    /// Extracts what the audit needs from an order of the API. An order that expired or whose
-    /// payment failed counts as 0 units, and only captures whose refund status is `None` are kept.
+    /// Extracts what the audit needs from the API's order. An order that expired or whose payment failed
+    /// counts as 0 units. Captures that are refunded or being refunded are left out.
     pub(crate) fn read(order: &OrderBody) -> Self {
         let is_over = matches!(order.status, OrderStatus::PaymentFailed | OrderStatus::Expired);
         let quantities = order.lines.iter().map(|line| u64::from(line.quantity));

@@ -44,7 +44,8 @@ pub(super) async fn create(target: &Target, count: u64) -> anyhow::Result<Vec<Be
     }
     let connection = async |number: usize| {
         while begun.replace(begun.get() + 1) < count {
-            // Use a new admin each time, because a single one would exceed the per-account rate limit.
+            // Use a new admin for each account, because a single admin would exceed the per-account rate
+            // limit.
             let admin = target.keys.mint(fresh_user(), Role::Admin, TOKEN_SECONDS);
             let staff = User { nodes: &nodes, number, token: Some(&admin) };
             let deadline = Instant::now() + ACCOUNT_LIMIT;

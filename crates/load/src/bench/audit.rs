@@ -22,7 +22,7 @@ pub(super) struct Audit {
     orders_checked: u64,
     per_buyer_max: u64,
     hashes_equal: bool,
-    /// What went wrong; must be empty.
+    /// The violations that the audit found. The run passes only if there are none.
     pub(super) violations: Vec<String>,
 }
 
@@ -36,7 +36,7 @@ pub(super) struct Orders {
     pub(super) may_expire: bool,
 }
 
-/// Compares the stock and the orders of `sales` with what the load knows.
+/// Compares the stock and the orders of `sales` with the order counts that the load generator saw.
 pub(super) async fn run(
     target: &Target,
     sales: &[String],

@@ -1,4 +1,4 @@
-//! What a phase measured: responses by label, and their latency.
+//! What one benchmark phase measured: its responses by status and error code, and their latency.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -37,8 +37,9 @@ impl Measured {
         })
     }
 
-    /// Records the latency `waited` in the main histogram if `is_counted`. If `after`, the time
-    /// since the start, is in the first seconds, records it for that second in any case.
+    /// Records the latency `waited` in the main histogram if `is_counted`. If the response came in the
+    /// first seconds of the phase, as given by `after`, it is also recorded in that second's histogram,
+    /// regardless of `is_counted`.
     pub(super) fn time(&mut self, waited: Duration, after: Duration, is_counted: bool) {
         let waited = u64::try_from(waited.as_micros()).unwrap_or(u64::MAX);
         let second = usize::try_from(after.as_secs()).unwrap_or(usize::MAX);
@@ -60,7 +61,7 @@ impl Measured {
         self.first_seconds.iter().map(|it| (it.len(), milliseconds(it.value_at_quantile(0.99))))
     }
 
-    /// Responses per second whose label passes the filter.
+    /// Returns the responses per second whose label (status and error code) is accepted by `counts`.
     #[expect(clippy::cast_precision_loss, reason = "a rounded figure for display")]
     pub(super) fn rate(&self, counts: impl Fn(&str) -> bool) -> f64 {
         let counted = self.counted.iter().filter(|(label, _)| counts(label));
@@ -73,7 +74,7 @@ impl Measured {
         self.answers.get(label).copied().unwrap_or(0)
     }
 
-    /// Responses that leave open whether the request was executed.
+    /// Returns the number of requests for which it is unknown whether they were executed.
     pub(super) fn unknown(&self) -> u64 {
         let unknown = self.answers.iter().filter(|(label, _)| label.starts_with("504"));
         unknown.map(|(_, count)| count).sum()

@@ -142,7 +142,7 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
     let mut audit = audit::run(&target, &sales, orders).await?;
     let wanted = if plan.sold_out { "409 sold_out" } else { "201" };
     let nodes = target.addresses.len();
-    // The nodes of the draw get the machine to themselves.
+    // Stop the first cluster, so that the nodes for the draw benchmark have the machine to themselves.
     drop((target, tokens));
     let draw = match plan.entrants {
         Some(entrants) => Some(draw::run(plan, entrants).await?),

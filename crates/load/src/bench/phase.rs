@@ -38,7 +38,7 @@ pub(super) struct Load {
     pub(super) addresses: Vec<String>,
     pub(super) tls: Option<TlsConnector>,
     pub(super) path: String,
-    /// Each connection sends one of them.
+    /// The request bodies. Each connection sends one of them.
     pub(super) bodies: Vec<String>,
     pub(super) connections: usize,
     pub(super) warmup: Duration,
@@ -118,8 +118,8 @@ async fn connection(shared: Rc<Shared>, at: usize) {
     let Some(address) = load.addresses.get(at % load.addresses.len().max(1)) else { return };
     let Some(body) = load.bodies.get(at % load.bodies.len().max(1)) else { return };
     let post = Post::new(address, &load.path, body);
-    // Locate the address id in the body, to overwrite it with each real buyer's.
-    // All ids have the same length.
+    // Find where the address id is in the request body, so that each account's own id can be written
+    // over it. All ids have the same length.
     let address_behind = body.find(AddressId::PREFIX).map(|at| body.len() - at);
     let mut request = Vec::new();
     let mut key = Vec::new();
@@ -131,7 +131,8 @@ async fn connection(shared: Rc<Shared>, at: usize) {
             None => Connection::open_with(address, load.tls.as_ref(), CONNECT_LIMIT).await,
         };
         let Ok(mut connection) = fresh else {
-            // Nothing was sent, so nothing was lost.
+            // The connection failed before anything was sent, so count the request as failed, not as
+            // lost.
             shared.missed.update(|missed| missed + 1);
             sleep(RECONNECT_PAUSE).await;
             continue;

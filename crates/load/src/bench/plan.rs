@@ -42,7 +42,7 @@ pub enum Abuse {
     Wait,
     /// Asks for long lists, and reads none of them.
     Mute,
-    /// Sends a byte of a body now and then.
+    /// Sends a request body slowly, one byte at a time.
     SlowBody,
     /// Orders something that does not exist, with a valid token.
     Junk,
@@ -74,9 +74,9 @@ pub struct Plan {
     /// Nodes of a running cluster; empty to start a cluster.
     pub urls: Vec<String>,
     pub nodes: usize,
-    /// Give the nodes that it starts certificates, and buy over https.
+    /// Whether the nodes that the benchmark starts get certificates, so that purchases use HTTPS.
     pub tls: bool,
-    /// `KEY=VALUE` for the nodes that it starts.
+    /// Settings, as `KEY=VALUE`, for the nodes that the benchmark starts.
     pub settings: Vec<String>,
     pub key_file: Option<PathBuf>,
     pub connections: usize,
@@ -84,14 +84,15 @@ pub struct Plan {
     pub warmup: Duration,
     /// Requests per second in an open loop; `None` for a closed loop.
     pub rate: Option<u64>,
-    /// Measure the no-op route first.
+    /// Whether to measure the no-op route first, as an upper bound for the throughput.
     pub ceiling: bool,
     pub through: Through,
     pub sales: usize,
     /// Variants of each sale; 0 for plain sales.
     pub variants: usize,
     pub random_buyers: bool,
-    /// Buy with this many accounts, instead of tokens of the master key.
+    /// If set, this many real accounts are created and used for buying, instead of tokens signed with
+    /// the master key.
     pub real_buyers: Option<u64>,
     /// Pay for each order in the sandbox.
     pub pays: bool,

@@ -1,8 +1,8 @@
-//! Clients beside the purchases: keep-alive connections that read one path without pause, or misuse the
-//! API in one way.
+//! Background clients that run during the purchases. Each is a keep-alive connection that reads one path
+//! without pause, or misuses the API in one way.
 //!
-//! They have a thread of their own, so that a purchase does not wait for them in the load generator
-//! before it reaches a node.
+//! They have their own thread, so that they do not delay a purchase inside the load generator before it
+//! reaches a node.
 
 use std::cell::RefCell;
 use std::rc::Rc;
@@ -23,7 +23,7 @@ use super::tokens::TOKEN_SECONDS;
 use crate::connection::Connection;
 use crate::label::{count, label};
 
-/// Readers at work; dropping them stops them.
+/// The running background clients. Dropping this stops them.
 pub(super) struct Readers {
     stop: oneshot::Sender<()>,
     thread: JoinHandle<anyhow::Result<Reads>>,

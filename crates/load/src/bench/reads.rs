@@ -1,4 +1,4 @@
-//! Counts of the responses that the clients beside the purchases got.
+//! Counts the responses of the background clients that run during the purchases.
 
 use std::collections::BTreeMap;
 

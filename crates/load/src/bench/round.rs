@@ -1,4 +1,4 @@
-//! One round: purchases measured alone, or beside readers of one path.
+//! One round of the benchmark: purchases are measured alone, or while background clients read one path.
 
 use std::rc::Rc;
 

@@ -82,7 +82,8 @@ impl Target {
         Ok(Self { addresses, keys: Arc::new(keys), own: None })
     }
 
-    /// Returns the cluster that the benchmark has started, and fails for a running one.
+    /// Returns the cluster that the benchmark has started. Fails if the benchmark uses an existing
+    /// cluster.
     pub(super) fn cluster(&self) -> anyhow::Result<&LocalCluster> {
         self.own.as_ref().context("the nodes are not on this machine")
     }

@@ -11,7 +11,8 @@ use firstcome_terminal::credentials::fresh_user;
 
 use super::plan::Plan;
 
-/// Purchases per second that the pool is sized for; beyond that, tokens are signed on demand.
+/// The purchase rate that tokens are signed in advance for. If a run is faster, further tokens are
+/// signed on demand.
 const TOKENS_PER_SECOND: u64 = 30_000;
 /// The most tokens that are signed in advance. At about 250 bytes each, they take 125 MB.
 const TOKENS_MAX: u64 = 500_000;
@@ -25,7 +26,7 @@ pub(super) struct Tokens {
     keys: Arc<Keys>,
     buyer: fn() -> UserId,
     pools: Vec<Pool>,
-    /// Real buyers, instead of the pools.
+    /// The real accounts to buy with. If set, they are used instead of the pre-signed tokens.
     accounts: Option<Vec<BenchAccountBody>>,
     next: Cell<usize>,
 }
@@ -74,8 +75,8 @@ impl Tokens {
         Self { keys: Arc::clone(keys), buyer, pools, accounts: None, next: Cell::new(0) }
     }
 
-    /// The next customer's token, and their saved address. Real buyers run out; other tokens are signed
-    /// on demand once the pool is used up.
+    /// Returns the next buyer's token and saved address. Real accounts can run out. Other tokens are
+    /// signed on demand once the pre-signed ones are used up.
     pub(super) fn next(&self) -> Option<(Cow<'_, str>, Option<&str>)> {
         let mut at = self.next.replace(self.next.get() + 1);
         if let Some(accounts) = &self.accounts {
@@ -91,7 +92,7 @@ impl Tokens {
         Some((self.keys.mint((self.buyer)(), Role::Customer, TOKEN_SECONDS).into(), None))
     }
 
-    /// Whether a real buyer was asked for when none was left.
+    /// Returns whether the run needed more real accounts than were created.
     pub(super) fn is_used_up(&self) -> bool {
         self.accounts.as_ref().is_some_and(|accounts| self.next.get() > accounts.len())
     }

@@ -33,10 +33,11 @@ pub(super) async fn run_all(sale: Rc<Sale>) {
     sale.close();
 }
 
-/// Runs the buyer with index `at`: waits for their time of arrival, orders, and then settles the
-/// order or joins the waitlist, if there is one. Some buyers send their order to two nodes at once,
-/// and some winners try to order a second unit. A buyer orders again if the waitlist refuses them
-/// because units are available.
+/// Runs the buyer with index `at`: waits for their time of arrival, and orders. A winner then pays, is
+/// declined or abandons the order, and a loser joins the waitlist, if there is one.
+///
+/// Some buyers send their order to two nodes at once, and some winners try to order a second unit. A
+/// buyer orders again if the waitlist refuses them because units are available.
 async fn buy(sale: Rc<Sale>, at: usize, started: Instant) {
     let Some(buyer) = sale.buyers.get(at) else { return };
     let share = u32::try_from(at).unwrap_or(u32::MAX);
@@ -134,9 +135,11 @@ fn record(
     Some(order)
 }
 
-/// Counts a double click, and records a violation if its two responses, which share an idempotency key,
-/// differ. Returns `one`. With a waitlist, an early refusal, which is not stored under the key, may
-/// differ, and the other response is returned instead.
+/// Counts an order that was sent twice with one idempotency key, and records a violation if the two
+/// responses differ. Returns `one`.
+///
+/// In a sale with a waitlist, they may differ if one is an early refusal, which a node gives from its
+/// local state and does not store under the key. The other response is then returned.
 fn compare(
     sale: &Sale,
     one: Result<Response, String>,
@@ -145,8 +148,8 @@ fn compare(
     let mut tally = sale.tally.borrow_mut();
     tally.clicked_twice += 1;
     let (Ok(first), Ok(second)) = (&one, &other) else { return one };
-    // An early refusal is not stored under the idempotency key, so the duplicate request may still get a
-    // unit that was released meanwhile.
+    // An early refusal, which a node gives from its local state, is not stored under the idempotency
+    // key. So the duplicate request may still get a unit that was released meanwhile.
     let is_early = |response: &Response| response.parse().is_some_and(|it: ProblemBody| it.early);
     if sale.has_waitlist && (is_early(first) || is_early(second)) {
         return if is_early(first) { other } else { one };

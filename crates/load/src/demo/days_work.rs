@@ -1,4 +1,5 @@
-//! The orders that the demo's console opens on: parcels to ship, transfers to expect and pre-orders.
+//! Creates the sample orders that the demo's console shows: parcels to ship, expected bank transfers and
+//! pre-orders.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::NewCommitment;

@@ -1,6 +1,7 @@
-//! After the rush: units of buyers who do not pay go to those in line, until all are paid for.
+//! The demo's waitlist phase: units of buyers who do not pay go to those on the waitlist, until all are
+//! paid for.
 //!
-//! A cluster with a test clock spares everybody the wait for the deadlines.
+//! The cluster's test clock is advanced, so that nobody has to wait for the payment deadlines.
 
 use std::rc::Rc;
 use std::time::{Duration, Instant};

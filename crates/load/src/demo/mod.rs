@@ -37,7 +37,8 @@ use self::sale::Sale;
 use super::local_cluster::LocalCluster;
 use crate::requests;
 
-/// A killed leader is restarted after the first purchase without it, or after this time.
+/// The killed leader is restarted after the first purchase that the other nodes complete, or after this
+/// time.
 const RESTART_AFTER: Duration = Duration::from_secs(4);
 
 /// Runs the demo. If it succeeds and `plan.keep_running` is set, a shop then runs until Ctrl-C or
@@ -53,7 +54,8 @@ pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
         _ = terminate.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
     };
     if plan.keep_running && exit == Exit::Done {
-        // New nodes keep the test sale's orders and its clock out of the shop.
+        // Start a fresh cluster for the shop, so that it has neither the demo sale's orders nor its
+        // advanced clock.
         drop(cluster);
         let cluster = LocalCluster::start(plan.nodes, &[]).await?;
         shop::open(&cluster).await?;

@@ -1,4 +1,4 @@
-//! What a demo runs, and what happened to its leader.
+//! The options of a demo run, and the record of the outage after its leader is killed.
 
 use std::time::Duration;
 
@@ -44,7 +44,8 @@ impl Plan {
         ARRIVALS.max(needed)
     }
 
-    /// Whether units come back, and go to buyers in line.
+    /// Returns whether the sale has a waitlist. It has one if some buyers will not pay, so that their
+    /// units become available again.
     pub(super) fn has_waitlist(&self) -> bool {
         self.failures + self.abandon > 0
     }

@@ -78,7 +78,7 @@ pub(super) struct Tally {
     pub(super) tried_again: BTreeMap<String, u64>,
     /// Buyers without a definite response.
     pub(super) unanswered: u64,
-    /// Violations that only buyers can see.
+    /// Violations that only the buyers' responses reveal.
     pub(super) violations: Vec<String>,
 }
 

@@ -1,7 +1,8 @@
-//! The shop that `demo --keep-running` leaves: an open drop, a way into it, and its sign-in codes.
+//! The shop that keeps running after `demo --keep-running`: sets up an open sale, prints how to use it,
+//! and prints its sign-in codes.
 //!
-//! Everything here uses the public API and the files of the demo's own nodes. The nodes have no demo mode,
-//! so none of it can be turned on in a real shop.
+//! Everything here uses the public API and the files of the demo's own nodes. The nodes have no demo
+//! mode, so none of it can be turned on in a real shop.
 
 use std::collections::HashSet;
 use std::path::{Path, PathBuf};

@@ -24,7 +24,8 @@ const CATCH_UP_LIMIT: Duration = Duration::from_secs(30);
 /// Pause between two checks of the applied revisions.
 const POLL_PAUSE: Duration = Duration::from_millis(50);
 
-/// The facts that the text shows, if the run has them. The JSON has all.
+/// The names of the figures that the text report shows, if the run has them. The JSON report has all
+/// figures.
 const SHOWN: [&str; 10] = [
     "buyers",
     "units",
@@ -47,7 +48,7 @@ pub(super) struct Verdict {
     second_orders: BTreeMap<String, u64>,
     answers: BTreeMap<String, u64>,
     retries: BTreeMap<String, u64>,
-    /// What went wrong; must be empty.
+    /// The violations that were found. The demo passes only if there are none.
     pub(super) violations: Vec<String>,
 }
 

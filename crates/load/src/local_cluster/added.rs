@@ -38,8 +38,8 @@ pub fn add_node(root: &Path) -> anyhow::Result<(String, String)> {
     Ok((name, format!("127.0.0.1:{}", ports[0])))
 }
 
-/// Writes the settings of an added node: those of `cluster.toml`, with all nodes up to this one in its
-/// list. Any of them may be the one that lets it join.
+/// Writes the settings file of an added node: a copy of `cluster.toml` whose node list includes all
+/// nodes up to this one, because it may join through any of them.
 pub(super) fn write_settings(root: &Path, number: u16) -> anyhow::Result<()> {
     let shared = root.join("cluster.toml");
     let text = std::fs::read_to_string(&shared)

@@ -182,7 +182,8 @@ impl LocalCluster {
         }
         let mut cluster = Self::prepare(root, &ports, &[])?;
         (0..count).try_for_each(|at| cluster.spawn(at, true))?;
-        // The added nodes may be needed for a majority.
+        // Start the nodes that were added later before waiting, because they may be needed for a
+        // majority.
         while cluster.start_added()?.is_some() {}
         cluster.wait_ready().await?;
         Ok(cluster)
@@ -410,7 +411,8 @@ impl LocalCluster {
             self.nodes[at].reap().map(drop)
         } else {
             let message = format!("a node exited unexpectedly ({status}); {}", self.tail(at));
-            // A node refuses a wrong `--set`, which is the user's mistake and no bug.
+            // A node exits with a usage or configuration error for a wrong `--set`. Report that as the
+            // user's mistake, and anything else as a bug.
             let exit = match status.code().map(Exit::of_code) {
                 Some(exit @ (Exit::Usage | Exit::Config)) => exit,
                 _ => Exit::Bug,
@@ -440,7 +442,8 @@ impl LocalCluster {
             command.env_remove(name);
         }
         let own_config = node.is_added.then(|| node.log.with_extension("toml"));
-        // `cluster join` also starts a node that has joined, and finishes a join that was interrupted.
+        // Start an added node with `cluster join`. That also works if it has already joined, and
+        // finishes a join that was interrupted.
         command.args(if node.is_added { &["cluster", "join"][..] } else { &["serve"] });
         command
             .env(KEY_FILE_VARIABLE, &self.key_file)

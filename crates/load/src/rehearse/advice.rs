@@ -41,19 +41,19 @@ pub(super) enum Cause {
     PasswordHashing,
     /// CPU and disk.
     Machine,
-    /// Nobody got through, and no limit explains it.
+    /// No buyer completed the stage, and no limit explains that.
     Failure,
 }
 
-/// The provider or the mail server, as the nodes used it.
+/// The simulated payment provider or mail server, with the traffic that the nodes sent to it.
 struct Service<'a> {
     name: &'static str,
     /// The word for one request to this service in the report, such as "call".
     call: &'static str,
-    /// The flag for its rate limit.
+    /// The command-line flag that sets this service's rate limit.
     flag: &'static str,
     speed: Speed,
-    /// Calls that one buyer needs, each to another endpoint.
+    /// The number of calls that one buyer needs, each to a different endpoint.
     calls: u32,
     traffic: &'a Traffic,
     settings: &'a NodeSettings,
@@ -63,7 +63,8 @@ struct Service<'a> {
     total_rate: Option<(String, u32)>,
 }
 
-/// The bottleneck first, then other stages with a long wait and another cause.
+/// Returns the findings of a rehearsal: first the bottleneck, then other stages that had a long wait for
+/// a different reason.
 pub(super) fn findings(
     plan: &Plan,
     settings: &NodeSettings,

@@ -28,7 +28,8 @@ const PROVIDER_CODES: [&str; 2] = ["provider_unavailable", "outcome_unknown"];
 /// What all browsers share.
 pub(super) struct Site {
     pub(super) nodes: Nodes,
-    /// Winners have their own connections, so they never queue behind losers in this process.
+    /// A separate connection pool for winners, so that their requests never queue behind those of losers
+    /// in this process.
     for_winners: Nodes,
     /// The file descriptors that this process can still spend on event streams.
     pub(super) streams: Semaphore,
@@ -178,11 +179,12 @@ impl Browser {
         }
     }
 
-    /// Gets `path` or posts `form`, retrying without limit after network errors, 5xx and 429. Calls
-    /// `retried` with each reason, and for GETs and order forms counts it in the log, unless it is
-    /// one of `PROVIDER_CODES`. Pauses before each retry, going by the delay that the page names,
-    /// or else `RETRY_SECONDS`. If that page has a pending form, the retry posts it in place of
-    /// `form`.
+    /// Sends a GET of `path` or a POST of `form`, and retries without limit after network errors, 5xx
+    /// and 429.
+    ///
+    /// Calls `retried` with the reason for each retry. For GETs and order forms, also counts the reason
+    /// in the log, unless it is one of `PROVIDER_CODES`. Waits for the delay that the error page gives,
+    /// or else `RETRY_SECONDS`. If that page has a pending form, the retry posts it instead of `form`.
     async fn send_with_retries(
         &mut self,
         path: &str,

@@ -59,7 +59,7 @@ pub(super) struct Buyer<W> {
 }
 
 impl<W: Way> Buyer<W> {
-    /// Goes through all stages. Returns whether the buyer has won.
+    /// Takes the buyer through all stages of the rehearsal. Returns whether they have won a unit.
     pub(super) async fn run(&mut self) -> bool {
         let crowd = Rc::clone(&self.crowd);
         let is_ready = self.get_ready().await.is_some();

@@ -1,5 +1,5 @@
-//! The checks: what the buyers were told, what the nodes have stored, and the provider's books must
-//! all agree.
+//! The checks after a rehearsal: the responses to buyers, the nodes' stored orders and the payment
+//! provider's records must all agree.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -111,7 +111,8 @@ impl Evidence {
         let ordering = self.stages.iter().find(|summary| summary.stage == Stage::Order);
         let (asked, answered) = ordering.map_or((0, 0), |stage| (stage.buyers, stage.done));
         let winners = self.winners.len();
-        // A buyer who gave up may have an order without knowing it.
+        // Allow one extra order for each buyer who gave up waiting, because their order may have
+        // succeeded without their knowing.
         if self.orders.len() > winners + (asked - answered) {
             violations.push(format!("{} orders, but {winners} winners", self.orders.len()));
         }

@@ -37,7 +37,8 @@ impl CodeWait {
         let ours = f64::from(connections) / delay;
         let theirs = plan.mail.limit(1);
         let limit = ours.min(theirs.unwrap_or(f64::INFINITY));
-        // If the relay has no delay and no rate limit, use the rate that was measured on this machine.
+        // If the mail server has no delay and no rate limit, use the rate that was measured on this
+        // machine.
         let per_second = if limit.is_finite() { limit } else { stage.per_second };
         let crowd = plan.crowd;
         let last = stage.wait_seconds.max;

@@ -288,7 +288,7 @@ async fn through_pages(
     Ok(Some(site.figures()))
 }
 
-/// Reads orders, stock and the provider's books, and makes the report.
+/// Reads the orders, the stock and the payment provider's records, and builds the report.
 async fn judge(
     crowd: &Crowd,
     cluster: &LocalCluster,

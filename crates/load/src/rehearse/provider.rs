@@ -25,9 +25,9 @@ use crate::nodes::Nodes;
 const WEBHOOK_CONNECTIONS: usize = 32;
 /// How long a webhook delivery is retried. This is shorter than the validity of the webhook's signature.
 const WEBHOOK_LIMIT: Duration = Duration::from_mins(4);
-/// The provider has settled when nothing has happened for this long.
+/// The provider counts as idle when it has had no call or webhook for this long.
 const QUIET: Duration = Duration::from_millis(500);
-/// The pause between two checks of whether the provider has settled.
+/// The pause between two checks of whether the provider is idle.
 const PAUSE: Duration = Duration::from_millis(50);
 
 /// What the provider knows when the rehearsal is over.
@@ -44,7 +44,8 @@ pub(super) struct ProviderRecords {
 /// Money that was taken from a buyer, in minor units.
 #[derive(Clone)]
 pub(crate) struct Charge {
-    /// The order that the buyer meant to pay for, whatever the node told the provider.
+    /// The order that the buyer meant to pay for, even if the node named a different one to the
+    /// provider.
     pub order: String,
     pub amount: i64,
     pub refunded: i64,
@@ -62,7 +63,7 @@ pub(super) struct Webhooks {
 pub(super) struct Provider {
     account: RefCell<Box<Account<dyn Books>>>,
     meter: Meter,
-    /// Our order for each payment that a buyer authorized, by the provider's id of the payment.
+    /// Maps the provider's id of each authorized payment to the id of our order.
     orders: RefCell<BTreeMap<String, String>>,
     invalid_calls: RefCell<BTreeMap<String, usize>>,
     nodes: Nodes,

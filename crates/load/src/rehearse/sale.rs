@@ -40,8 +40,8 @@ pub(super) struct Sale {
 
 impl Sale {
     /// Creates a product and its sale, and extends the lifetime of the shop's access tokens. A
-    /// first-come sale for API buyers is open at once, and the buyers wait for each other. Any other
-    /// sale is postponed until the buyers are ready.
+    /// first-come sale for API buyers is open at once, because those buyers wait for a common start
+    /// signal. Any other sale is postponed until the buyers are ready.
     pub(super) async fn create(plan: &Plan, admin: Client) -> anyhow::Result<Self> {
         let product =
             requests::product("Lamp", "A limited edition.", plan.preset.price(), plan.units as u64);

@@ -1,8 +1,9 @@
-//! The settings of the nodes: those of `--set`, and those that point them at the stand-ins.
+//! The settings of the rehearsal's nodes: those from `--set`, and those that point the nodes at the
+//! simulated provider and mail server.
 //!
-//! Nothing outside the rehearsal may be reached. The nodes get no `FIRSTCOME_` variables and no
-//! settings file of the user's, `--set` cannot name an address, a key or a directory, and the
-//! addresses of the stand-ins come last, so they would win anyway.
+//! The nodes must not reach anything outside the rehearsal. So they get no `FIRSTCOME_` variables and
+//! none of the user's settings files, and `--set` cannot name an address, a key or a directory. The
+//! addresses of the simulated services also come last, so they would override any others.
 
 use std::fs::OpenOptions;
 use std::io::{self, Write as _};

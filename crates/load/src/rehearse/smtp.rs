@@ -16,7 +16,7 @@ use tokio::time::sleep;
 use super::meter::{Meter, Traffic};
 use super::plan::Plan;
 
-/// `.example` is reserved, so these addresses are nobody's.
+/// The domain of the buyers' e-mail addresses. `.example` is reserved, so no real person has them.
 const DOMAIN: &str = "@rehearsal.example";
 /// Pause after a failed accept, such as for a lack of file descriptors.
 const ACCEPT_PAUSE: Duration = Duration::from_millis(50);

@@ -14,7 +14,7 @@ use super::plan::{Opening, Plan, SignIn, real};
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Stage {
-    /// From asking for a code to its mail.
+    /// From requesting an e-mail code until its mail arrives.
     Code,
     /// Confirming the code and creating the account.
     SignUp,
@@ -25,13 +25,13 @@ pub(super) enum Stage {
     Page,
     /// Entering the draw.
     Entry,
-    /// Until the buyer has a unit, or knows that there is none for them.
+    /// From ordering until the buyer has a unit, or knows that there is none for them.
     Order,
     /// Choosing the provider, until its payment form could be shown.
     Checkout,
     /// From confirming the payment to `paid`.
     Payment,
-    /// From `paid` to its mail.
+    /// From the order being `paid` until its confirmation mail arrives.
     Mail,
 }
 
@@ -42,7 +42,7 @@ impl Stage {
         let stages = [
             (Self::Code, plan.has_accounts),
             (Self::SignUp, has_passwords),
-            // The sign-up form logs in too.
+            // Buyers who use the pages need no login stage, because the sign-up form also logs them in.
             (Self::Login, has_passwords && !plan.has_pages),
             (Self::SignIn, plan.sign_in == SignIn::Code),
             (Self::Page, plan.has_pages),

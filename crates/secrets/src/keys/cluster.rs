@@ -11,9 +11,9 @@ use crate::fairness::FairnessKeys;
 pub struct LoadedKeyring {
     /// The stamp of the keyring row that this was loaded from.
     pub row: RowStamp,
-    /// The version that signs and seals.
+    /// The master key version that is used for signing and encrypting.
     pub active: u32,
-    /// Versions whose tokens are no longer accepted.
+    /// The master key versions whose tokens are no longer accepted.
     pub retired: Vec<u32>,
     /// The cluster's own keys.
     pub own: ClusterKeys,
@@ -68,7 +68,7 @@ pub struct UnwrappedKey {
 
 /// The cluster's own keys.
 pub struct ClusterKeys {
-    /// Hashes requests.
+    /// The key for fingerprinting requests.
     pub fingerprint: Mac,
     /// Signs draws, and hashes identities and access codes.
     pub fairness: FairnessKeys,
@@ -76,7 +76,7 @@ pub struct ClusterKeys {
     pub tokens: KeySet<TokenKey>,
     /// Makes refresh tokens.
     pub refresh: KeySet<Mac>,
-    /// Hashes codes.
+    /// The keys for hashing one-time codes.
     pub code: KeySet<Mac>,
     /// Hashes e-mail addresses.
     pub email: KeySet<Mac>,

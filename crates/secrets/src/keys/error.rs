@@ -35,7 +35,7 @@ pub enum KeyError {
     /// A line has quotes or other characters that came along when it was copied.
     #[error("line {line} of the master key: {why}")]
     Copied {
-        /// Counted from 1.
+        /// The number of the line, counted from 1.
         line: usize,
         /// What is wrong.
         why: SecretError,
@@ -46,7 +46,7 @@ pub enum KeyError {
          make a key with: firstcome keys init FILE"
     )]
     Line {
-        /// Counted from 1.
+        /// The number of the line, counted from 1.
         line: usize,
     },
     /// Two lines have the same version.

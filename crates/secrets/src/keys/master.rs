@@ -20,7 +20,7 @@ const USED: &str = "# used:";
 #[derive(Clone)]
 pub struct MasterKey {
     pub(super) versions: BTreeMap<u32, [u8; 32]>,
-    /// The highest number that was ever in the file.
+    /// The highest version number that was ever in the key file.
     newest: u32,
 }
 

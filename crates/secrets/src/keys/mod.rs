@@ -1,9 +1,9 @@
 //! The master key that all nodes share, and the keys derived from it.
 //!
-//! The master key has versions. The one that the
-//! cluster has made active signs and seals, and every version verifies and opens, so a new line can
-//! be added node by node. Each purpose has its own key, derived by HKDF-SHA256 with a label, so that
-//! what one key signs never verifies under another. Keys are never printed, logged or replicated.
+//! The master key has versions. Only the cluster's active version signs and encrypts, but every version
+//! verifies and decrypts, so a new version can be added to one node at a time. Each purpose has its own
+//! key, derived by HKDF-SHA256 with a label, so that what one key signs never verifies under another.
+//! Keys are never printed, logged or replicated.
 
 mod cluster;
 mod error;
@@ -35,7 +35,7 @@ pub struct Version {
     pub number: u32,
     /// Signs and verifies the access tokens of tools that hold the master key, such as the CLI.
     pub tokens: TokenKey,
-    /// Signs cursors.
+    /// The key that signs pagination cursors.
     pub cursor: Mac,
     /// Wraps the keys of the cluster and of users.
     pub(crate) wrapping: [u8; 32],

@@ -16,7 +16,8 @@ use crate::invalid::Invalid;
 const CHARS_MIN: usize = 8;
 const CHARS_MAX: usize = 128;
 
-/// Sorted by byte, in lower case, one per line. `NOTICE` names its source.
+/// The most common passwords: in lower case, one per line, and sorted by byte. `NOTICE` names the list's
+/// source.
 const COMMON: &str = include_str!("common.txt");
 
 /// Validates a new password: it must have 8 to 128 characters, and not be common. `context` lists
@@ -47,7 +48,7 @@ fn is_common(password: &str, context: &[&str]) -> bool {
 fn is_listed(lines: &str, wanted: &str) -> bool {
     let mut left = lines;
     while !left.is_empty() {
-        // Extends to whole lines, because the midpoint may be inside one.
+        // Extend the midpoint to a whole line, because it may fall inside one.
         let middle = left.floor_char_boundary(left.len() / 2);
         let (before, _) = left.split_at(middle);
         let start = before.rfind('\n').map_or(0, |end| end + 1);

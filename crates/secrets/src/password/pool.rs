@@ -1,5 +1,5 @@
-//! argon2id in a pool of its own. A hash takes 19 MiB and tens of milliseconds of a core, so that
-//! logins use at most half of the cores, and purchases come first there too.
+//! Hashes passwords with argon2id in a separate pool. A hash takes 19 MiB and tens of milliseconds of
+//! CPU time. So logins may use at most half of the cores, and purchases have priority even on those.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -31,8 +31,8 @@ const QUEUE: usize = 64;
 /// The longest wait in the queue.
 const WAIT_MAX: Duration = Duration::from_secs(1);
 
-/// What a password is verified against when there is no account: salt and hash of zeros, with the
-/// current parameters, so it costs as much as a real hash.
+/// The hash that a password is verified against when there is no account. Its salt and hash are zeros,
+/// but it has the current parameters, so verifying costs as much as for a real hash.
 const DUMMY: &str = "$argon2id$v=19$m=19456,t=2,p=1$AAAAAAAAAAAAAAAAAAAAAA\
                      $AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA";
 
@@ -133,7 +133,7 @@ impl PasswordPool {
         let (place, slot) = self.enter().await?;
         let (done, result) = oneshot::channel();
         let began = Instant::now();
-        // A dedicated thread, because a thread cannot raise its priority again once it is lowered.
+        // Use a dedicated thread, because a thread cannot raise its priority again once it is lowered.
         let running = thread::Builder::new().name("password".to_owned()).spawn(move || {
             give_way();
             let worked = work();

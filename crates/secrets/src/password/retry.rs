@@ -9,7 +9,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// The longest wait.
+/// The longest wait before a refused client should retry, in seconds.
 pub(super) const SECONDS_MAX: u32 = 5;
 
 /// The retry schedule for clients that the hashing pool has refused.

@@ -114,13 +114,14 @@ impl DataKey {
         if sealed.0.len() > SEALED_BYTES_MAX { Err(SealError::TooLong) } else { Ok(sealed) }
     }
 
-    /// Opens a delivery address of the owner. `None` if it is damaged, or someone else's.
+    /// Decrypts a delivery address of the user who owns this key. Returns `None` if the address is
+    /// damaged, or was encrypted for another user.
     pub fn open_address<T: DeserializeOwned>(&self, sealed: &Sealed) -> Option<T> {
         serde_json::from_slice(&open(BY_USER, &self.key, &address_of(&self.owner), sealed)?).ok()
     }
 
-    /// Seals a free text about the owner. The nonce is a keyed hash of the text, so equal texts give equal
-    /// results, and different ones never share a nonce.
+    /// Encrypts free-form text about the user who owns this key. The nonce is a keyed hash of the text,
+    /// so equal texts give equal ciphertexts, and different texts never share a nonce.
     pub(crate) fn seal_text(&self, text: &str) -> Result<Sealed, SealError> {
         let hash = mac(&derive(&self.key, "nonce of a text")).chain_update(text).finalize();
         let nonce = *hash.into_bytes().first_chunk().ok_or(SealError::Failed)?;
@@ -129,7 +130,8 @@ impl DataKey {
             .ok_or(SealError::Failed)
     }
 
-    /// Opens a free text about the owner. `None` if it is damaged, or about someone else.
+    /// Decrypts free-form text about the user who owns this key. Returns `None` if the text is damaged,
+    /// or was encrypted for another user.
     pub(crate) fn open_text(&self, sealed: &Sealed) -> Option<String> {
         String::from_utf8(open(BY_USER, &self.key, &text_of(&self.owner), sealed)?).ok()
     }
@@ -159,7 +161,7 @@ impl DataKey {
         mac.chain_update(code).finalize().into_bytes().into()
     }
 
-    /// Opens a field of the owner's account.
+    /// Decrypts a field of the account of the user who owns this key.
     pub(crate) fn open_field(
         &self,
         field: AccountField,

@@ -28,7 +28,7 @@ pub const LEEWAY_SECONDS: u64 = 5;
 
 const ISSUER: &str = "firstcome";
 const AUDIENCE: &str = "firstcome-api";
-/// An upper bound: our tokens are shorter.
+/// The size limit of an access token. All tokens that this cluster signs are shorter.
 const TOKEN_BYTES_MAX: usize = 4096;
 
 /// Why a token is refused.
@@ -41,11 +41,12 @@ pub enum TokenError {
     /// The token is not one of this cluster's, and the configured external issuers do not accept it
     /// either. Holds the reason.
     Refused(&'static str),
-    /// It names a key of the keyring, which this node has not received yet.
+    /// The token names a signing key from the cluster's keyring, but this node has not received the
+    /// keyring yet.
     KeyringMissing,
 }
 
-/// From when until when a token is valid, in seconds since 1970.
+/// A token's validity period, in seconds since 1970.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Validity {
     from: u64,
@@ -102,7 +103,7 @@ pub enum Bearer {
     ApiKey(KeyClaim),
 }
 
-/// What the token of a session says.
+/// The claims in the access token of a login session.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SessionClaim {
     /// Who logged in.
@@ -114,8 +115,8 @@ pub struct SessionClaim {
     pub epoch: u32,
     /// The log entry that opened the session.
     pub revision: Revision,
-    /// The token's validity period, in log time like that of the session. It is checked together with
-    /// the session's row.
+    /// The token's validity period. Like the session's own lifetime, it is measured in log time, and it
+    /// is checked together with the stored session.
     pub life: Validity,
 }
 
@@ -153,7 +154,7 @@ struct Claims<'a> {
 }
 
 impl SessionClaim {
-    /// Returns the claim of a token for this session.
+    /// Builds the claims of an access token for `session` that is valid during `life`.
     pub const fn of(session: &Session, life: Validity) -> Self {
         let Session { id, user, epoch, row, .. } = *session;
         Self { user, session: id, epoch, revision: row.created.revision, life }

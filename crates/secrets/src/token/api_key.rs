@@ -21,9 +21,9 @@ const SECRET_CHARS: usize = 43;
 /// The id and hashed secret from an API key that a client sent, not yet checked against the stored key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct KeyClaim {
-    /// The row of the key.
+    /// The id under which the API key is stored.
     pub id: ApiKeyId,
-    /// SHA-256 of the secret, as the row has it.
+    /// The SHA-256 of the secret, which is the form in which it is stored.
     pub secret: [u8; 32],
 }
 

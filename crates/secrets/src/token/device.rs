@@ -38,7 +38,8 @@ fn fed(key: &Mac, (email, resets): (EmailIndex, u32)) -> Mac {
     for part in [b"device token".as_slice(), &email.0] {
         feed(&mut mac, part);
     }
-    // The reset count is left out while it is 0, so that tokens from earlier releases stay valid.
+    // The number of password resets is left out of the MAC while it is 0, so that tokens from earlier
+    // releases stay valid.
     if resets > 0 {
         feed(&mut mac, &resets.to_be_bytes());
     }

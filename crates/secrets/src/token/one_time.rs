@@ -14,7 +14,7 @@ use zeroize::Zeroizing;
 
 use crate::keys::{KeyError, Mac, feed, random_key};
 
-/// Six digits, or eight for signing in.
+/// A numeric one-time code that is sent by mail. It has six digits, or eight if it is for signing in.
 pub struct OneTimeCode(Zeroizing<String>);
 
 impl fmt::Debug for OneTimeCode {

@@ -16,7 +16,7 @@ use hmac::Mac as _;
 use crate::keys::{Mac, feed, mac};
 
 const PREFIX: &str = "rft_";
-/// What the id of a session begins with; a token has the rest of it.
+/// The prefix of every session id. A refresh token contains the id without this prefix.
 const SESSION_PREFIX: &str = "ses_";
 const SESSION_CHARS: usize = 26;
 
@@ -114,7 +114,7 @@ impl<'t> RefreshToken<'t> {
         format!("{SESSION_PREFIX}{}", self.session)
     }
 
-    /// Returns whether this key made the token. Compares in constant time.
+    /// Returns whether this token was derived from the key in `mac`. Compares in constant time.
     pub fn verify(&self, mac: Mac) -> bool {
         fed(mac, self.session, self.generation).verify_slice(&self.tag).is_ok()
     }

@@ -55,11 +55,12 @@ pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
     })
 }
 
-/// Returns an alarm text if a name's certificate orders have failed repeatedly. One failure is
-/// enough if the certificate is missing, or is due for renewal and will not last a day beyond the
-/// next attempt. The alarm ends once the next attempt is an hour overdue, as when ACME was switched
-/// off. While ordering `is_paused`, as in a restored copy, there is a text only if the certificate
-/// is due for renewal and has not expired.
+/// Returns an alarm text if the certificate orders for a DNS name have failed repeatedly. One failure is
+/// enough if the certificate is missing, or is due for renewal and expires within a day after the next
+/// attempt. The alarm ends once that attempt is an hour overdue, as when ACME was switched off.
+///
+/// If `is_paused`, as in a restored copy of the shop, returns a text only if the certificate is due for
+/// renewal and has not expired.
 fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<String> {
     let certificate = entry.certificate.as_ref();
     let end = certificate.map_or_else(
@@ -79,7 +80,7 @@ fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<S
     let is_urgent = certificate.is_none_or(|it| {
         it.renews_at() <= now && it.expires_at < now.max(entry.next_at).plus(24 * HOUR_MS)
     });
-    // Attempts stop if ACME is switched off, and so does the alarm.
+    // An attempt that is an hour overdue suggests that ACME was switched off, so the alarm ends then.
     let is_tried = now < entry.next_at.plus(HOUR_MS);
     let failures = entry.failures;
     let problem = entry.problem.as_ref()?;

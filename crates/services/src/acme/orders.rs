@@ -92,9 +92,9 @@ impl Orders<'_> {
         self.node.read(|rows| self.site.names(rows)).ok().flatten().unwrap_or_default()
     }
 
-    /// Returns whether a certificate should be ordered for the name now: its scheduled time has
-    /// come, or its certificate is from another authority than the configured one, and no order has
-    /// failed or begun since it was issued.
+    /// Returns whether a certificate should be ordered for the DNS name now. That is the case once its
+    /// scheduled time has come. It is also the case if the current certificate is not from the
+    /// configured authority, and no order has failed or begun since it was issued.
     fn is_due(&self, entry: &ListedName) -> bool {
         let is_of_other_authority =
             entry.certificate.as_ref().is_some_and(|it| it.directory != self.directory);
@@ -102,9 +102,9 @@ impl Orders<'_> {
         entry.next_at <= self.node.log_time() || (is_of_other_authority && is_untried)
     }
 
-    /// Returns the name's entry if its certificate order is due, or if it has no valid certificate
-    /// and only waits for its addresses to answer. Returns `None` on a follower, and while ordering
-    /// is paused.
+    /// Returns the DNS name's entry if its certificate order is due, or if the name has no valid
+    /// certificate and the order is only waiting for its IP addresses to answer a probe. Returns `None`
+    /// on a follower, and while ordering is paused.
     fn pending(&self, name: &str) -> Option<ListedName> {
         let entry = self
             .names()
@@ -115,12 +115,15 @@ impl Orders<'_> {
         if is_blocked || self.is_due(&entry) { Some(entry) } else { None }
     }
 
-    /// Orders a name's certificate if it is due, and records the result. Without an ACME account,
-    /// only registers one. Before ordering, probes the name's addresses and records those that
-    /// answer. Returns `Waiting` if the order is put off, mainly while the probe fails, and
-    /// otherwise `Idle`. `waited` is how long the order has been put off; beyond
-    /// `probe_wait_limit`, it is placed anyway. A name that only waits for its addresses is ordered
-    /// early once they answer; until then, the call sleeps for `RENEWAL_WAIT` and returns `Idle`.
+    /// Orders a DNS name's certificate if it is due, and records the result. Without an ACME account,
+    /// only registers one.
+    ///
+    /// First probes the name's IP addresses, and records those that answer. A failed probe puts the
+    /// order off until `waited`, the delay so far, exceeds `probe_wait_limit`. Returns `Waiting` if the
+    /// order is put off, and otherwise `Idle`.
+    ///
+    /// An order that is only waiting for the addresses is placed ahead of schedule once they answer.
+    /// Until then, each call sleeps for `RENEWAL_WAIT` and returns `Idle`.
     async fn order_if_due(&self, name: &str, waited: Duration) -> Progress {
         // Check again after catching up with the log, because a new leader may not have applied the
         // result of the last certificate order yet.
@@ -137,8 +140,8 @@ impl Orders<'_> {
                 Err(error) => self.finish(name, Err(error)).await,
             };
         };
-        // Probes compare responses with this node's thumbprint, so wait until it matches the
-        // current account.
+        // The probe expects a response with this node's copy of the ACME account's thumbprint, so wait
+        // until that copy matches the current account.
         if self.site.thumbprint().as_ref() != Some(&account.thumbprint) {
             return Progress::Waiting;
         }

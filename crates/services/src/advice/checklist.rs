@@ -26,10 +26,10 @@ use crate::payment::Providers;
 /// The maximum number of unclosed sales whose payment period is checked.
 const SALES_MAX: usize = 500;
 
-/// What the checklist needs to know besides the rows.
+/// The inputs of the setup checklist that do not come from the database.
 #[derive(Clone, Copy)]
 pub struct Surroundings<'a> {
-    /// What the members report.
+    /// The status that the cluster's members report.
     pub cluster: &'a ClusterStatus,
     /// The providers of this node.
     pub providers: &'a Providers,
@@ -37,7 +37,7 @@ pub struct Surroundings<'a> {
     pub mail: &'a MailOptions,
     /// The backups of this node.
     pub backups: &'a Backups,
-    /// Log time.
+    /// The current log time.
     pub now: Millis,
 }
 
@@ -82,8 +82,9 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
         .collect()
 }
 
-/// Returns the name and findings of the checklist item for the master key, with a finding unless a copy
-/// with its active version was checked. Returns `None` if the cluster's feature level is too low.
+/// Returns the name and findings of the checklist item for the master key. There is a finding unless
+/// `firstcome keys check` has verified a saved copy that contains the active key version. Returns `None`
+/// if the cluster's feature level is too low.
 fn key_copy(rows: &ReadView) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     let active = rows.get::<Keyring>(())?.active()?.number;
     let advice = "Without the master key, no backup can be restored. Save a copy of its file away from \

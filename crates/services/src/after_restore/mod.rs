@@ -43,12 +43,12 @@ pub fn use_name(rows: &ReadView, name: &str) -> Option<Command> {
 
 const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 
-/// Generates the commands that make a restored shop safe. Sessions and API keys end, because some may
-/// have ended after the backup. Open sales pause, and products with units in general stock are taken off
-/// sale, because more may have been sold. Effects (mails and provider calls) are held, because they may
-/// have been carried out or cancelled.
+/// Generates the commands that make a restored shop safe. They end sessions and revoke API keys, because
+/// some may have been ended after the backup. They pause open sales and take products with general stock
+/// off sale, because more units may have been sold. They also hold back mails and provider calls, which
+/// may already have been carried out or cancelled.
 ///
-/// From feature level 2 on, the hold also keeps units that are freed later from being sold. At level 1
+/// From feature level 2 on, this hold also keeps units that are freed later from being sold. At level 1
 /// it does not, so every product is taken off sale.
 #[derive(Clone, Copy, Debug)]
 pub struct AfterRestore {
@@ -166,7 +166,8 @@ impl AfterRestore {
         let Origin { incarnation, revision, now, gives_up_the_rest } = self.origin;
         let ahead_ms = rows.get::<TestClock>(()).map_or(0, |clock| clock.ahead_ms);
         let lost_until = now.plus(ahead_ms).max(rows.applied().now);
-        // Entries that were logged after the data was rolled back are not part of the history in the bucket.
+        // If the node's data was once rolled back, the entries that it logged afterwards are not part of
+        // the history in the backup bucket, so the restore point must not include them.
         let shared_until = rows.get::<StaleData>(()).and_then(|it| it.shared_until);
         // A recovery from a surviving node continues the same shop, so a rehearsal copy remains a
         // rehearsal copy.
@@ -220,8 +221,8 @@ impl AfterRestore {
     }
 }
 
-/// Whether the shop was restored, and no operator has opened it yet. Also true if the state cannot
-/// be read.
+/// Returns whether the shop was restored and no operator has reopened it yet. Also returns `true` if the
+/// state cannot be read.
 fn is_restored(node: &Node) -> bool {
     !matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
 }

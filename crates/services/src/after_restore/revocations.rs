@@ -24,7 +24,8 @@ use firstcome_secrets::seal::DataKey;
 use super::by_staff;
 use super::second_factors::{self, SecondFactors};
 
-/// The net effect of the actions after the restore point.
+/// The revocations, such as erased or blocked users and retired keys, that result from the actions
+/// logged after the restore point.
 #[derive(Debug, Default)]
 pub struct Revocations {
     erased: BTreeSet<UserId>,

@@ -29,15 +29,16 @@ const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
 const RESTART_WINDOW_MS: i64 = 10 * 60_000;
 
 const AT_ONCE: Duration = Duration::ZERO;
-/// The delay before an alarm about overdue work is mailed. It gives the leader time to do or retry work
-/// that is already overdue when it first sees it, as after a restart of the whole shop or an advance of
-/// the test clock. The mail is still queued within 10 s.
+/// How long an alarm about overdue work must last before it is mailed. This gives the leader time to do
+/// or retry work that was already overdue when it took over, as after a restart of the whole shop, or
+/// that became overdue when the test clock advanced. The mail is still queued within 10 s.
 const CATCH_UP_TIME: Duration = Duration::from_secs(4);
-/// Longer than a node takes to restart, or a usual host to reboot.
+/// How long an alarm that a restart can cause must last before it is mailed. This is longer than a node
+/// takes to restart, or a typical host to reboot.
 pub(super) const RESTART_TIME: Duration = Duration::from_mins(2);
-/// Longer than a node stays drained for ordinary maintenance.
+/// A delay for alarm mails that is longer than a node stays drained for ordinary maintenance.
 const MAINTENANCE_TIME: Duration = Duration::from_mins(30);
-/// Longer than a rolling upgrade takes.
+/// A delay for alarm mails that is longer than a rolling upgrade takes.
 const UPGRADE_TIME: Duration = Duration::from_hours(1);
 /// How long an upgrade may stay unfinalized before that is mailed as an alarm. The manual advises
 /// watching a new release for a day before finalizing.
@@ -244,7 +245,8 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         name: NAME_UNREACHABLE,
         cause: "A DNS record leads to an address that does not answer, while a member is down or drained",
-        // A member that is down or drained may be the cause, and that has an alarm of its own.
+        // The address may be unreachable only because a member is down or drained, which raises a
+        // separate alarm.
         test: Test::Rows(|rows, _| names::fault(rows, false)),
         remedy: NAME_REMEDY,
         page: NAME_PAGE,
@@ -491,8 +493,8 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         name: "backup_stale",
         cause: "No node has made a backup for twice `backup.every`, although none has reported a failure",
-        // This check is for stale backups without a reported failure:
-        // the nodes may have just started, with a backup under way.
+        // This check applies only if no backup failure is reported. Backups can then be stale just
+        // because the nodes have recently started, and a backup is still running.
         test: Test::Cluster(|cluster, now| {
             if backup_failure(cluster).is_some() {
                 return None;

@@ -44,8 +44,9 @@ impl DueAlarms {
     }
 }
 
-/// Updates `first_seen`, and returns whether one of the `raised` alarms is due. One that was mailed
-/// and has not ended is due at once, so a restart does not hide it.
+/// Updates `first_seen`, and returns whether any `raised` alarm has lasted long enough to be mailed. An
+/// alarm that was already mailed and has not ended counts at once, so that restarting this node does not
+/// hide it.
 fn follow(first_seen: &mut FirstSeen, raised: &[Raised], mailed: &AlarmMails, now: Millis) -> bool {
     let before = std::mem::take(first_seen);
     let mut is_due = false;

@@ -39,12 +39,13 @@ use crate::names::{self, Findings, NAME_UNREACHABLE};
 /// A node that starts this many times in a short period, with no clean shutdown in between, is in a
 /// restart loop.
 pub const RESTART_LOOP_STARTS: usize = 3;
-/// The condition of a node that could sell, but cannot open its port for browsers.
+/// The name of the condition that a node reports if it is ready to sell, but cannot open its HTTPS port
+/// for browsers.
 pub const HTTPS_CLOSED: &str = "https_closed";
 /// How often a node looks for alarms to log.
 const LOG_PERIOD: Duration = Duration::from_secs(5);
 
-/// A check whose test has found something.
+/// A raised alarm: the check that found a problem, the affected node if any, and the details.
 struct Raised {
     check: &'static Check,
     node: Option<String>,
@@ -63,7 +64,7 @@ impl Raised {
     /// node's name is left out if the alarm is about the ACME certificate, which all nodes share.
     fn to_text(&self) -> AlarmText {
         let Check { name, remedy, page, .. } = *self.check;
-        // All nodes share the certificate from ACME, so its trouble is worth one mail, not one per node.
+        // All nodes share the ACME certificate, so a problem with it causes one mail, not one per node.
         let is_shared = self.detail.starts_with(CertificateUsage::Acme.setting());
         AlarmText {
             name: name.to_owned(),
@@ -83,7 +84,7 @@ fn one_line(text: &str) -> String {
     if line.trim().is_empty() { "?".to_owned() } else { line.trim().to_owned() }
 }
 
-/// The alarms of the cluster, and of the members that were asked.
+/// Returns the raised alarms of the cluster, and of the members that were polled for `cluster`.
 pub fn raised(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
     find(node, cluster, now).iter().map(Raised::to_alarm).collect()
 }
@@ -93,7 +94,8 @@ pub fn raised(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
 /// does not clear a confirmed fault in the database.
 pub fn apply_probe(alarms: &mut Vec<Alarm>, node: &Node, findings: &Findings) {
     let is_confirmed = node.read(|rows| names::fault(rows, true)).is_ok_and(|it| it.is_some());
-    // The leader may see a fault that this node cannot, such as a firewall in front of this very host.
+    // Keep a confirmed alarm even if this node's probe succeeded. The leader may see a fault that this
+    // node cannot, such as a firewall in front of this node's own host.
     if findings.fault.is_none() && is_confirmed {
         return;
     }

@@ -52,8 +52,8 @@ fn silence(cluster: &ClusterStatus, member: &Member) -> Option<String> {
 
 /// Returns a warning if damaged data may be why a member does not respond.
 fn damage_warning(cluster: &ClusterStatus, member: &Member) -> Option<&'static str> {
-    // If this node has lost its files, the silent member may have too: such nodes keep running, but do
-    // not answer each other.
+    // If this node has lost its files, the unresponsive member may have lost its files too. Nodes in
+    // that state keep running, but do not answer each other.
     let has_lost_files =
         |it: &Member| it.id == cluster.node_id && it.conditions.contains_key(DATA_DAMAGED);
     if cluster.members.iter().any(has_lost_files) {
@@ -102,8 +102,8 @@ pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<
     Some(format!("{lag} entries behind"))
 }
 
-/// Returns an alarm text if there were too many elections in the last 10 minutes. Leadership
-/// transfers do not count, nor do changes that may have been one.
+/// Returns an alarm text if there were too many elections in the last 10 minutes. Leadership transfers
+/// do not count, and neither do leader changes that may have been transfers.
 pub(super) fn leader_changes(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let recent = cluster.leader_changes.iter().filter(|it| now < it.at.plus(ELECTION_WINDOW_MS));
     let elections = recent.filter(|it| !it.is_transfer && !it.was_missed).count();

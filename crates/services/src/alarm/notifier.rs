@@ -1,7 +1,8 @@
 //! The leader watches the alarms of all members, and proposes a mail to the admins when one is due.
 //!
-//! The rows remember what was mailed. How long an alarm has lasted, or has been gone, is kept only in
-//! the leader's memory, so a new leader starts counting again. That may delay a mail, but repeats none.
+//! The replicated state records which alarms were mailed. Only the leader's memory holds how long an
+//! alarm has been raised or cleared, so a new leader starts timing again. That may delay a mail, but
+//! never repeats one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -30,7 +31,8 @@ type Subject = (String, Option<String>);
 struct History {
     /// When each alarm that is raised now was first seen.
     raised_since: BTreeMap<Subject, Millis>,
-    /// When each mailed alarm was last seen, or could not be checked, by the number of its entry.
+    /// When each mailed alarm was last seen raised, or last could not be checked. The key is the alarm's
+    /// number in the stored list of mailed alarms.
     last_seen: BTreeMap<u64, Millis>,
 }
 
@@ -58,7 +60,7 @@ pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
         for report in history.due(&raised, &cluster, &row.unwrap_or_default(), now) {
             let action = Action::AlarmReport(report);
             let command = Command::by_node(action);
-            // After a failure the report is still due, so the next round repeats it.
+            // If the proposal fails, the alarm mail is still due, so the next poll proposes it again.
             let Ok(reply) = node.propose(command).await else { break };
             if let Outcome::Refused(refusal) = reply.outcome {
                 tracing::error!(code = refusal.code(), "an alarm cannot be mailed");

@@ -20,7 +20,8 @@ use super::{Raised, find, network};
 use crate::after_restore::may_mail_alarms;
 use crate::mail::{Mailer, alarm_mail};
 
-/// Holds the time of the last mail, in milliseconds since 1970.
+/// The file in the data directory that holds the time of the last outage mail, in milliseconds since
+/// 1970.
 const FILE: &str = "outage-mailed";
 const PERIOD: Duration = Duration::from_secs(1);
 /// The pause after an attempt that reached no admin.
@@ -48,10 +49,11 @@ impl OutageMail {
         Self { node, keyring, mailer, file: data_dir.join(FILE) }
     }
 
-    /// Mails the admins directly, at most once a day, when an outage stops the outbox: the cluster
-    /// has had no working leader for `RESTART_TIME`, or this node is a clone or a leader whose
-    /// state hash is disputed. Retries until a mail is accepted. A restored copy that is on hold
-    /// sends nothing. Never returns.
+    /// Mails the admins directly, at most once a day, when an outage stops the outbox. That is the case
+    /// if the cluster has had no working leader for `RESTART_TIME`, if this node is a clone, or if it
+    /// leads while its state hash is disputed.
+    ///
+    /// Retries until a mail is accepted. A restored copy that is on hold sends nothing. Never returns.
     pub(crate) async fn run(self) {
         let stored = tokio::fs::read_to_string(&self.file).await.unwrap_or_default();
         let mut mailed_at = stored.trim().parse().ok().map(Millis::new);

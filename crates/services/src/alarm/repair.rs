@@ -17,7 +17,8 @@ const PERIOD: Duration = Duration::from_secs(1);
 const REMEDY: &str =
     "Look for disk errors on that host with `sudo dmesg`, and replace it if its disk is failing";
 
-/// Waits until a repair has finished, queues its mail, and closes it. Never returns.
+/// Waits until this node has repaired its damaged data, queues a mail about that for the admins, and
+/// deletes the record of the repair. Never returns.
 pub(crate) async fn report_repair(node: Node, mailer: Arc<Mailer>) {
     let check = CHECKS.iter().find(|it| it.name == DATA_DAMAGED).expect("it is in the table");
     loop {

@@ -125,7 +125,8 @@ impl ShopFiles<'_> {
         format!("{}.writer", self.signed(&format!("writer.{incarnation}.{writer}"), keys))
     }
 
-    /// Returns whether the key may read objects, or `None` if there is no claim to try that on.
+    /// Returns whether the bucket's access key may read objects, by trying to read a claim file. Returns
+    /// `None` if there is no claim file.
     pub(super) async fn may_read(self) -> Result<Option<bool>, BucketError> {
         let names = self.bucket.list(&self.claims_folder()).await?;
         let Some(name) = names.first() else { return Ok(None) };

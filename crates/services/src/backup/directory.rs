@@ -11,8 +11,8 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::{Chunks, run_blocking};
 
-/// Old backups are deleted when free space is within this distance of the reserve, so that other
-/// writes do not use up the reserve first.
+/// The largest headroom above the configured free-space reserve. Old backups are deleted once free space
+/// is within the headroom, so that other writes do not use up the reserve first.
 const HEADROOM_BYTES_MAX: u64 = 256 << 20;
 /// The largest safety margin above the configured free-space reserve. Writing a backup fails once free
 /// space is within the margin, so that other writes do not use up the reserve first.
@@ -24,7 +24,7 @@ const NETWORK_FILE_SYSTEMS: [i128; 6] =
 #[derive(Clone, Debug)]
 pub(super) struct Directory {
     pub(super) path: PathBuf,
-    /// Bytes that a backup leaves free.
+    /// The disk space, in bytes, that must stay free when a backup is written.
     reserve: u64,
 }
 
@@ -37,7 +37,8 @@ impl Directory {
     /// space than the reserve, or if the file does not read back as it was written.
     pub(super) async fn put(&self, node: &str, name: &str, backup: Chunks) -> io::Result<()> {
         let Self { path: dir, reserve } = self.clone();
-        // Always the same name, so that a partial file left by a crash is overwritten.
+        // A node always uses the same temporary file name, so that a partial file left by a crash is
+        // overwritten.
         let part = dir.join(format!("{node}.part"));
         let whole = dir.join(name);
         run_blocking(move || {

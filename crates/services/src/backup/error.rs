@@ -79,7 +79,8 @@ pub enum BackupError {
     /// The backup is not intact.
     #[error("{0}")]
     Damaged(String),
-    /// The bucket has a later state of the shop, which a backup of this node would displace.
+    /// The bucket holds a newer state of the shop than this node, and a backup from this node would
+    /// displace it.
     #[error("the bucket has a later state of the shop")]
     Outdated,
     /// This node does not have the keys yet that verify the signed file names in the bucket.

@@ -16,8 +16,9 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 
-/// How long a finished round (a log upload and takeover check) keeps allowing external calls, in
-/// addition to twice the round's duration. In a busy shop, the next round finishes before that.
+/// How long external calls stay allowed after the leader has uploaded the log and checked that no other
+/// copy of the shop has taken over. Twice the duration of that upload and check is added. In a busy
+/// shop, the next upload finishes within this time.
 const FRESH_TIME: Duration = Duration::from_secs(2);
 /// How often a waiting call checks whether its node still leads.
 const RECHECK_TIME: Duration = Duration::from_millis(500);

@@ -269,8 +269,8 @@ impl Backups {
             return self.upload_log(node, bucket, tenure.writer, &mut uploaded).await;
         }
 
-        // The first change came just before shutdown, so this leader still has to claim the bucket
-        // as its writer.
+        // The first change was logged just before shutdown, so this leader has not yet claimed the right
+        // to upload the log to the bucket.
         let writer = self.next_writer(node, &listing, tenure.term);
         if let Some(writer) = writer {
             bucket.claim_as_writer(node, writer).await?;

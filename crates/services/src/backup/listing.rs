@@ -70,7 +70,8 @@ impl BucketListing {
         Ok(Self { claims, incarnation, has_later_backups, backup, log })
     }
 
-    /// Lists the bucket from the node's own revision on.
+    /// Lists the bucket's files, starting the search for the end of its log at the node's last applied
+    /// revision.
     pub(super) async fn of(bucket: &SharedBucket, node: &Node) -> Result<Self, BackupError> {
         Self::take(bucket, node, node.applied().revision.get()).await
     }
@@ -81,7 +82,8 @@ impl BucketListing {
         ends.chain(self.backup.iter().map(|backup| backup.revision)).max()
     }
 
-    /// Returns a revision from which one request finds the end of the log again.
+    /// Returns a revision near the end of the bucket's log. A later listing that starts there finds the
+    /// end with a single request.
     pub(super) fn near_end(&self) -> Option<u64> {
         self.log.last().map(|file| *file.revisions.start()).or_else(|| self.end())
     }

@@ -65,7 +65,7 @@ use crate::outbound::check::TestFailure;
 
 /// How often a node checks whether the shop has closed or reopened.
 const HOLD_PERIOD: Duration = Duration::from_secs(1);
-/// How long `doctor` waits to learn whether the bucket's key may read.
+/// How long `doctor` waits for the check of whether the bucket's access key has read permission.
 const PROBE_TIME: Duration = Duration::from_secs(2);
 
 /// The name of the condition that a leader reports when its requests to the backup bucket fail, or are
@@ -86,7 +86,7 @@ type Chunks = Box<dyn Iterator<Item = io::Result<Vec<u8>>> + Send>;
 pub struct BackupOptions {
     /// The directory, or empty.
     pub dir: String,
-    /// A bucket instead of a directory.
+    /// The S3 bucket that receives the backups instead of a directory.
     pub s3: BucketOptions,
     /// Time from one backup of a node to its next.
     pub every: Duration,
@@ -127,7 +127,8 @@ pub struct Backups {
     /// The backup bucket that is configured for the whole cluster. `None` if there is none, or if this
     /// node's settings name their own bucket.
     connected: watch::Sender<Option<Arc<SharedBucket>>>,
-    /// The progress of `configured` and of `connected`; `None` while a destination is unused.
+    /// The backup status of the destination in this node's settings, and then of the cluster's shared
+    /// bucket. An entry is `None` while its destination is unused.
     progress: Mutex<[Option<Progress>; 2]>,
     gate: Arc<BucketGate>,
     /// If the shared bucket needs a backup at once, the revision that the backup must reach.
@@ -180,9 +181,9 @@ impl Backups {
         node.set_unconfirmed(!self.is_bucket_configured());
     }
 
-    /// Records that the leader is about to write the claim file that should have been written when the
-    /// restored shop was reopened. Below feature level 7, this is the only sign that the comparison with
-    /// the shop's earlier history was skipped too.
+    /// Records that the leader is about to write the claim file that marks a restored shop as current,
+    /// which should have happened at the reopening. Below feature level 7, the missing file is the only
+    /// sign that the reopening also skipped the comparison with the shop's earlier history.
     fn note_late_claim(&self, node: &Node) {
         if !node.level().has(Feature::ReopeningProgress) {
             self.owes_comparison.store(true, Ordering::Relaxed);
@@ -292,7 +293,8 @@ impl Backups {
         self.bucket().map(|(bucket, _)| format!("{bucket:?}"))
     }
 
-    /// Returns what `doctor` should say about the cluster's bucket.
+    /// Returns `doctor`'s advice about the cluster's backup bucket: a missing read permission, and
+    /// external calls that went ahead without waiting for the bucket.
     pub async fn advice(&self, node: &Node) -> Vec<String> {
         let on_calls = notes::advice_on_unprotected_calls(node, &self.gate);
         let (on_key, on_calls) = tokio::join!(self.advice_on_key(), on_calls);

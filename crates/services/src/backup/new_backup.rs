@@ -21,8 +21,8 @@ impl NewBackup {
         let mut backup = node.backup().await?;
         let revision = backup.revision();
         let next = move || backup.next_part().map_err(io::Error::other).transpose();
-        // A node that is cut off may lack what the others have sold since. Its backup is named after its
-        // last entry, so that nobody takes it for the newest.
+        // A node that is cut off from the cluster may lack the latest sales. So its backup is named with
+        // the time of its last applied log entry, and is not mistaken for the newest.
         let time = if node.may(Activity::Serve) { node.log_time() } else { node.applied().now };
         let id = BackupId { incarnation: node.incarnation(), time };
         Ok(Self { id, revision, chunks: Box::new(iter::from_fn(next)) })

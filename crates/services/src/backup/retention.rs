@@ -1,7 +1,8 @@
-//! Which scheduled backups are deleted.
+//! Decides which scheduled backups are deleted.
 //!
-//! `backup.keep` limits their number. With `backup.retention`, a node also keeps only its newest 24 and
-//! the first of each earlier day, and none beyond that age. Its newest backup always stays.
+//! `backup.keep` limits their number. With `backup.retention`, a node keeps only its newest 24 backups
+//! and the first backup of each earlier day, and none older than that setting. Its newest backup is
+//! always kept.
 
 use std::collections::BTreeSet;
 
@@ -44,9 +45,9 @@ pub(super) fn surplus(mut all: Vec<BackupId>, newest: BackupId, policy: Policy) 
     all
 }
 
-/// Returns whether a file is an expired backup of a node that is no longer a member, so that nobody
-/// else would delete it. Only names such as `n3`, which `init` and `join` give, count: other files
-/// may be anybody's. Nor do backups from an incarnation later than `incarnation` count.
+/// Returns whether a file is an expired backup of a former member, which no other node would delete.
+/// Only node names such as `n3`, which `init` and `join` assign, are considered, because other files may
+/// belong to anybody. Backups from an incarnation later than `incarnation` are excluded.
 pub(super) fn is_left_behind(
     file: &str,
     members: &[&str],

@@ -71,7 +71,8 @@ impl Schedule<'_> {
         let mut saved_gaps = 0;
         loop {
             report(&progress);
-            // Without a leader nothing changes, and saving the same state again would make it look new.
+            // Without a leader the state does not change. Backing it up again would make old data look
+            // recent.
             let is_saved = !node.may(Activity::Serve) && saved_time == Some(node.applied().now);
             // Back up at once, ahead of the schedule, if this node has lost its files, because it may
             // hold the last copy. Do the same after a gap in the log archive, because no earlier backup
@@ -180,10 +181,12 @@ impl Schedule<'_> {
         Instant::now() >= progress.due_at || progress.made_at.is_some_and(is_old)
     }
 
-    /// Returns whether this node may make a backup now, and waits for it to catch up if necessary.
-    /// A leader with followers may not, unless the backup `is_wanted` at once. Nor may a suspected
-    /// clone, or a member that has no current data or cannot catch up, because its backup would count
-    /// as fresh and displace a good one. Without a leader, catching up is not required.
+    /// Returns whether this node may make a backup now, and waits for it to catch up with the leader, if
+    /// there is one.
+    ///
+    /// A leader with followers makes a backup only if one is needed at once (`is_wanted`). A suspected
+    /// clone makes none, and neither does a member that has no current data or cannot catch up, because
+    /// its backup would count as fresh and displace a good one.
     async fn may_back_up(&self, is_wanted: bool) -> bool {
         let node = self.node;
         let leads_others =
@@ -233,8 +236,8 @@ impl Schedule<'_> {
     /// `saved` and `backup.retention` is set, also deletes the expired backups of former members.
     async fn remove_surplus(&self, saved: Option<BackupId>) -> Result<(), BackupError> {
         let Self { node, store, options, .. } = *self;
-        // Former members' names begin with `n`, so use a prefix that lists their backups and this
-        // node's at once.
+        // Former members' names begin with `n`. Filter by that prefix only if this node's name does too,
+        // so that one listing has both their backups and this node's.
         let prefix = if node.name().starts_with('n') { "n" } else { "" };
         let all = store.names(node, prefix).await?;
         let mut names = BTreeMap::new();
@@ -254,8 +257,8 @@ impl Schedule<'_> {
             store.remove(names[&id]).await?;
         }
 
-        // Delete former members' backups only right after saving a new one, so that theirs cannot
-        // be the newest.
+        // Delete former members' backups only right after saving a new backup, so that the newest backup
+        // is never among those deleted.
         if saved.is_none() {
             return Ok(());
         }

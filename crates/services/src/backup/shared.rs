@@ -70,7 +70,8 @@ impl SharedBucket {
         })
     }
 
-    /// Returns the bucket that was connected when the data was restored, if that was another one.
+    /// Returns the backup bucket that the shop used at the time of its restore, if it has since switched
+    /// to this one.
     pub(crate) fn left(&self) -> Option<&Self> {
         self.left.as_deref()
     }
@@ -150,9 +151,11 @@ impl SharedBucket {
         Ok(self.bucket.remove(&name).await?)
     }
 
-    /// Lists this shop's backups, each with its full object name and its short file name. A backup whose
-    /// name lacks a cluster id counts only if the name begins with `prefix`, this shop has used such
-    /// names in this bucket, and the backup is newer than the shop.
+    /// Lists this shop's backups, each with its full object name and its short file name.
+    ///
+    /// A backup with an old-style name, which has no cluster id, is included only if this shop has used
+    /// such names in this bucket. Its name must also begin with `prefix`, and it must not predate the
+    /// shop.
     pub(super) async fn names(
         &self,
         node: &Node,

@@ -23,7 +23,7 @@ use super::name::BackupId;
 pub const COPY_PREFIX: &str = "copy-";
 
 /// How many revisions to go back, in widening steps, when searching for the log file that holds a given
-/// revision. The last step is more entries than a file can have.
+/// revision. The last step exceeds the number of entries that a file can hold.
 const SEARCH_DISTANCES: [u64; 3] = [64, 4096, 1 << 20];
 
 /// What was found at the top level of a bucket's folder.
@@ -31,7 +31,8 @@ const SEARCH_DISTANCES: [u64; 3] = [64, 4096, 1 << 20];
 pub struct Contents {
     /// The ids of the shops and copies that have files there.
     pub shops: BTreeSet<String>,
-    /// The backups whose names have no shop's id, as all had before feature level 6.
+    /// The backups whose names contain no shop id. All backups were named that way before feature level
+    /// 6.
     pub unlabeled_backups: Vec<(String, BackupId)>,
 }
 
@@ -62,16 +63,17 @@ pub struct ListedBackup {
     pub revision: u64,
     /// Its incarnation and its time.
     pub id: BackupId,
-    /// Its name without the folder and the revision, as a directory would have it.
+    /// The backup's name without the folder and the revision, which is the file name that it would have
+    /// in a backup directory.
     pub(super) short_name: String,
 }
 
 /// The files of one shop.
 #[derive(Clone, Copy, Debug)]
 pub struct ShopFiles<'a> {
-    /// Where they are.
+    /// The bucket that holds the shop's files.
     pub bucket: &'a Bucket,
-    /// The id that their names begin with.
+    /// The shop's id, with which the names of its files begin.
     pub shop: &'a str,
 }
 

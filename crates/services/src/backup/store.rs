@@ -47,9 +47,9 @@ impl Store {
         Ok(Some(saved))
     }
 
-    /// Lists the backups that the shop of `node` may delete, each with its whole name and with the
-    /// short name that a directory would give it. Those whose short name does not begin with `prefix`
-    /// may be left out.
+    /// Lists the backups that the shop of `node` may delete. Each comes with its full name and its short
+    /// name, which is the file name that it would have in a backup directory. Backups whose short name
+    /// does not begin with `prefix` may be left out.
     pub(super) async fn names(
         &self,
         node: &Node,

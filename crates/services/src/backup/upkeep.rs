@@ -68,9 +68,9 @@ async fn pass(backups: &Backups, node: &Node, bucket: &SharedBucket) -> Result<(
     Ok(())
 }
 
-/// Deletes the log files of all incarnations that are older than `limit`. `saved` is the revision of the
-/// newest backup of the incarnation `own`. That backup needs the files after it, so those are kept, and
-/// a new backup is requested.
+/// Deletes the log files that are older than `limit`, for all incarnations of the cluster. `saved` is
+/// the revision of the newest backup of this node's incarnation `own`. Expired files after that revision
+/// are kept, because a restore from that backup needs them, and a new backup is requested.
 async fn expire_log(
     backups: &Backups,
     bucket: &SharedBucket,

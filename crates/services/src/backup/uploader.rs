@@ -51,7 +51,7 @@ pub(super) struct Uploader<'a> {
 struct Position {
     /// Its fencing token; `None` if the shop uses none.
     writer: Option<Writer>,
-    /// The last revision that needs no upload.
+    /// The revision up to which the log does not need to be uploaded. The next upload starts after it.
     uploaded: u64,
     /// The last uploaded revision for which a later listing of the bucket confirmed that this leader was
     /// still the log writer.
@@ -71,7 +71,8 @@ impl Uploader<'_> {
         Ok(listing)
     }
 
-    /// Keeps the bucket up to date, from the first change on. `listing` is from [`Self::compare`].
+    /// Keeps uploading the log to the bucket, starting once there is a change to upload. `listing` is
+    /// the result of [`Self::compare`].
     pub(super) async fn run(&self, listing: BucketListing) -> Result<Infallible, Conflict> {
         let mut listing = self.wait_for_change(listing).await?;
         self.watchdog.begin_step();
@@ -89,7 +90,8 @@ impl Uploader<'_> {
         }
     }
 
-    /// Returns once there is something to upload, or a call waits for the bucket.
+    /// Waits until there is something to upload, or until an external call is waiting for an upload to
+    /// the bucket.
     async fn wait_for_change(&self, mut listing: BucketListing) -> Result<BucketListing, Conflict> {
         loop {
             let Some(end) = listing.end() else { return Ok(listing) };
@@ -197,7 +199,8 @@ impl Uploader<'_> {
             if result.is_ok() {
                 self.watchdog.begin_step();
             }
-            // Nothing more is uploaded until this list has succeeded, because a rival may have taken over.
+            // Upload nothing more until the claim files have been listed, because a rival leader may
+            // have taken over the bucket.
             let claims = self.retry(|| self.bucket.claims()).await;
             let state = claims.state_of(self.node.incarnation());
             if state == ClaimState::Superseded {
@@ -276,9 +279,9 @@ impl Uploader<'_> {
         }
     }
 
-    /// Lists the bucket, and repeats that while the listing is slow and there is nothing to upload.
-    /// After a slow response, external calls bypass the bucket, and only a quick one makes them wait for
-    /// it again.
+    /// Lists the bucket, and repeats that for as long as the listing is slow and there is nothing to
+    /// upload. After a slow response, external calls stop waiting for the bucket, and only a quick
+    /// response makes them wait again.
     async fn list_until_quick(&self, mut near: u64) -> Result<BucketListing, Conflict> {
         loop {
             self.watchdog.begin_step();

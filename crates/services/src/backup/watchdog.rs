@@ -17,7 +17,7 @@ use super::gate::BucketGate;
 pub(super) const STEP_TIME: Duration = Duration::from_secs(3);
 /// How long the bucket must have been slow or failing before that raises an alarm.
 const ALARM_TIME: Duration = Duration::from_secs(15);
-/// The pause before a failed step is tried again. It doubles up to the maximum.
+/// The first pause before a failed bucket operation is retried. It doubles up to `RETRY_MAX`.
 const RETRY_MIN: Duration = Duration::from_millis(200);
 const RETRY_MAX: Duration = Duration::from_secs(5);
 /// How often the alarm's text is brought up to date.
@@ -28,9 +28,9 @@ pub(super) struct Watchdog<'a> {
     node: &'a Node,
     gate: &'a BucketGate,
     term: u64,
-    /// What the alarm calls the bucket.
+    /// The bucket's name as it appears in the alarm text.
     bucket_name: String,
-    /// When the running step began; `None` while there is nothing to do.
+    /// When the current bucket operation began, or `None` while there is none.
     step_began: watch::Sender<Option<Instant>>,
     trouble: Mutex<Trouble>,
 }
@@ -43,9 +43,9 @@ struct Trouble {
     /// Whether any operation was overdue in the current round of uploading the log and listing the claim
     /// files.
     is_round_slow: bool,
-    /// Why the latest attempt has failed.
+    /// Why the latest attempt at a bucket operation failed.
     error: Option<String>,
-    /// The pause after that attempt.
+    /// The current backoff before a failed bucket operation is retried.
     pause: Duration,
 }
 
@@ -60,12 +60,14 @@ impl<'a> Watchdog<'a> {
         Self { node, gate, term, bucket_name, step_began, trouble: Mutex::default() }
     }
 
-    /// Starts the clock for the next step. Call it when work begins, and after each success.
+    /// Starts timing the next bucket operation. Call it when work begins, and after each successful
+    /// operation.
     pub(super) fn begin_step(&self) {
         self.step_began.send_replace(Some(Instant::now()));
     }
 
-    /// Records a failed attempt, and waits until the next is due. The step's clock keeps running.
+    /// Records a failed attempt at a bucket operation, and sleeps until the retry is due. The
+    /// operation's timer keeps running.
     pub(super) async fn pause_after(&self, error: String) {
         tracing::debug!(error, "a step with the bucket has failed");
         let pause = {
@@ -92,7 +94,7 @@ impl<'a> Watchdog<'a> {
         true
     }
 
-    /// Watches for overdue steps. Must run concurrently with them.
+    /// Watches for bucket operations that take too long. Must run concurrently with those operations.
     pub(super) async fn run(&self) -> Infallible {
         let mut steps = self.step_began.subscribe();
         loop {

@@ -38,12 +38,13 @@ pub fn verify(public_key: &[u8], round: u64, signature: &[u8]) -> bool {
     let point = point.filter(|point| point.compress() == signature);
     let message = Sha256::digest(round.to_be_bytes());
     point.zip(key(public_key)).is_some_and(|(point, key)| {
-        // Both points are known to be in their subgroups.
+        // Skip the subgroup checks, because the signature and the key have both been checked already.
         point.verify(false, &message, TAG, &[], &key, false) == BLST_ERROR::BLST_SUCCESS
     })
 }
 
-/// A key, if the bytes are a compressed point of G2 other than infinity.
+/// Parses a beacon's public key. Returns `None` unless the bytes are a compressed point of the group G2,
+/// other than the point at infinity.
 pub(super) fn key(bytes: &[u8]) -> Option<PublicKey> {
     PublicKey::key_validate(bytes).ok().filter(|key| key.compress() == bytes)
 }

@@ -24,17 +24,19 @@ pub use self::options::{BeaconOptions, ChainHash, ChainKey, Relays};
 use self::relay::RelayError;
 use crate::outbound::{self, WebUrl};
 
-/// A round needs a moment to reach the relays. Until then, a failure is not worth a log line.
+/// How long failures to fetch a beacon round are not logged, because a new round takes a moment to reach
+/// the relays.
 const GRACE: Duration = Duration::from_secs(3);
 /// The shortest time between two log lines about one relay and round.
 const LOG_PERIOD: Duration = Duration::from_mins(1);
-/// The pause after a failed request is a tenth of the wait so far, within these bounds.
+/// The shortest pause after a failed request to a relay. The pause is a tenth of the time waited so far,
+/// between this and `PAUSE_MAX`.
 const PAUSE_MIN: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
 /// The fetch of one round, shared by the sales that wait for it.
 type Fetch = OnceCell<Vec<u8>>;
-/// A public key and a round.
+/// Identifies a beacon round by the beacon's public key and the round's number.
 type RoundKey = (Vec<u8>, u64);
 
 /// Fetches the rounds of a chain.

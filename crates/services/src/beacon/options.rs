@@ -19,15 +19,17 @@ const RELAYS_MAX: usize = 16;
 /// The longest allowed time between two beacon rounds. It is limited because a draw may have to wait
 /// that long for its randomness.
 const PERIOD_MAX: Duration = Duration::from_hours(1);
-/// The year 2100. A larger value was probably given in milliseconds.
+/// The latest allowed start time of a beacon, in seconds since 1970: the year 2100. A larger value was
+/// probably given in milliseconds.
 const GENESIS_TIME_MAX: u64 = 4_102_444_800;
 
-/// A chain and its relays. The default is quicknet.
+/// The settings of a drand randomness beacon and of the relays that serve its rounds. The default is
+/// drand's quicknet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BeaconOptions {
     /// Where rounds are fetched.
     pub relays: Relays,
-    /// What the relays call the chain.
+    /// The hash by which the relays identify the beacon.
     pub chain_hash: ChainHash,
     /// The key that signs its rounds.
     pub public_key: ChainKey,

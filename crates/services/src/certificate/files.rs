@@ -127,7 +127,8 @@ pub(super) fn server_config(
         .with_cert_resolver(certificates);
     config.alpn_protocols = vec![b"h2".to_vec(), b"http/1.1".to_vec()];
     if checks_clients {
-        // A resumed session shows no certificate, so it would outlast one that has expired.
+        // Disable session resumption. A resumed session does not present the client's certificate again,
+        // so the client could keep connecting after that certificate has expired.
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
     } else {

@@ -35,7 +35,8 @@ pub const API_NAME: &str = "api.firstcome.internal";
 /// How often a node checks whether its files have changed.
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
 
-/// Seconds and nanoseconds of the last change of each file, to compare.
+/// The time of each certificate file's last change, in seconds and nanoseconds. Comparing these times
+/// detects a changed file.
 type ChangedAt = Vec<Option<(i64, i64)>>;
 
 /// The certificates of a node; none by default.

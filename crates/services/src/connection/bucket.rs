@@ -1,4 +1,5 @@
-//! New settings for the bucket, and the checks that they harm neither this shop nor another.
+//! Validates new settings for the backup bucket, and checks that using that bucket would harm neither
+//! this shop nor another.
 
 use firstcome_api_types::connection::ConnectionChange;
 use firstcome_domain::restore::Restored;
@@ -85,7 +86,8 @@ impl Connections {
         Ok(login)
     }
 
-    /// Fails if the files in a bucket would close this shop.
+    /// Fails if the bucket's files conflict with this shop's data, which would force the shop to close
+    /// once it used that bucket.
     async fn require_no_conflict(&self, shared: &SharedBucket) -> Result<(), ChangeError> {
         let conflict = shared.conflict(&self.node).await.map_err(|error| {
             let what = format!("cannot be compared with this shop: {error}");

@@ -50,7 +50,8 @@ pub enum ChangeError {
 pub struct Prepared {
     /// Stores the new settings.
     pub command: ConnectionSet,
-    /// With `new_account`, the number of refundable payments that the new keys cannot reach.
+    /// If the change sets `new_account`, the number of refundable payments that the new provider keys
+    /// cannot access.
     pub left_behind: Option<usize>,
     /// What the operator should know about the service.
     pub warnings: Vec<String>,
@@ -131,10 +132,11 @@ impl Connections {
         Ok(ConnectionRemove { service, told: self.notify_through_old_relay(service).await })
     }
 
-    /// Tests new provider keys, and looks up the newest payment made after `since`, if there is
-    /// one. Without `may_differ`, fails if they cannot find that payment, and otherwise returns
-    /// `None`. With `may_differ`, the keys may belong to another account, and the result is the
-    /// number of refundable payments that they cannot reach.
+    /// Tests new provider keys by looking up the newest payment made after `since`, if there is one.
+    ///
+    /// If `may_differ` is false, fails if the keys cannot find that payment, and otherwise returns
+    /// `None`. If it is true, the keys may belong to another account, and the result is the number of
+    /// refundable payments that they cannot access.
     async fn test_keys(
         &self,
         (provider, account): (Provider, &Account),

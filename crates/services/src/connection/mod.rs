@@ -41,7 +41,7 @@ pub struct Connections {
     providers: Arc<Providers>,
     mailer: Arc<Mailer>,
     backups: Arc<Backups>,
-    /// The rows that are in use, by the number of their service.
+    /// The stored connection that each service currently uses, indexed by the service's number.
     followed: Mutex<[Option<Arc<Connection>>; Service::ALL.len()]>,
 }
 

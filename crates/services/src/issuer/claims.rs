@@ -52,7 +52,7 @@ pub(super) struct Header {
     crit: Present,
 }
 
-/// Whether a field is there, whatever its value.
+/// Deserializes to whether a JSON field is present, whatever its value.
 #[derive(Default)]
 struct Present(bool);
 
@@ -122,7 +122,8 @@ impl Claims {
             Audience::Named(name) => {
                 require(self.is_for(name), "The aud of the token is not the configured audience.")
             }
-            // The token was issued to our client, but for another API (RFC 7519, section 4.1.3).
+            // Refuse a token with an `aud` claim if no audience is configured: it was issued to our
+            // client, but for another API (RFC 7519, section 4.1.3).
             _ if self.0.contains_key("aud") => {
                 Err(Refusal::Invalid("The token has an aud, and its issuer has no audience set."))
             }
@@ -133,7 +134,8 @@ impl Claims {
                 require(is_among("client_id", clients), reason)
             }
             Audience::ClerkOrigins(origins) => {
-                // Tokens from a JWT template are for third parties, and have `azp` but no `sid`.
+                // Require a session id (`sid`). Tokens from a Clerk JWT template are meant for third
+                // parties, and have `azp` but no `sid`.
                 require(self.text("sid").is_some(), "The token has no sid: use a session token.")?;
                 // Clerk counts a user with an unfinished task, such as a password reset, as signed out.
                 let is_pending = self.text("sts") == Some("pending");

@@ -29,7 +29,7 @@ const RSA_EXPONENT_BYTES_MAX: usize = 4;
 const P256_POINT_BYTES: usize = 65;
 const ED25519_BYTES: usize = 32;
 
-/// Why keys are not taken.
+/// Why a token issuer's key set or secret was rejected.
 #[derive(Debug, PartialEq, Eq, thiserror::Error)]
 pub enum KeySetError {
     #[error("it is larger than {} KiB", JWKS_BYTES_MAX >> 10)]
@@ -51,7 +51,7 @@ pub enum KeySetError {
 pub(super) enum KeyLookupError {
     /// The key set has no matching key.
     Unknown,
-    /// The token has no `kid`, and there are several that it could mean.
+    /// The token has no key id (`kid`), and several keys could match it.
     Unnamed,
 }
 

@@ -31,7 +31,7 @@ pub enum Audience {
     Named(String),
     /// It is an access token of Amazon Cognito for one of these app clients.
     CognitoClients(Vec<String>),
-    /// It is a session token of Clerk that a page of one of these origins asked for.
+    /// The token is a Clerk session token that was requested by a page from one of these origins.
     ClerkOrigins(Vec<String>),
 }
 

@@ -8,7 +8,7 @@ use std::collections::HashSet;
 use parking_lot::Mutex;
 use sha2::{Digest as _, Sha256};
 
-/// Tokens in one generation. Both generations together take about 8 MB.
+/// The most tokens in each of the cache's two generations. Both together take about 8 MB.
 const TOKENS_MAX: usize = if cfg!(test) { 4 } else { 100_000 };
 
 /// Digests of tokens in two generations. When the newer one is full, the older one is dropped.

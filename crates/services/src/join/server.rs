@@ -22,7 +22,7 @@ use super::messages::{JoinError, JoinRequest, JoinResponse};
 use crate::names::BrowserPorts;
 use crate::workers::Workers;
 
-/// Hosts are answered one after the other, and this many may wait.
+/// The most join requests that may be queued. They are handled one at a time.
 const WAITING_MAX: usize = 16;
 const DIAL_TIME: Duration = Duration::from_secs(3);
 const NEW_TOKEN: &str = "get a new one with `sudo firstcome cluster invite` on a host of the shop";
@@ -38,7 +38,7 @@ pub struct JoinServer {
     pub ports: Option<BrowserPorts>,
     /// The settings that a host gets.
     pub settings: SettingsSource,
-    /// Empty while the node is starting.
+    /// This host's running node. It is unset while the node is starting.
     pub node: Arc<OnceLock<Node>>,
 }
 
@@ -61,7 +61,8 @@ impl JoinServer {
                 let answer = self.answer(key, from, &text).await;
                 drop(reply.send(serde_json::json!(answer).to_string()));
             }
-            // The queue closes only when the node stops, which must not look like a failed worker.
+            // The queue closes only when the node stops. Never return, because a worker that returns is
+            // reported as failed.
             pending::<()>().await;
         });
         sender
@@ -158,10 +159,11 @@ fn expired() -> JoinError {
 }
 
 /// Connects back to the joining host to test its ports. Fails if `peer` is unreachable, or another
-/// program uses a browser port. Returns warnings for unreachable browser ports, because browsers
-/// may take another route. `own` is this member's name, for the messages. `request` lists the ports
-/// that are busy and those that the host listens on, and has the text that the host must send back.
-/// Browser ports that it does not listen on are not contacted.
+/// program uses a browser port. An unreachable browser port only gives a warning, because browsers may
+/// take another route.
+///
+/// `request` lists the busy ports and those that the host listens on, and has the text that the host
+/// must send back. Other browser ports are not contacted. `own` is this member's name, for the messages.
 async fn check_ports(
     own: &str,
     peer: SocketAddr,

@@ -65,7 +65,8 @@ impl Pass {
 
 impl LeaderJob for KeyRotation {
     const NAME: &'static str = "key rotation";
-    /// At most 640 users a second, so that purchases do not notice.
+    /// The pause between two batches. It limits re-encryption to 640 users a second, so that purchases
+    /// are not slowed down.
     const PAUSE: Duration = Duration::from_millis(100);
 
     async fn step(&mut self, _: &Node) -> Result<Progress, JobError> {

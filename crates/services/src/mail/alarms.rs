@@ -10,7 +10,8 @@ use firstcome_domain::restore::Restored;
 use firstcome_domain::{Millis, View as _};
 use firstcome_storage::query::ReadView;
 
-/// How long a code may wait, or a server be unreachable, before an alarm is raised.
+/// How long a mail with a one-time code may stay queued, or the mail server may be unreachable, before
+/// an alarm is raised.
 const ALARM_AFTER_MS: i64 = 60_000;
 /// How many held mails of each priority are checked.
 const HELD_MAX: usize = 32;

@@ -45,7 +45,8 @@ pub(crate) struct RelayLogin {
     /// The trusted CA certificates in PEM. If empty, those of the operating system are used.
     pub(crate) ca: String,
     pub(crate) dns_checked: bool,
-    /// This field and the next two fall back to `cluster.toml` if they are 0 or empty.
+    /// The daily limit on bulk mails, or 0 to use the one in `cluster.toml`. `bulk_from` and
+    /// `bulk_headers` also fall back to that file if they are empty.
     pub(crate) notices_per_day: u32,
     pub(crate) bulk_from: String,
     pub(crate) bulk_headers: String,

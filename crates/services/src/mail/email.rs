@@ -10,7 +10,7 @@ use super::storefront::Storefront;
 /// A mail that is ready to be sent.
 pub struct Email {
     pub(super) recipient: String,
-    /// The name in the shop's profile, for a `mail.from` without one.
+    /// The name from the shop's profile. It is used as the sender's name if `mail.from` has none.
     pub(super) sender_name: Option<String>,
     /// The seller's address.
     pub(super) reply_to: Option<String>,

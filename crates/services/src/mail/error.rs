@@ -34,16 +34,17 @@ pub struct MailError {
     pub permanent: bool,
     /// Where the fault lies.
     pub cause: Cause,
-    /// When to try again, if this attempt is not to be counted as a failure of the mail.
+    /// The delay before a retry. It is set only if this attempt does not count as a failure of the mail.
     pub retry_in: Option<Duration>,
     /// Whether the server seems overloaded, so that fewer connections may help.
     pub(super) is_overload: bool,
     /// Whether the server reports that the account has reached a rate limit or a quota.
     pub(super) is_limit: bool,
-    /// The server refused a recipient or the content, and nothing shows yet whether it refuses others.
+    /// Whether the server refused a recipient or the content, and it is not known yet if it refuses
+    /// other mails too.
     is_unclear: bool,
     scope: Scope,
-    /// The reply of the server.
+    /// The SMTP status code of the server's reply.
     reply: Option<u16>,
     /// What the operating system or the TLS library said.
     detail: Option<String>,
@@ -160,8 +161,8 @@ impl MailError {
         Self { scope: if is_final { Scope::FailsOne } else { Scope::DelaysOne }, ..self }
     }
 
-    /// Reclassifies a relay-wide error as a failure of this mail alone. Returns `None` if the error
-    /// does not hold all mail, or occurred at the connection level.
+    /// Reclassifies an error that seemed to affect all mail as a failure of this mail alone. Returns
+    /// `None` if it is not such an error, or if it occurred at the connection level.
     pub(super) fn of_one_mail(&self) -> Option<Self> {
         let alone = match self.scope {
             _ if !self.is_hold() => return None,
@@ -286,7 +287,7 @@ pub enum MailSetupError {
         /// How the settings contradict each other.
         what: String,
     },
-    /// There is no password, or others can read it as well.
+    /// The password file cannot be read, or other users can read it too.
     #[error("mail.smtp.password_file cannot be used")]
     Password(#[source] KeyError),
     /// The file holds no password.

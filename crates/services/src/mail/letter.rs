@@ -34,7 +34,7 @@ pub enum Template {
     AlreadyRegistered,
     /// The token that allows setting a new password.
     PasswordReset { token: String },
-    /// The password was changed. These API keys of the account keep working.
+    /// The password was changed. `keys` lists the account's API keys, which keep working.
     PasswordChanged { keys: Vec<String> },
     /// An API key was made for the account.
     ApiKeyCreated { key: String },
@@ -56,7 +56,7 @@ pub enum Template {
     UsePassword,
     /// A notice that goes to every admin.
     Admin(AdminNotice),
-    /// One of the shop's names was added, made its address, or removed.
+    /// One of the shop's domain names was added, removed, or made the primary name.
     NameChanged { kind: ChangeKind, name: String },
     /// A restore has lost the buyer's order, and their payment was refunded or canceled.
     OrderLost {

@@ -52,8 +52,8 @@ impl Writer<'_> {
         Some((text!(l, "mailing-joined-subject", name = name), body))
     }
 
-    /// Renders the mail to the holder of a reminder about these changes of its sale. Returns `None` if they
-    /// have canceled the reminder since.
+    /// Renders the mail that tells a buyer who booked a reminder that `details` of the sale have
+    /// changed. Returns `None` if the buyer has since canceled the reminder.
     pub(super) fn new_plan(&self, offer: &Offer, details: &BTreeSet<Detail>) -> Option<Written> {
         let l = self.locale;
         let name = offer.name.as_str();

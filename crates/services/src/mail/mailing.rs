@@ -58,7 +58,7 @@ pub(super) struct Writer<'a> {
     pub(super) now: Millis,
 }
 
-/// What a person has ordered or waits for.
+/// The product, and the sale if any, that a mail's recipient has ordered or is waiting for.
 pub(super) struct Offer {
     pub(super) name: String,
     pub(super) product: Arc<Product>,
@@ -77,7 +77,8 @@ impl Writer<'_> {
         let has_lot = |id| self.rows.get::<WaitlistEntry>(id).is_some_and(|it| it.lot.is_some());
         let (label, page) = match about {
             About::Order(id) => (text!(self.locale, "mailing-link-order"), Page::Order(id)),
-            // These mails have their own link, because their sale may have no page.
+            // Do not append the usual link. Mails about a reminder bring their own, because their sale
+            // may have no page.
             About::Reminder { .. } => return Some((subject, body)),
             About::Entry(id) => (
                 text!(self.locale, "mailing-link-place"),

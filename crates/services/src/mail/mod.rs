@@ -85,7 +85,8 @@ const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Sends mail.
 pub struct Mailer {
-    /// The route from `cluster.toml`. If it names a relay, it overrides the cluster's connection.
+    /// The mail transport and settings from `cluster.toml`. If they name an SMTP relay, they override
+    /// the relay that is stored in the cluster.
     configured: Arc<Route>,
     stored: RwLock<Option<Arc<Route>>>,
     breaker: Mutex<Breaker>,
@@ -107,7 +108,7 @@ pub(crate) enum Capacity {
     Held,
 }
 
-/// An attempt that the throttle counts until it is dropped.
+/// A guard that counts a send attempt towards the concurrency limit until it is dropped.
 struct InFlight<'m>(&'m Mutex<Throttle>);
 
 impl<'m> InFlight<'m> {

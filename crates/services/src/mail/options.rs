@@ -9,7 +9,8 @@ use super::bulk::{BulkHeaders, BulkSender};
 use super::invalid::{InvalidText, invalid};
 use super::sender::Sender;
 
-/// Longer names are a mistake, and would not fit into a subject.
+/// The maximum length of the shop's name. A longer one is a mistake, and would not fit into a subject
+/// line.
 const SHOP_NAME_CHARS_MAX: usize = 60;
 /// Longer URLs break in mail programs.
 const RESET_URL_BYTES_MAX: usize = 500;

@@ -12,7 +12,8 @@ use tokio::time::Instant;
 
 /// How many accepted mails are remembered.
 const HISTORY_MAX: usize = 4096;
-/// The quota to assume if the relay was at its limit from the start.
+/// The number of mails to assume as the relay's quota if it accepted none in the period before it
+/// reported a limit.
 const ASSUMED_QUOTA: u32 = 50;
 /// The time that a relay is assumed to take for one mail, until it has taken one.
 const ASSUMED_SEND_TIME: Duration = Duration::from_millis(500);
@@ -79,9 +80,9 @@ impl Pacer {
         self.pace.map_or(unpaced, |pace| pace.gap.max(unpaced))
     }
 
-    /// Takes send slots for up to `wanted` bulk mails, and returns how many may start now. Grants
-    /// all unless a limit of the relay has set a slower pace. That pace doubles after each of its
-    /// periods, until it is dropped.
+    /// Takes send slots for up to `wanted` bulk mails, and returns how many may start now. Grants all of
+    /// them unless sending was slowed down after the relay reported a limit. That reduced rate doubles
+    /// after each estimated quota period, until pacing ends.
     pub(super) fn take(&mut self, wanted: usize, now: Instant) -> usize {
         if let Some(pace) = &mut self.pace {
             while pace.gap >= GAP_MIN && pace.since + pace.period <= now {

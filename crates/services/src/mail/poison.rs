@@ -30,9 +30,9 @@ pub(super) struct PoisonDetector {
     watched: VecDeque<FailedMail>,
     /// When the latest successful attempt began.
     accepted: Option<Instant>,
-    /// Hashes of the first recipients that were refused since a mail was accepted.
+    /// Hashes of the first few recipients that the server has refused since it last accepted a mail.
     refused: Vec<u64>,
-    /// Since when it has looked as if all mail were refused.
+    /// When the server first seemed to be refusing all mail.
     doubted_since: Option<Instant>,
 }
 
@@ -74,7 +74,8 @@ impl PoisonDetector {
             self.watched.pop_front();
         }
         self.watched.push_back(FailedMail { effect: effect.to_owned(), failed_at: now, strikes });
-        // A rate-limiting server may reject the same mail twice by chance.
+        // Require two repeated failures before blaming this mail for a temporary error, because a
+        // rate-limiting server may reject the same mail again by chance.
         let enough = if alone.permanent { 1 } else { 2 };
         if strikes >= enough {
             alone

@@ -56,8 +56,9 @@ pub(super) fn write(
     Some((subject, body.into_iter().flatten().collect()))
 }
 
-/// Renders the subject and body of the one mail to a buyer who asked to hear of the sale `id`, which opens too
-/// soon for a reminder. `wanted` is the variant that they chose. Returns `None` once it is sold out or over.
+/// Renders the subject and body of the only mail to a buyer who asked to be told about a product's next
+/// sale, when that sale (`id`) opens too soon for a reminder. `wanted` is the variant that the buyer
+/// chose. Returns `None` once the sale is sold out or over.
 pub(super) fn write_next_drop(
     rows: &ReadView,
     (id, wanted): (SaleId, Option<ProductId>),

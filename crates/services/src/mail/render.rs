@@ -135,7 +135,8 @@ fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, V
         Template::NameChanged { kind, .. } => {
             ("mail-names-subject", vec![text(name_change(*kind)), text("mail-key-outro")])
         }
-        // Only the latest name changes are stored. This one was dropped, so the mail has no details.
+        // Only the latest changes to the shop's domain names are stored. This change is no longer among
+        // them, so the mail gives no details.
         Template::Admin(AdminNotice::NameChanged(_)) => {
             ("mail-names-subject", vec![text("mail-key-outro")])
         }

@@ -50,7 +50,8 @@ const QUOTA: &[&str] = &[
 /// Phrases that mean that the account may not send.
 const ACCOUNT: &[&str] =
     &["sending paused", "sending suspended", "not authorized", "authenticat", "your account"];
-/// Phrases that usually concern the account, but that servers also use for one recipient.
+/// Phrases in an SMTP reply that usually mean a problem with the sender's account, but that servers also
+/// use to refuse a single recipient.
 const SENDER: &[&str] =
     &["sender", "relay", "not verified", "access denied", "client host", "sandbox", "suspended"];
 const RECIPIENT: &[&str] = &["recipient", "mailbox", "user unknown", "unknown user", "no such"];
@@ -106,7 +107,8 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
     if names_a_mail { error.unclear() } else { error }.with_reply(code)
 }
 
-/// The text of a reply in lower case, without addresses, hosts and links: a customer chooses those.
+/// The text of an SMTP reply in lower case. E-mail addresses, host names and links are removed, because
+/// a customer could choose them to influence how the reply is classified.
 struct Reply(String);
 
 impl Reply {
@@ -138,7 +140,8 @@ impl Reply {
         match self.status() {
             // A bad recipient address, a message that is too large, or refused content.
             Some((1, 1..=6 | 10) | (2, 3) | (3, 4) | (6, _)) => true,
-            // A disabled or full mailbox. Relays use these for the sender's limits too.
+            // These codes mean a disabled or full mailbox. Relays also use them when the sender has
+            // reached a limit, so they do not always concern the recipient.
             Some((2, 1 | 2)) => step == Step::Recipient && !self.says(&["relay", "submission"]),
             _ => false,
         }

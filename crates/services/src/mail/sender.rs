@@ -22,7 +22,8 @@ impl Sender {
     /// name.
     pub(super) fn mailbox_of(&self, shop_name: Option<&str>) -> Mailbox {
         let is_named = self.mailbox.name.is_some() && self.text != DEFAULT_SENDER;
-        // lettre reads the header back, so a name that it cannot parse would fail every mail.
+        // Skip a shop name with control characters. The mail library, lettre, parses the `From` header
+        // again, so a name that it cannot parse would make every mail fail.
         let name = shop_name.filter(|name| !is_named && !name.contains(char::is_control));
         let named =
             name.map(|name| Mailbox::new(Some(name.to_owned()), self.mailbox.email.clone()));

@@ -35,9 +35,9 @@ pub struct Storefront {
     pub(super) is_dark: bool,
     /// The legal pages that have a text: the message id of each title, and the path.
     legal_pages: Vec<(&'static str, &'static str)>,
-    /// Without a slash at the end.
+    /// The shop's public URL, without a trailing slash.
     url: Option<String>,
-    /// Used only if there is no `url`.
+    /// The configured URL template for password resets. It is used only if there is no `url`.
     reset_url: ResetUrl,
 }
 
@@ -59,7 +59,8 @@ pub(super) enum Page {
 }
 
 impl Storefront {
-    /// The shop with these settings and this profile, which is empty at feature level 1.
+    /// Collects the shop's details for mails from the mail settings and the shop's profile. The profile
+    /// is empty at feature level 1.
     pub fn new(options: &MailOptions, profile: &Profile) -> Self {
         let legal_pages = [
             profile.pages.terms.as_ref().map(|_| ("mail-legal-terms", "legal/terms")),
@@ -186,8 +187,8 @@ fn lines_of(text: Option<&String>) -> impl Iterator<Item = &str> {
     text.into_iter().flat_map(|text| text.lines()).map(str::trim).filter(|line| !line.is_empty())
 }
 
-/// The origin of the reset URL, if that points to our storefront. On any other site, the paths of
-/// the other pages are unknown.
+/// Returns the origin of the password reset URL if that URL points to our own storefront. Returns `None`
+/// for any other site, because the paths of its other pages are unknown.
 fn origin_of_our_page(reset_url: &ResetUrl) -> Option<String> {
     let url = reset_url.to_string();
     let origin = url.strip_suffix(TOKEN)?.strip_suffix(RESET_PATH)?;

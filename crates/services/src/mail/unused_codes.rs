@@ -13,16 +13,19 @@ use firstcome_raft::{ClusterStatus, Node};
 use parking_lot::Mutex;
 
 const CONDITION: &str = "unused_codes";
-/// How many networks a node counts. The one with the lowest count makes room for another.
+/// The most client networks that a node tracks. When the table is full, the one with the lowest count is
+/// evicted.
 const NETWORKS_MAX: usize = 1_000;
 /// The most networks that the alarm names.
 const NAMED_MAX: usize = 3;
-/// The fewest unused codes for which a network is named. An ordinary buyer may leave fewer unused.
+/// The fewest unused sign-in codes for which the alarm names a client network. An ordinary buyer may
+/// leave one or two unused.
 const NAMED_FROM: u32 = 3;
 /// A network is forgotten after this long without a request. Relays count their quota by the day.
 const MEMORY: Duration = Duration::from_hours(24);
 
-/// One node's counts, each with the time of its latest change.
+/// This node's count of unused sign-in codes for each client network, with the time of the count's
+/// latest change.
 #[derive(Default)]
 pub struct UnusedCodes(Mutex<HashMap<IpAddr, (u32, Instant)>>);
 

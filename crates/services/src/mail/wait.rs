@@ -25,7 +25,8 @@ pub struct CodeWait(Mutex<Option<(Instant, Estimate)>>);
 struct Estimate {
     at: Millis,
     queued: u64,
-    /// The time between two mails in microseconds, once a queue was seen to move.
+    /// The average time between two sent mails, in microseconds. It is `None` until the queue has been
+    /// seen to drain.
     gap_us: Option<u64>,
     seconds: u64,
 }

@@ -1,9 +1,8 @@
 //! Decides which failed probes of the shop's DNS names raise an alarm, and which only give advice.
 //!
-//! Some networks do not let a host reach its own public address. So a missing response raises an alarm
-//! only at an address that has answered this node before. Such a network may also show its router's page
-//! there, so another server's response raises an alarm only once this node has reached the shop at some
-//! address.
+//! Some networks do not let a host reach its own public address, or answer there with the router's page.
+//! So silence raises an alarm only at an address that has answered this node before. A response from
+//! another server raises one only if this node has reached the shop at some address before.
 
 use firstcome_domain::shop_name::ShopNames;
 

@@ -45,10 +45,12 @@ fn loopback_entries(file: &str, name: &str) -> BTreeSet<IpAddr> {
     file.lines().filter_map(entry).collect()
 }
 
-/// Returns `found` with the addresses from `/etc/hosts` (`overrides`) replaced by those `in_dns`.
-/// If DNS only repeats the overrides, the shop's own `hosts` replace them instead. For a trial
-/// whose hosts are all loopback, returns `found` unchanged unless DNS has an address that is not an
-/// override.
+/// Replaces the addresses in `found` that came from `/etc/hosts` (`overrides`) with those that DNS
+/// returned (`in_dns`). If DNS only repeats the overrides, uses the addresses of the shop's own `hosts`
+/// instead.
+///
+/// If all `hosts` are loopback addresses, as in a trial on one machine, returns `found` unchanged unless
+/// DNS has an address that is not an override.
 fn without_overrides(
     found: BTreeSet<IpAddr>,
     overrides: &BTreeSet<IpAddr>,

@@ -29,11 +29,13 @@ const PERIOD_MS: i64 = 2 * 60_000;
 /// The time between the leader's probes while one fails. It is short, so that the alarm ends soon after a
 /// repair.
 const FAULT_PERIOD_MS: i64 = 2_000;
-/// How long `doctor` waits for its probe, which may have to wait for another. It must not time out itself.
+/// How long `doctor` waits for its probe of the DNS names, which may be queued behind another probe. It
+/// is short enough that `doctor` itself does not time out.
 const CHECK_TIME: Duration = Duration::from_secs(8);
 /// How long `doctor` waits for its findings to be stored.
 const REPORT_TIME: Duration = Duration::from_secs(1);
-/// A probe that began this recently serves further requests too, so that a flood of them sends few probes.
+/// A probe that began this recently is reused for further requests, so that a flood of requests causes
+/// only a few probes.
 const REUSE_TIME: Duration = Duration::from_millis(250);
 
 impl Site {
@@ -49,8 +51,9 @@ impl Site {
                 ports.map_or(443, |it| it.https),
             ],
             public_ports: [80, self.port()],
-            // Probe HTTPS only once the stored list of names has a certificate. Before that list exists,
-            // a member may run an older release that answers challenges on one port only.
+            // Probe HTTPS only once a name in the stored list has a certificate. Before that list
+            // exists, a member may still run an older release, which answers ACME challenges on only one
+            // port.
             checks_https: names.all.iter().any(|it| it.certificate.is_some()),
         };
         prober.probe(name, addresses_of(name, &member_addresses(node).await).await).await
@@ -148,7 +151,7 @@ fn is_active(site: &Site, node: &Node) -> bool {
 pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
     let mut probed_at = Millis::default();
     let mut probed_for = None;
-    // Whether the previous probe has failed, and whether all members served at that time.
+    // Whether the previous probe failed, and whether all members were serving at that time.
     let mut has_failed = false;
     let mut were_serving = true;
     loop {
@@ -181,7 +184,8 @@ pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
         }
         let are_serving = served_before && (!has_failed || all_members_serve(&node).await);
         let is_confirmed = std::mem::replace(&mut were_serving, are_serving) && are_serving;
-        // A single failure may be a lost packet, or a port that opens a moment later.
+        // Report a fault only after repeated failures. A single one may be a lost packet, or a port that
+        // opens a moment later.
         let fault = problem
             .filter(|_| is_suspect)
             .map(|it| NameFault { problem: one_line(&it), is_confirmed });

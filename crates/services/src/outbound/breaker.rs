@@ -19,7 +19,7 @@ const PAUSE_MAX: Duration = Duration::from_mins(4);
 
 /// The retry delay after the first failure. It doubles with each further failure.
 const FIRST_WAIT_MS: i64 = 1_000;
-/// The longest wait.
+/// The longest retry delay.
 const LONGEST_WAIT_MS: i64 = 60 * 60 * 1_000;
 
 /// Whether attempts are made.
@@ -33,7 +33,7 @@ pub enum BreakerState {
     HalfOpen,
 }
 
-/// The breaker, for people and metrics.
+/// A snapshot of a circuit breaker's state, for the console and the metrics.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct BreakerView {
     /// Whether attempts are let through.
@@ -69,7 +69,7 @@ pub struct Breaker {
     phase: Phase,
     /// Consecutive failures.
     failures: u32,
-    /// Times that it opened without closing in between.
+    /// How many times the breaker has opened since it was last closed.
     openings: u32,
     /// Counts the breaker's state changes, so that the result of an attempt that began in an earlier
     /// state can be ignored.

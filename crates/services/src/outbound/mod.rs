@@ -31,19 +31,19 @@ use tokio_rustls::rustls::{ClientConfig, RootCertStore};
 pub use self::address::is_public;
 
 const USER_AGENT: &str = concat!("firstcome/", env!("CARGO_PKG_VERSION"));
-/// Bytes of the head of a response.
+/// The size limit of a response's status line and headers.
 const HEAD_BYTES_MAX: usize = 16 << 10;
 
 /// An `http` or `https` URL, taken apart.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WebUrl {
     text: String,
-    /// Without the brackets of an IPv6 address.
+    /// The host name or IP address. An IPv6 address has no brackets here.
     host: String,
     port: u16,
     /// Host and port, as the `Host` header carries them.
     authority: String,
-    /// With the query.
+    /// The URL's path, including its query.
     path: String,
     /// Whether it is `https`.
     pub is_encrypted: bool,

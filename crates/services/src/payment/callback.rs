@@ -13,7 +13,7 @@ use firstcome_domain::payment::{Provider, refunds};
 /// What a callback says.
 #[derive(PartialEq, Debug)]
 pub struct Callback {
-    /// Our id, if the callback has it.
+    /// This shop's id for the payment, if the callback includes it.
     pub payment: Option<PaymentId>,
     /// What the provider calls the payment.
     pub name: String,
@@ -26,7 +26,8 @@ pub struct Callback {
 pub enum CallbackError {
     /// It is signed, but has no shape that we know.
     Unreadable,
-    /// It only names an object, which could not be fetched.
+    /// The callback gives only the id of an object, and that object could not be fetched from the
+    /// provider.
     Unavailable,
 }
 
@@ -70,7 +71,8 @@ impl Claim {
             Self::Ended | Self::Canceled => {
                 (is_confirming && payment.is_unknown) || payment.extra.open_at.contains(&provider)
             }
-            // The callback adds nothing while we still await the response to our own confirmation.
+            // A report of captured money is not news while we are still waiting for the response to our
+            // own confirmation request.
             Self::Taken { .. } if capture.is_none() => {
                 !(is_current && is_confirming && !payment.is_unknown)
             }

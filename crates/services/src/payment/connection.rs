@@ -37,7 +37,8 @@ pub(crate) struct ProviderKeys {
     pub(crate) webhook_secret: String,
     /// For an external shop, the kind of integration: WooCommerce or a bridge.
     pub(crate) kind: String,
-    /// For Stripe: `automatic`, or empty for cards only. From level 6 on.
+    /// The Stripe payment methods to offer: `automatic`, or empty for cards only. Used from feature
+    /// level 6 on.
     #[serde(skip_serializing_if = "String::is_empty")]
     pub(crate) methods: String,
     /// Earlier webhook secrets, as `(expiry, secret)`.
@@ -57,7 +58,7 @@ impl ProviderKeys {
     }
 }
 
-/// A provider with keys, whether or not they are in use.
+/// A payment provider's client, set up with the keys of an account. The keys may not be in use yet.
 #[derive(Clone)]
 pub(crate) struct Account {
     pub(super) gateway: Arc<dyn Gateway>,

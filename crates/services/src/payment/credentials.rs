@@ -29,7 +29,8 @@ pub(super) fn read_secrets(
 ) -> Result<Vec<Zeroizing<String>>, PaymentSetupError> {
     let text = read(key, path)?;
     let words = secret::lines(&text).flat_map(str::split_whitespace);
-    // Words that are not keys, such as a comment, never match a signature and do no harm.
+    // Skip words that are not valid secrets, such as those of a comment. They could never match a
+    // signature, so they do no harm.
     let mut secrets = Vec::new();
     let mut fault = None;
     for word in words {

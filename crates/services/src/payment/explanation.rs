@@ -2,9 +2,10 @@
 
 use serde_json::Value;
 
-/// Enough for two sentences.
+/// The maximum length of a provider's explanation, which is enough for two sentences.
 const CHARS_MAX: usize = 300;
-/// Parts of words that mark a key, a client secret or an e-mail address, which providers may repeat.
+/// Substrings that identify a word as an API key, a client secret or an e-mail address, which a provider
+/// may echo in an error message.
 const PRIVATE: [&str; 8] = ["@", "sk_", "rk_", "pk_", "ck_", "cs_", "whsec_", "_secret_"];
 
 /// Returns the message of an error body, as one line without markup, keys or e-mail addresses. Stripe has

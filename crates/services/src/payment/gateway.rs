@@ -44,7 +44,8 @@ pub(super) trait Gateway: Send + Sync {
     /// `None` if there is none.
     fn checkout(&self, order: &Order) -> Option<Checkout>;
 
-    /// Returns whether buyers are offered other ways to pay than cards. Those need the delivery address.
+    /// Returns whether buyers are offered payment methods other than cards. Such methods need the
+    /// buyer's delivery address.
     fn offers_other_methods(&self) -> bool {
         false
     }
@@ -166,7 +167,8 @@ pub(super) struct ProviderRequest<'a> {
     pub(super) now: Millis,
     /// The cluster's id, which tells this shop's payments from those of others in the same account.
     pub(super) shop: &'a str,
-    /// Checks, each time it is called, whether the order still holds its units for long enough.
+    /// Returns whether the order's units are still reserved for long enough to take the buyer's money.
+    /// Each call checks again.
     pub(super) may_take_money: Box<dyn Fn() -> bool + Send + Sync + 'a>,
 }
 
@@ -185,7 +187,8 @@ pub(super) const TIMED_OUT: &str = "authentication_expired";
 /// The error code for a refund that the provider refused, as recorded at feature level 1.
 pub(super) const REFUND_REFUSED: &str = "refund_refused";
 
-/// Returns whether a provider would replay the failure with this code for the same idempotency key.
+/// Returns whether a provider stores the failure with this code, and would return it again for a retry
+/// with the same idempotency key.
 pub(super) fn is_replayed(code: &str) -> bool {
     matches!(code, "server_error" | "temporary_error" | NOT_EXECUTED | REFUND_REFUSED)
 }
@@ -241,16 +244,17 @@ pub struct Checkout {
     pub client_key: String,
     /// The provider's order id for the next attempt, if the browser has to supply it.
     pub order_id: Option<String>,
-    /// The provider's form refuses to open with a longer e-mail address.
+    /// The maximum length of the buyer's e-mail address. The provider's payment form refuses to open
+    /// with a longer one.
     pub email_chars_max: usize,
 }
 
 /// The result of creating the provider's payment object, such as a Stripe `PaymentIntent`.
 pub(super) enum Created {
     Object {
-        /// What the provider calls it.
+        /// The provider's id for the new payment object.
         reference: String,
-        /// What the buyer's browser needs; nobody else may see it.
+        /// The secret with which the buyer's browser completes the payment. Nobody else may see it.
         client_secret: Zeroizing<String>,
     },
     Refused(Unpayable),
@@ -326,7 +330,7 @@ pub(super) struct ListedCharge {
     pub(super) shop: Option<String>,
 }
 
-/// Listed charges, by what the provider calls them.
+/// The charges in a provider's transaction list, keyed by the provider's ids for them.
 pub(super) type ChargeList = BTreeMap<String, ListedCharge>;
 
 /// A charge in full.

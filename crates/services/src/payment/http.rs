@@ -27,14 +27,15 @@ const CONNECT_TIME: Duration = Duration::from_secs(3);
 const ASKED_MAX: u32 = 4;
 /// The longest pause between two attempts, whatever the provider asks for.
 const PAUSE_MAX: Duration = Duration::from_mins(1);
-/// A reply is a few KiB. A page of a list is about a hundred times that, and what other systems keep in
-/// the same account may add to it.
+/// The size limit of a provider's reply. A typical reply is a few KiB, and a page of a list is about a
+/// hundred times that. Data that other systems store in the same provider account can make it larger
+/// still.
 const REPLY_BYTES_MAX: usize = 8 << 20;
 
 /// Talks to the API of one provider.
 pub(super) struct HttpClient {
     url: WebUrl,
-    /// `None` without certificate authorities.
+    /// The TLS connector, or `None` if no trusted certificate authorities were found.
     tls: Option<TlsConnector>,
     /// Sent with every request.
     headers: HeaderMap,
@@ -46,7 +47,7 @@ pub(super) struct HttpClient {
 
 /// One request.
 pub(super) struct Outgoing<'a> {
-    /// What the provider's rate limits count it as.
+    /// The name of the endpoint whose rate limit this request counts against.
     pub(super) endpoint: &'static str,
     method: Method,
     path: &'a str,

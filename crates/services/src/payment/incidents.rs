@@ -30,7 +30,8 @@ pub(super) const STATUS: &str = "status";
 /// The incident subject for a webhook that did not arrive during a connection test. It leads to advice,
 /// and raises no alarm.
 pub(super) const WEBHOOK: &str = "webhook";
-/// The incident subjects from here on concern the other shop.
+/// The incident subject for a buyer's long wait for a payment link. This and the following subjects
+/// concern the seller's other shop.
 pub(super) const WAIT: &str = "wait";
 pub(super) const REACH: &str = "reach";
 pub(super) const SKU: &str = "sku";
@@ -54,8 +55,8 @@ impl Notes {
         self.0.lock().insert(subject, Some(plain_code(code)));
     }
 
-    /// Records a failure with this code, and with the provider's explanation of the last request of the call
-    /// that holds `permit`.
+    /// Records a failure with this code as the latest result for `subject`. Appends the provider's own
+    /// error message for the last request made with `permit`, if there is one.
     pub(super) fn refused(&self, subject: &'static str, code: &str, permit: &Permit<'_>) {
         let words = permit.explanation().map_or_default(|it| format!(": {it}"));
         self.0.lock().insert(subject, Some(plain_code(code) + &words));
@@ -68,9 +69,10 @@ impl Notes {
 }
 
 /// Returns the unexpired incidents of payment providers, each with the time of its last report.
-/// They expire after a day, but after an hour for an unexpected event or status, whose end nothing
-/// signals, and after five minutes for checkout faults that recur while a buyer waits. A missing
-/// webhook never expires.
+///
+/// Most incidents expire after a day. An unexpected event or status expires after an hour, because
+/// nothing signals its end. Checkout faults expire after five minutes, because they recur while a buyer
+/// waits. A missing webhook never expires.
 pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
     let mut all = rows.get::<Incidents>(()).map_or_default(|all| all.0.clone());
     all.retain(|(at, it)| match &*it.subject {

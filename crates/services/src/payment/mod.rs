@@ -82,8 +82,8 @@ use crate::outbound::breaker::{Breaker, BreakerState, BreakerView};
 
 /// How long a buyer waits to learn whether the provider has canceled their payment.
 const CHECK_TIME: Duration = Duration::from_secs(2);
-/// The first and the longest breaker pause for calls that buyers wait for. These calls also detect
-/// when a refused account works again.
+/// The circuit breaker's first and longest pause for the calls that buyers wait for. These calls also
+/// detect when a provider accepts the shop's account again after refusing it.
 const BUYER_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(15));
 
 /// The providers that a node can call.

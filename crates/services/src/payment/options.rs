@@ -57,7 +57,8 @@ pub struct StripeOptions {
 pub enum StripeMethods {
     /// Cards, also in wallets such as Apple Pay.
     Card,
-    /// Every method of the seller's account that can hold money before it is captured.
+    /// Every payment method of the seller's Stripe account that supports authorising the money first and
+    /// capturing it later.
     Automatic,
 }
 

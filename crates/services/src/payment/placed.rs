@@ -41,7 +41,7 @@ pub(super) async fn visit_orders(
             break;
         }
     }
-    // The archive comes second, because orders may move there meanwhile.
+    // Read the archive last, so that an order which is archived during the scan is not missed.
     for file in node.read(|rows| rows.rows::<ArchiveFile>(0, usize::MAX))? {
         if file.placed.is_some_and(|(first, last)| first < period.end && period.start <= last) {
             visit_all(order_archive::read_file(node, file.id).await?.orders);

@@ -42,8 +42,8 @@ const PAUSE: Duration = Duration::from_mins(1);
 const SETTLED_MS: i64 = 60 * 60 * 1_000;
 /// How many days back a missed reconciliation is made up automatically.
 const DAYS_BACK: u32 = 7;
-/// The most days that are taken at once from those that staff requested, or from those that must be
-/// reconciled after a restore. Further days wait for a later pass.
+/// The most days that one pass takes from each of two lists: the days that staff asked to reconcile, and
+/// the days that must be reconciled after a restore. Further days wait for a later pass.
 const WANTED_MAX: usize = 100;
 
 /// Reconciles orders with the providers' transaction lists while its node leads.
@@ -348,9 +348,9 @@ impl Reconciler {
         link.gateway()?.charge_record(&link.limiter.permit(CallKind::Check), name).await
     }
 
-    /// Asks the provider about each of the order's unrefunded captures, and returns whether it does
-    /// not know one of them. Staff may have entered a wrong reference, so a charge that seems
-    /// unrecorded may be the same money.
+    /// Returns whether the order has an unrefunded capture whose reference the provider does not know.
+    /// Staff may have entered that reference wrongly, so a charge that seems to be unrecorded may be the
+    /// same payment.
     async fn has_other_name(
         &self,
         provider: Provider,

@@ -17,8 +17,8 @@ use firstcome_secrets::keys::Keys;
 use super::placed::visit_orders;
 use crate::order_archive::ReadError;
 
-/// An order that claims a provider's payment: the references of some of its bank transfers contain a
-/// given word, such as that payment's id.
+/// An order that appears to own a provider's payment, because the references of some of its bank
+/// transfers contain a given word, such as that payment's id.
 pub(crate) struct Claimant {
     pub(crate) id: OrderId,
     /// The order's number, or its id if it has none.
@@ -34,7 +34,8 @@ pub(crate) struct Claimant {
 pub(crate) struct ReenteredOrders {
     /// The orders by each word in the references of their transfers.
     by_word: BTreeMap<String, BTreeMap<OrderId, Claimant>>,
-    /// The orders that have not ended, by their numbers. Those with a provider's payment are left out.
+    /// The ids of the orders that have not ended, by order number. Orders that have a payment at a
+    /// provider are left out.
     live: BTreeMap<String, OrderId>,
 }
 

@@ -78,7 +78,8 @@ impl Providers {
         let first = Reconciliation::day_of(since.plus(-CLOCK_SLACK_MS));
         let first = first.max(today.saturating_sub(RESTORED_DAYS_MAX));
 
-        // Authorisations come first, so that one which is captured meanwhile is not missed.
+        // List the authorisations before the charges, so that a payment which is captured in between is
+        // not missed.
         let whole_time = Reconciliation::start_of(first)..Reconciliation::start_of(today + 1);
         let mut authorized = gateway.list_authorized(&permit, whole_time).await.map_err(code)?;
         let mut charges = ChargeList::new();

@@ -99,9 +99,10 @@ pub struct Findings {
     pub authorized_payments: Vec<UnknownPayment>,
     /// How the orders that staff have entered again differ from their payments.
     mismatches: Vec<String>,
-    /// The references of the payments whose refund an earlier attempt has recorded.
+    /// The provider references of the payments whose refunds were recorded by an earlier attempt to
+    /// reopen the shop.
     recorded_refunds: Vec<String>,
-    /// What the bucket has beyond the restored point.
+    /// The changes that the backup bucket holds from after the restore point, as far as they are known.
     pub bucket: BucketState,
     /// The obstacles from providers that could not be queried or are not reconciled yet, and from nodes
     /// of the old cluster that still run.
@@ -217,7 +218,7 @@ impl Findings {
         self.warn_of(what, refunded.map(|it| name(it.payment.order())));
     }
 
-    /// Adds a warning that begins with "these" and `what`, unless there are no `subjects`.
+    /// Adds a warning of the form `these WHAT: SUBJECTS`. Does nothing if `subjects` is empty.
     fn warn_of(&mut self, what: &str, subjects: impl Iterator<Item = String>) {
         let subjects: Vec<_> = subjects.collect::<BTreeSet<_>>().into_iter().collect();
         if !subjects.is_empty() {
@@ -261,7 +262,8 @@ impl Findings {
         self.obstacles_after(|_| false)
     }
 
-    /// Returns the obstacles that remain if some payments are refunded.
+    /// Returns the obstacles to reopening that would remain after refunding the payments for which
+    /// `is_refunded` is true.
     pub(super) fn obstacles_after(
         &self,
         is_refunded: impl Fn(&UnknownPayment) -> bool,

@@ -107,7 +107,8 @@ impl Reopener<'_> {
     /// Takes the next step of the reopening that is stored in `row`, and retries with backoff. The
     /// caller cancels this once the row changes.
     async fn advance(&self, row: &Reopening) {
-        // Wait for the lease to expire, unless it predates this process and so has long gone unrenewed.
+        // If an attempt to reopen is running, wait for its lease to expire. Skip the wait if the lease
+        // was last renewed before this process started, because it is long abandoned.
         if row.stage.is_running() && row.row.updated.revision > self.node.revision_at_start() {
             sleep(EXPIRY_TIME).await;
         }

@@ -48,9 +48,10 @@ use crate::backup::{BackupError, Backups, NewBackup, SharedBucket};
 use crate::payment::reentered::ReenteredOrders;
 use crate::payment::{Providers, Reconciler, UnknownPayment};
 
-/// How often the rows are read while the leader works on them.
+/// How often a reopening polls the replicated state while it waits for the leader to finish its part.
 const PERIOD: Duration = Duration::from_millis(100);
-/// How long a plan waits for the leader to clean up after an attempt that was abandoned.
+/// How long [`Reopener::plan`] waits for the leader to clean up after an abandoned attempt to reopen the
+/// shop.
 const CLEANUP_TIME: Duration = Duration::from_secs(8);
 
 /// What the operator has decided.
@@ -76,7 +77,7 @@ impl Choices {
     }
 }
 
-/// What was done to prepare the opening.
+/// What was done to prepare a restored shop for reopening.
 #[derive(Default, Debug)]
 pub struct Prepared {
     /// Whether the shop was already open, so that nothing was done.
@@ -293,15 +294,15 @@ impl Reopener<'_> {
         choices: &Choices,
     ) -> Result<(), BackupError> {
         let node = self.node;
-        // Below feature level 6, claim the bucket only if it already holds a claim, written by the lost
-        // cluster after an upgrade.
+        // Below feature level 6, write a claim file only if the bucket already has one, which the lost
+        // cluster wrote after an upgrade.
         if !node.level().has(Feature::BucketHistory) && bucket.claims().await?.current().is_none() {
             return Ok(());
         }
         bucket.put(node, NewBackup::of(node).await?).await?;
 
-        // Search again after the slow upload, because our claim would close a shop reopened
-        // elsewhere meanwhile.
+        // Search the bucket again, because the upload is slow. If the shop was reopened elsewhere
+        // meanwhile, writing our claim file would force that shop to close.
         self.search(bucket, found).await?;
         if self.require_no_obstacle(found, choices).is_err() {
             return Ok(());
@@ -357,7 +358,8 @@ impl Reopener<'_> {
         Ok(())
     }
 
-    /// Ends an attempt that has not opened the shop. If this fails, the leader finishes it.
+    /// Aborts an attempt to reopen the shop, and deletes what it wrote to the backup bucket. If this
+    /// fails, the leader finishes the cleanup.
     async fn abort(&self, lease: &Lease<'_>) -> Result<(), BackupError> {
         lease.report(ReopeningStep::Abort).await?;
         self.node.linearize().await?;

@@ -93,8 +93,8 @@ impl Reopener<'_> {
         Ok(result.map_err(|error| Obstacle::refund_failed(provider, provider_ref, &error)))
     }
 
-    /// Returns the sealed mail that tells the buyer, in the shop's own language. Returns `None` if
-    /// their address is unknown.
+    /// Returns the encrypted mail that tells the buyer about the refund of a lost order's payment, in
+    /// the shop's own language. Returns `None` if the buyer's e-mail address is unknown.
     fn letter(&self, payment: &UnknownPayment) -> Result<Option<(EffectId, Sealed)>, Failure> {
         let Some(recipient) = payment.email.clone() else { return Ok(None) };
         let shop = self.node.read(View::shop)?;

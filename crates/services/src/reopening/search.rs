@@ -119,7 +119,8 @@ impl LostChangeSearch<'_> {
             }
         }
 
-        // Timers do not run in a restored shop, so this is when the old history's next timer was due.
+        // No timer has run since the restore, so the next timer here is also the first one that the lost
+        // history could have run.
         let next_timer = self.node.read(View::next_due)?;
         let Contents { commands, unread, is_incomplete } = self.read_files(incarnation, log).await;
         found.is_incomplete |= is_incomplete;

@@ -23,7 +23,7 @@ pub(super) struct Item {
     pub(super) place: EventPosition,
     /// The webhook's position after this item is delivered.
     pub(super) then: EventPosition,
-    /// Events up to this revision are missing.
+    /// In a notice about missed events, the revision up to which events are missing.
     pub(super) missed_until: Option<Revision>,
 }
 

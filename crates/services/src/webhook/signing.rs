@@ -33,7 +33,7 @@ pub(crate) fn headers<'s>(
     let timestamp = access::now().to_string();
     let sign = |secret| signature(secret, &id, &timestamp, body);
     let signatures = secrets.into_iter().map(sign).collect::<Vec<_>>().join(" ");
-    // Letters, digits and base64 are always valid.
+    // No header is dropped here, because letters, digits and base64 are always valid in a header value.
     let headers = [(ID, id), (TIMESTAMP, timestamp), (SIGNATURE, signatures)].into_iter();
     headers.filter_map(|(name, value)| Some((name, HeaderValue::try_from(value).ok()?))).collect()
 }

@@ -37,8 +37,9 @@ const PERIOD: Duration = Duration::from_millis(50);
 const ROUND: Duration = Duration::from_secs(1);
 /// How long a batch of deliveries lasts if it finds no event to send.
 const QUIET_ROUND: Duration = Duration::from_secs(10);
-/// A position this old is advanced even if there were no events. Otherwise retention could pass it,
-/// and it would look as if events had been missed.
+/// A webhook's position in the event stream is advanced once it is this old, even if there were no
+/// events for it. Otherwise the position could fall behind the retained events, and it would look as if
+/// some had been missed.
 const POSITION_MS_MAX: i64 = 10 * 60 * 1000;
 /// The backoff of a failed report stops growing after this many failures, at 8 seconds.
 const REPORT_FAILURES_MAX: u32 = 3;

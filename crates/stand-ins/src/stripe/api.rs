@@ -14,7 +14,7 @@ use crate::request::{Request, Response};
 
 const VERSIONS: [&str; 5] =
     ["2026-08-26.dahlia", "2026-09-30.endive", "2026-10-28.endive", "2026-11-18.endive", VERSION];
-/// The version that removed `payment_method_types`.
+/// The Stripe API version that removed the `payment_method_types` parameter.
 const ENDIVE: &str = VERSIONS[1];
 /// The currencies of this account, and about 0.50 USD in each.
 const MINIMUMS: [(&str, i64); 5] =

@@ -38,9 +38,9 @@ pub struct Intent {
     pub status: &'static str,
     /// The captured amount, in minor units.
     pub received: i64,
-    /// `metadata[payment_id]`.
+    /// The shop's id for the payment, from `metadata[payment_id]`.
     pub payment: String,
-    /// What it was created with.
+    /// The parameters of the request that created the intent.
     pub params: Value,
     amount: i64,
     created: i64,
@@ -81,18 +81,18 @@ struct Listed {
 
 /// The records and settings of a Stripe account. Methods for tests panic on an unknown id.
 pub struct Stripe {
-    /// By id.
+    /// The payment intents, by id.
     pub intents: BTreeMap<String, Intent>,
-    /// Oldest first.
+    /// The refunds, oldest first.
     pub refunds: Vec<Refund>,
-    /// By id. A payment can have several.
+    /// The disputes, by id. A payment can have several.
     disputes: BTreeMap<String, Dispute>,
     /// The objects of each resource, such as `refunds`, oldest first.
     lists: BTreeMap<&'static str, Vec<Listed>>,
     events: Vec<Value>,
     /// The number of events published so far, including those already drained.
     event_count: usize,
-    /// The most objects on a page that lists the whole account.
+    /// The maximum page size when the objects of the whole account are listed.
     pub page_size_max: usize,
     /// The status that a new refund has.
     pub refund_status: &'static str,
@@ -240,7 +240,8 @@ impl Stripe {
         self.dispute_part(id, 0, self.intents[id].received, status);
     }
 
-    /// Like [`Self::dispute`], for the intent's dispute with the number `nth`, which is about `amount`.
+    /// Opens or updates a dispute like [`Self::dispute`]. `nth` selects one of the intent's disputes,
+    /// and `amount` is the disputed amount.
     pub fn dispute_part(&mut self, id: &str, nth: usize, amount: i64, status: &'static str) {
         let name = sibling("du", id) + &"x".repeat(nth);
         let known = self.disputes.get(&name).map(|dispute| dispute.created);

@@ -20,7 +20,8 @@ const ENDPOINTS: [&str; 5] = [
 ];
 /// A payment must be confirmed within ten minutes after its authentication.
 const SESSION_SECONDS: i64 = 10 * 60;
-/// The message that tells an unknown payment from an expired one, which has the same error code.
+/// The error message for an unknown payment key. Only the message distinguishes this error from that for
+/// an expired payment, because both have the same code.
 const UNKNOWN_KEY: &str = "an unknown paymentKey";
 
 fn refused(status: u16, code: &str) -> Response {
@@ -106,7 +107,8 @@ impl Books for Toss {
             ("POST", ["payments", "confirm"]) => self.confirm(&body, fault),
             ("POST", ["payments", key, "cancel"]) => self.cancel_by_api(key, &body),
             ("GET", ["payments", "orders", order_id]) => {
-                // A payment key is the order id and a number, and `:` sorts after the digits.
+                // Find the order's payments with a range scan. Each payment key is `tk_ORDERID_NUMBER`,
+                // and `:` sorts after all digits.
                 let keys = format!("tk_{order_id}_")..format!("tk_{order_id}_:");
                 let found = self.payments.range(keys).rfind(|(_, it)| it.order_id == *order_id);
                 self.show(found.map_or("", |(key, _)| key))

@@ -37,7 +37,7 @@ pub struct Payment {
     pub is_partial_cancelable: bool,
     /// Its cancellations as the API shows them, oldest first.
     pub cancels: Vec<Value>,
-    /// The second in which the API last canceled some of it.
+    /// When the payment was last canceled through the API, wholly or in part, in seconds since 1970.
     canceled_at: Option<i64>,
     requested_at: i64,
     approved_at: Option<String>,
@@ -47,9 +47,9 @@ pub struct Payment {
 /// The records of a Toss account. Methods for tests panic on an unknown payment key.
 #[derive(Default)]
 pub struct Toss {
-    /// By payment key.
+    /// The payments, by payment key.
     pub payments: BTreeMap<String, Payment>,
-    /// Oldest first.
+    /// The transactions, oldest first.
     pub transactions: Vec<Value>,
     events: Vec<Value>,
     now: i64,

@@ -1,4 +1,4 @@
-//! What logins remember for later commands: the URLs and the certificates.
+//! The URLs and TLS certificates that `firstcome login` stores as defaults for later commands.
 
 use std::path::Path;
 use std::sync::OnceLock;

@@ -44,7 +44,8 @@ pub struct Endpoint {
         value_parser = parse::span
     )]
     timeout: Duration,
-    /// What to do if buyers would see the command as an intervention in a draw.
+    /// What to do if the command could change who wins a draw, which buyers would see as a staff
+    /// intervention.
     #[arg(long, env = "FIRSTCOME_INTERVENTIONS", default_value = "ask", value_name = "WHAT")]
     #[arg(global = true, hide_short_help = true)]
     interventions: Interventions,

@@ -23,7 +23,7 @@ pub struct ClientTls {
     /// Private key of --cert, unless it is in the same file.
     #[arg(long, env = "FIRSTCOME_CERT_KEY", value_name = "FILE", global = true)]
     cert_key: Option<PathBuf>,
-    /// Authorities to trust beside those of the system.
+    /// Certificate authorities to trust in addition to those of the system.
     #[arg(skip)]
     #[serde(skip)]
     further: Vec<PathBuf>,

@@ -1,4 +1,5 @@
-//! Keeps text from controlling the terminal. Buyers choose some of what staff print.
+//! Escapes control characters, so that printed text cannot control the terminal. Some of the text that
+//! staff see was written by buyers.
 
 use std::borrow::Cow;
 

@@ -57,8 +57,9 @@ pub(crate) async fn mail(v: &Visit, email: &str) -> Result<String, PageError> {
     }
 }
 
-/// Mails a sign-in code and shows the form for entering it. The form is shown even if the mailbox
-/// has reached its limit: an earlier code may still work, and an existing account gets a new one.
+/// Mails a sign-in code and shows the form for entering it. The form is shown even if too many codes
+/// were requested for this address, because an earlier code may still work, and an existing account is
+/// still sent a new one.
 pub(crate) async fn request(v: &Visit) -> Result<Page, PageError> {
     let email = v.form_value("email");
     match mail(v, email).await {

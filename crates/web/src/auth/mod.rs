@@ -119,7 +119,8 @@ pub(super) async fn log_in(v: &Visit) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) if problem.code == Code::SecondFactorRequired => {
             second_factor::ask(v, &body)
         }
-        // Retry at `/login`: after a sign-up, only the login is left to do.
+        // Point the retry form at `/login` even if this login follows a sign-up, because the account
+        // exists by now.
         Err(error) => match retry_form::page(v, &error, "/login", &[]) {
             Some(page) => Ok(page),
             None => redisplay(v, error, |problem| login_page(v, Some(problem))),
@@ -229,7 +230,8 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         return match v.send_public(op::request_email_verification(&body)).await {
             Ok(_) => Ok(details_page(v, None, None)),
             Err(error) => redisplay(v, error, |problem| match problem.code {
-                // An earlier code still works.
+                // No new code was sent, but an earlier one still works, so show the form that asks for
+                // it.
                 Code::EmailCodeTooSoon | Code::EmailCodeTooMany => {
                     details_page(v, None, Some(problem))
                 }
@@ -263,7 +265,8 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
     let Err(error) = v.send_public(v.keyed(op::sign_up(&body))).await else {
         return log_in(v).await;
     };
-    // The e-mail code is used up, so the retry form carries its proof instead.
+    // The mailed code has been used up, so the retry form carries the token that it was exchanged for
+    // (`proof`).
     if let Some(page) = retry_form::page(v, &error, "/sign-up", &[("proof", &proof)]) {
         return Ok(page);
     }

@@ -1,7 +1,8 @@
-//! The second step of a login: the code of a second factor.
+//! The second step of a login, which asks for the code of a second factor.
 //!
-//! The API takes password and code together. So the page that asks for the code carries the first
-//! step as a [sealed form](sealed_form), which is good for ten minutes.
+//! The API needs the password and the code in one request. So the page that asks for the code carries
+//! the e-mail address and password in an encrypted field (a [sealed form](sealed_form)), which is valid
+//! for ten minutes.
 
 use firstcome_api_types::auth::LoginRequest;
 use firstcome_api_types::code::Code;

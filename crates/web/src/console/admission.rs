@@ -36,9 +36,12 @@ pub(super) const TERMS: &[Field] = &[PACE, LIMIT_BY, ACCESS];
 pub(super) const SETTING: Field =
     Field("limit_by", Pick(&["account", "mailbox", "claim", "mailbox-claim"]));
 
-/// Renders the admission fields of a new sale. `value` gives the text of each by its name. If `is_mode` is true,
-/// this is the choice between first come and a draw; otherwise it is all other fields. Unsupported fields are
-/// left out. So are the pace and the token claims, unless they have a value: the sale's editor has them.
+/// Renders the fields that control how a new sale admits buyers. `value` returns each field's text by
+/// name. With `is_mode`, renders only the choice between first come and a draw, and otherwise all the
+/// other fields.
+///
+/// Unsupported fields are left out. The admission rate and the choices that identify buyers by a token
+/// claim appear only if they have a value. They can be set in the sale's editor.
 pub(super) fn inputs(v: &Visit, is_mode: bool, value: &dyn Fn(&str) -> String) -> Markup {
     let is_offered = |field: &&Field| {
         (field.0 == MODE.0) == is_mode && v.shop.offers_field(op::create_sale::OPERATION, field.0)

@@ -1,4 +1,4 @@
-//! Counts the people on waitlists, who would get a notice.
+//! Counts the people on waitlists who would be mailed about a change.
 
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;

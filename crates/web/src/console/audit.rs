@@ -71,9 +71,9 @@ fn targets(v: &Visit, titles: &Titles, target: &str) -> Markup {
     } }
 }
 
-/// Verifies the hash chain of one page of the audit log. Returns the sequence number of the newest
-/// entry that breaks it, or `None` if it is intact. `named` is the hash that the newer page expects
-/// of this page's first entry. The last page must end with entry 1.
+/// Verifies the hash chain of one page of the audit log. Returns the sequence number of the newest entry
+/// that breaks the chain, or `None` if it is intact. `named` is the hash that this page's first entry
+/// must have, according to the page of newer entries. The last page must end with entry 1.
 fn first_break(
     newest_first: &[AuditEntry],
     mut named: Option<String>,

@@ -106,8 +106,9 @@ pub(super) fn entered(v: &Visit, product: &ProductBody, errors: &mut Errors) -> 
             own.iter().map(|it| (&it.id, &it.alt)).eq(images.iter().map(|it| (&it.id, &it.alt)))
         };
         let is_changed = !is_current(colour.images());
-        // Save the colour's first variant last, because the field is compared with its pictures. If
-        // saving is interrupted, the field then still counts as changed when the form is resubmitted.
+        // Save the colour's first variant last, because its stored pictures decide whether the field
+        // counts as changed. If saving is interrupted, the field then still counts as changed when the
+        // form is resubmitted.
         for variant in colour.variants.iter().rev() {
             if !is_current(&variant.images) && (is_changed || variant.images.is_empty()) {
                 changes.push((variant.id.clone(), images.clone()));

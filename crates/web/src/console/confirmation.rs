@@ -22,7 +22,8 @@ pub(super) const CONFIRMED: &str = "confirmed";
 /// The field with the amount that staff were shown, in minor units.
 pub(super) const SHOWN_AMOUNT: &str = "shown_amount";
 
-/// What a step would do to an order in its current state. Only a preview: the rules decide.
+/// A preview of the refund that an action would cause for an order in its current state. The domain
+/// rules decide the real outcome.
 pub(super) struct Preview<'o> {
     pub(super) order: &'o OrderBody,
     /// The amount to refund, in minor units.

@@ -95,7 +95,8 @@ pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Op
         .then(|| text!(v, "console-close-units", number = number(v, left)))
 }
 
-/// Returns the note telling staff that the unsold units of a pre-order lose their date when the sale closes.
+/// Returns the note telling staff that the unsold units of a pre-order lose their shipping date when the
+/// sale closes.
 pub(super) fn pre_order_leftovers(v: &Visit, sale: &SaleBody) -> Option<String> {
     let left = sale.stock.numbers.unwrap_or_default().available;
     let is_pre_order = sale.ships_from.as_deref().is_some_and(|day| is_ahead(v, day));

@@ -20,7 +20,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Without it, Excel garbles Korean names.
+/// The byte order mark that begins each CSV export. Without it, Excel garbles Korean names.
 pub(super) const BYTE_ORDER_MARK: &str = "\u{feff}";
 const PERIOD: [Field; 2] = [Field("placed_after", Kind::Time), Field("placed_before", Kind::Time)];
 

@@ -1,8 +1,8 @@
 //! The console: the pages for staff.
 //!
-//! The API checks permissions, as it does for every other client. `action` lists what
-//! buttons do and `edit` what can be edited, both in terms of `field`. The other files are pages, which are
-//! built from `parts`.
+//! The API checks permissions, as it does for every other client. The `action` module defines what
+//! buttons do, and `edit` defines what can be edited. Both use the form fields of `field`. The other
+//! modules are pages, built from the components in `parts`.
 
 mod access_codes;
 mod action;

@@ -12,7 +12,8 @@ use crate::order_lines::units_left;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
-/// Begins the name of an order's checkbox, which ends with its id. The value is its version.
+/// The name prefix of the checkbox that selects an order. The order's id follows the prefix, and the
+/// checkbox's value is the order's version.
 pub(super) const SELECTED: &str = "order.";
 
 /// Renders a table of orders, with a column for their customers if any are given. With `is_selectable`, each

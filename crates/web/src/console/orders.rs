@@ -132,7 +132,8 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     Ok(head(v, &title, &filter, !orders.data.is_empty()).page(v, &body))
 }
 
-/// Returns the head of the list, whose main action is the next step for the orders of its tab.
+/// Returns the page header of the order list. Its main button is the next step for the orders in the
+/// current tab.
 fn head<'t>(v: &Visit, title: &'t str, filter: &OrderFilter, has_orders: bool) -> Head<'t> {
     let statement = import::button(v, "statements");
     let tracking = import::button(v, "shipments");
@@ -162,7 +163,8 @@ fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Mark
     };
     let groups = [
         tab(AWAITING_PAYMENT.name, &[AWAITING_PAYMENT], 1),
-        // Count only the first two queues: pre-orders and tickets wait for weeks and need no action today.
+        // The tab's count includes only its first two lists. The others hold pre-orders and tickets,
+        // which wait for weeks and need no action today.
         tab("to_ship", &TO_SHIP, 2),
         tab("to_look_at", &TO_LOOK_AT, 2),
     ];

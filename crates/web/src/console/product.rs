@@ -25,8 +25,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = v.send(op::get_product(id)).await?;
     let mut sales = product.sales.clone().unwrap_or_default();
     let units = units(v, &product, &sales);
-    // Fetch the last sale separately if it is missing, because a product lists only its sales that are
-    // not over.
+    // A product lists only its sales that are not over, so fetch its last sale separately if that is not
+    // in the list.
     if let Some(last) =
         product.last_sale_id.as_ref().filter(|last| sales.iter().all(|sale| sale.id != **last))
     {
@@ -154,7 +154,7 @@ fn facts(v: &Visit, product: &ProductBody) -> Markup {
 }
 
 /// Renders the button that adds a variant to a product. Renders nothing if the product is itself a
-/// variant, or has no variants but units or sales of its own.
+/// variant, or if it has no variants yet and has already had units or has a sale.
 fn add_variant(v: &Visit, product: &ProductBody) -> Markup {
     if product.parent_id.is_some() || (product.variants.is_empty() && !stock::is_unused(product)) {
         return html! {};

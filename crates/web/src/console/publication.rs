@@ -24,8 +24,8 @@ pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>)
         div data-live={ (format!("{shown:?}")) @for it in warnings { " " (it.code) } } {
             @if sale.draft && sale.state != SaleState::Closed { (draft_notice(v, sale, product)) }
             @else if let Some(product) = product { (product::draft_notice(v, product)) }
-            // Skip the general stock warning for a draft, whose notice already has the choice that
-            // resolves it.
+            // For a draft sale, skip the warning that the product is also sold from general stock. The
+            // draft notice already has a checkbox that turns that off.
             @for it in warnings.iter().filter(|it| !sale.draft || it.code != SaleWarningCode::GeneralStock) {
                 div.waiting data-warning=(it.code) {
                     p { @match consequence::transfer_time(v, sale.pay_within_seconds) {
@@ -65,8 +65,9 @@ fn draft_notice(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Ma
     }
 }
 
-/// Publishes a draft sale. If the form asks for it, its product is first made available only in sales, so
-/// that its other units are never for sale beside it. Sending the form again changes nothing.
+/// Publishes a draft sale. If the form sets `sale_only`, first makes the product available only in
+/// sales, so that its general stock is never on offer alongside this sale. Submitting the form again
+/// changes nothing.
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale_only = form::flag(v, "sale_only").map_err(|why| form::invalid(v, "sale_only", why))?;
     let (sale, sale_version) = v.get_with_etag(op::get_sale(id)).await?;

@@ -38,9 +38,9 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     )
 }
 
-/// Checks whether refunded units go back into stock by default. They do not if the order is in
-/// transit or confirmed (final). With `ExactRefunds`, neither do they if nobody reported the
-/// parcel's arrival, because it may be lost.
+/// Checks whether refunded units go back into stock by default. They do not if the order is in transit
+/// or confirmed (final). With the `ExactRefunds` feature, they also do not for a delivered order whose
+/// arrival nobody reported, because the parcel may be lost.
 fn restocks_by_default(v: &Visit, order: &OrderBody) -> bool {
     match order.status {
         OrderStatus::Shipping | OrderStatus::Confirmed => false,
@@ -172,14 +172,14 @@ fn preview<'o>(
     }
     let keeps_units = v.shop.level.has(Feature::ExactRefunds) && units.iter().any(|it| *it > 0);
     if order.status == OrderStatus::Paid && amount > 0 && amount == left.amount && !keeps_units {
-        // A full refund covers all units, so that nothing unpaid is shipped.
+        // A full refund covers all units, so that none is shipped after its money was given back.
         units = all;
     }
     if restock.is_none() && v.form().contains_key("restock") && units.iter().any(|it| *it > 0) {
         return Err(invalid(v, "restock", text!(v, "field-choice")));
     }
-    // By default, a refund that scraps the shipped items of an order does not also scrap its tickets
-    // (items that need no shipping).
+    // By default, items that need no shipping (such as tickets) can go back into stock even when the
+    // refund writes off the order's shipped items.
     let keeps_tickets = v.shop.level.has(Feature::LinesApart)
         && order.status != OrderStatus::Confirmed
         && !order.handed_over;

@@ -26,8 +26,9 @@ pub(super) fn is_unused(product: &ProductBody) -> bool {
     total(product).stocked == 0 && product.sales.as_ref().is_none_or(Vec::is_empty)
 }
 
-/// Returns the units of a product that is not a parent, in its general stock and in its open and upcoming
-/// sales. `sales` are those of the product or of its parent.
+/// Sums the stock numbers of the product `id` over its general stock (`own`) and its open and upcoming
+/// `sales`. The product must not have variants. If it is itself a variant, `sales` may be those of its
+/// parent.
 pub(super) fn everywhere(id: &str, own: &StockBody, sales: &[SaleBody]) -> Numbers {
     let of_sale =
         |sale: &SaleBody| match sale.variants.iter().find(|variant| variant.product_id == id) {

@@ -27,7 +27,7 @@ use crate::words::{SLOT, fill, word};
 const COUNTED_MAX: u32 = 50;
 /// The most sales that the start page shows for each sale state.
 const SALES_MAX: usize = 5;
-/// The periods of the revenue, in days.
+/// The periods, in days, for which the start page can show revenue.
 const PERIODS: [&str; 3] = ["7", "30", "366"];
 
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {

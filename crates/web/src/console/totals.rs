@@ -32,7 +32,8 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
             @if let Some(totals) = &totals { (figures(v, totals)) }
             @else { p { a href={ "/console/sales/" (sale.id) "/totals" } { (text!(v, "console-totals-title")) } } }
         }
-        // The script replaces this part only when its value changes, so that the form stays open.
+        // The script replaces this element only when its `data-live` value changes, so that a refresh
+        // does not close the open retry form.
         div.steps data-live=(has_failures) { @if has_failures { (retry_button(v, &sale.id)) } }
     }
 }

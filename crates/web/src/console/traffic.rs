@@ -1,4 +1,5 @@
-//! The traffic of each node, from its `/metrics`: public counters, so no token leaves this node.
+//! Reads each node's traffic counters from its `/metrics`. That endpoint is public, so no access token
+//! has to be sent to other nodes.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -19,7 +20,7 @@ const TIMEOUT: Duration = Duration::from_millis(700);
 #[derive(Serialize)]
 pub(super) struct Counters {
     requests: u64,
-    /// Purchases that it answered with anything but an order.
+    /// The number of purchase requests that the node answered without creating an order.
     refusals: u64,
     /// The orders of the whole cluster, as this node applied them.
     orders: u64,

@@ -1,4 +1,5 @@
-//! The bank transfers of an order, and the forms that record, reverse or waive.
+//! The bank transfers of an order, and the forms that record a transfer, reverse one, or waive the
+//! unpaid remainder.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
@@ -15,13 +16,14 @@ use crate::format::{money, time};
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Returns the form for recording money for this order, as a suffix of the order's path. Returns `None` for
-/// an order that was paid without a transfer, in a shop that takes none.
+/// Returns the URL suffix, such as `transfers`, of the form with which staff record money received for
+/// this order. Returns `None` if the order was paid without a bank transfer and cannot be paid by one.
 pub(super) fn step(v: &Visit, order: &OrderBody) -> Option<&'static str> {
     if order.paid_at.is_some() && !order.transfer_possible && order.payment.transfers.is_empty() {
         None
     } else if !v.shop.offers(op::record_transfer::OPERATION) {
-        // This feature level has no transfer records, so the money can only be recorded as owed back.
+        // At this feature level, bank transfers cannot be stored, so staff can only record the money as
+        // owed back to the buyer.
         Some("settlements/late")
     } else if order.reason.is_some() && order.reinstated_as.is_none() {
         // Money that arrives after the order ended either reinstates it or is owed back.

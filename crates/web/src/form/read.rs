@@ -1,6 +1,6 @@
-//! Reads the values of a form with the shared readers. Errors are messages for the visitor.
+//! Parses form values with the shared input parsers. Errors are messages for the visitor.
 //!
-//! An empty field is `None`. One that cannot be read is an error, never a default.
+//! An empty field gives `None`. An invalid field gives an error, never a default value.
 
 use std::ops::RangeInclusive;
 

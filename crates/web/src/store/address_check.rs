@@ -38,7 +38,8 @@ pub(super) enum Doubt {
     HouseNumber,
 }
 
-/// Returns the doubts about an address. A missing field raises none, and neither does an unlisted country.
+/// Returns what looks implausible about an address: its postcode or a missing house number. Fields that
+/// are absent, and countries that have no rule here, are not checked.
 pub(super) fn doubts(address: &DeliveryAddress) -> Vec<Doubt> {
     let is_in = |codes: &str| codes.split(' ').any(|code| Some(code) == address.country.as_deref());
     let forms = POSTCODES.iter().find(|(_, codes)| is_in(codes)).map(|(forms, _)| forms);

@@ -45,8 +45,8 @@ pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
     missing_fields(v).finish(v).map(|()| entered(v, None))
 }
 
-/// Returns the address in the submitted form like [`complete`], but first asks the buyer about an implausible
-/// one: it fails with the doubts as errors. Sending the same address again keeps it.
+/// Returns the address in the submitted form like [`complete`], but fails with field errors if it looks
+/// implausible, so that the buyer checks it. If they submit the same address again, it is accepted.
 pub(super) fn confirmed(v: &Visit) -> Result<DeliveryAddress, PageError> {
     let address = entered(v, None);
     let mut errors = missing_fields(v);
@@ -77,7 +77,8 @@ fn missing_fields(v: &Visit) -> Errors {
     errors
 }
 
-/// Hashes the parts of an address that can raise a doubt.
+/// Hashes the address fields that the plausibility check reads: the country, the postcode and the street
+/// lines.
 fn fingerprint(address: &DeliveryAddress) -> String {
     let parts = json!([address.country, address.postcode, address.line1, address.line2]);
     format!("{:x}", xxh3_64(parts.to_string().as_bytes()))

@@ -4,7 +4,8 @@
 
 use firstcome_input::iban;
 
-/// A line with more words than this between two commas is a sentence. The groups of an IBAN are not words.
+/// A piece of the payment instructions with more words than this is treated as a sentence, not as a bank
+/// detail. The groups of an IBAN do not count as words.
 const WORDS_MAX: usize = 6;
 /// The fewest digits of an account number, a sort code or the like.
 const DIGITS_MIN: usize = 6;
@@ -80,7 +81,8 @@ fn account_in(text: &str) -> Option<String> {
     Some(number)
 }
 
-/// Reads a text such as `Holder: Nordkick GmbH`, `BIC COBADEFFXXX` or only `Nordkick GmbH`.
+/// Extracts the name or code to copy from a text such as `Holder: Nordkick GmbH`, `BIC COBADEFFXXX` or
+/// just `Nordkick GmbH`. Returns `None` if the text has a label that matches none of `COPIED_LABELS`.
 fn name_in(text: &str) -> Option<String> {
     let bic = text.strip_prefix("BIC ").map(|code| ("BIC", code));
     let Some((label, value)) = text.split_once(':').or(bic) else { return Some(text.to_owned()) };

@@ -112,7 +112,8 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     if !is_sale
         && let Some(page) = Box::pin(unfinished::ask_before_repeating(v, &[target], &key)).await?
     {
-        // The confirmation page resubmits this form, so the buyer must accept a changed price first.
+        // The page that asks about a repeated order resubmits this form. So if the price has changed,
+        // show the page for accepting the new price first.
         return Ok(match shown.zip(current().await?) {
             Some((old, new)) if old != new => new_price_page(v, quantity, &old, &new),
             _ => page,
@@ -136,8 +137,8 @@ const REPLAYS_MAX: usize = 10;
 pub(super) enum Ordered {
     /// The order was placed, and has this id.
     Placed(String),
-    /// The price differs from what the page showed. Holds the new subtotal, if the goods still fit
-    /// one order.
+    /// The price differs from what the page showed. Holds the new subtotal, or `None` if the items can
+    /// no longer be bought in one order.
     PriceChanged(Option<MoneyBody>),
 }
 
@@ -250,9 +251,9 @@ pub(super) fn country_of<'a>(v: &Visit, address: &'a AddressBody) -> &'a str {
     address.country.as_deref().unwrap_or_else(|| v.shop.country.code())
 }
 
-/// Sends the request that places an order or joins a waitlist, under the idempotency key `key`. `request`
-/// builds it from `address_id` and `address_later`. It names the saved `address`, unless there is none or
-/// the shop cannot use it. The buyer then gives an address after the units are held.
+/// Sends the request that places an order or joins a waitlist, under the idempotency key `key`. The
+/// closure `request` builds it from `address_id` and `address_later`. Uses the saved `address` if there
+/// is one and the shop can use it. Otherwise the buyer gives an address after the units are held.
 pub(super) async fn post_with_address<T: Object>(
     v: &Visit,
     key: &str,
@@ -280,8 +281,9 @@ pub(super) async fn post_with_address<T: Object>(
     }
 }
 
-/// Places an order as [`post_with_address`] does. If `key` has already placed one that has ended unpaid,
-/// places a new one: a page that the browser shows again without scripts still has its old key.
+/// Places an order as [`post_with_address`] does. If `key` only replays an order that has ended unpaid,
+/// places a new order under a new key. This is needed because without JavaScript, a page that the
+/// browser shows again keeps its old key.
 async fn post_order(
     v: &Visit,
     key: &str,

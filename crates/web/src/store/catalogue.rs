@@ -20,9 +20,10 @@ use crate::{picture, url};
 use firstcome_api_types::image;
 
 const SALES_MAX: usize = 48;
-/// Fewer products than this are seen at a glance, and need no search.
+/// The number of products from which the home page shows a search box. Fewer can be seen at a glance.
 const SEARCH_PRODUCTS_MIN: usize = 13;
-/// Maximum number of unlisted products to read for the pictures of their sales.
+/// The maximum number of extra product lookups for the pictures on sale cards. A lookup is needed when a
+/// sale's product is not in the page's product list.
 const LOOKUPS_MAX: usize = 8;
 /// The target of a link that opens a new tab.
 const NEW_TAB: Option<&str> = Some("_blank");

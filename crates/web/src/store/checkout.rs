@@ -44,11 +44,12 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
 /// The field with the URL that the provider returned to, including its query.
 const RETURNED_TO: &str = "returned_to";
 
-/// Renders the available ways to pay for an order: a button per provider, and the bank transfer
-/// option. Without any, shows the seller's contact details. If a method has its own payment page,
-/// the order becomes binding there and not with this button.
+/// Renders the available ways to pay for an order: a button per provider, and the bank transfer option.
+/// Without any, shows the seller's contact details. If a method has its own payment page, the order
+/// becomes binding there and not with this button.
 ///
-/// If the page already `shows_transfer`, the providers are only the other way to pay, and get quiet buttons.
+/// `shows_transfer` means that the page already shows the bank transfer details. The providers are then
+/// only an alternative, and their buttons are styled as secondary.
 pub(super) fn choices(
     v: &Visit,
     order: &OrderBody,
@@ -132,7 +133,8 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     let declined = order.payment.decline_code.as_ref();
     let declined = declined.filter(|_| is_payable || order.status == OrderStatus::PaymentFailed);
     let Some(code) = sent_back.as_ref().or(declined) else {
-        // The buyer had committed to a transfer, and then changed the total with a new address.
+        // Detect a buyer who committed to a bank transfer and then entered an address that changed the
+        // total. They must commit again.
         let must_commit_again = is_payable && order.reservation && order.transfer_asked;
         return html! { @if must_commit_again { p.refused role="alert" { (text!(v, "checkout-commit-again")) } } };
     };

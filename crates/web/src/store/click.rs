@@ -1,4 +1,5 @@
-//! Handles an offer's form that did not succeed: redirects to the login, or shows the form again.
+//! Handles a failed attempt to buy, join a waitlist or add to the cart: redirects to the login, or shows
+//! the form again.
 
 use firstcome_api_types::code::Code;
 use maud::html;

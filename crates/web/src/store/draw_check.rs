@@ -31,7 +31,8 @@ const QUICKNET_ROUNDS: &str =
 /// one IP address may make 50 public reads per second by default.
 const UNPACED_READS: usize = 25;
 const PACE: Duration = Duration::from_millis(25);
-/// The statuses of a place (the API's "fates"), and `unreached` for a place that has none.
+/// What can become of a place in a draw (the API's "fates"), plus `unreached` for a place that has no
+/// such status.
 const FATES: [&str; 8] =
     ["holding", "paid", "unpaid", "left", "over_limit", "waiting", "removed_by_shop", "unreached"];
 
@@ -109,7 +110,8 @@ async fn variants(
             _ => Outcome::Early,
         });
     }
-    // The variants of a draft have no public names.
+    // Buyers cannot load a draft sale, so its variants are labelled with their ids instead of their
+    // names.
     let variants = sale.iter().flat_map(|it| &it.variants);
     let name = |id: &str| {
         variants

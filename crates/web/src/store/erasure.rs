@@ -14,7 +14,8 @@ use crate::visit::Visit;
 use crate::{form, url};
 
 const PATH: &str = "/account/erasure";
-/// How long after a sign-in the account can be erased. Somebody else may have found the browser since.
+/// How long after a sign-in the account can be erased. The limit protects against somebody else using a
+/// browser that was left signed in.
 const RECENT_MS: i64 = 10 * 60 * 1000;
 
 /// Returns whether this browser's session was opened a short time ago.

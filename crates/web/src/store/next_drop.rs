@@ -22,8 +22,8 @@ fn path(product: &str) -> String {
     format!("{}/next-drop", url::page_of(product))
 }
 
-/// Returns whether buyers can ask to be notified of the product's next drop: it is not discontinued, and
-/// has no public sale with units other than `old`.
+/// Returns whether buyers can ask to be notified of the product's next drop. They can if the product is
+/// not discontinued and, ignoring the sale `old`, has no public sale with units left.
 fn is_offered(v: &Visit, product: &ProductBody, old: Option<&SaleBody>) -> bool {
     v.shop.offers(op::ask_for_next_drop::OPERATION)
         && product.status != Availability::Discontinued
@@ -87,8 +87,9 @@ pub(super) async fn cancel(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Shows whether the buyer will hear of the next drop of product `id`. Once that drop is public, their request
-/// has become a reminder or a mail, and this leads to the drop.
+/// Shows whether the buyer has asked to be notified of the next drop of product `id`. Once that drop is
+/// public, the request has turned into a reminder or a mail, so this redirects to the drop's reminder
+/// page.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = load::product(v, id).await?;
     let request = match v.send(op::get_next_drop_request(id)).await {

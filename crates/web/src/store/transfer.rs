@@ -16,10 +16,12 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// Renders the bank transfer section of an order's page. `is_alone` is true if there is no other
-/// way to pay. A reservation gets no bank details yet, only the button that commits to a transfer
-/// if `is_alone`, or else a link to the transfer page. Other orders get the bank details, in a
-/// collapsible section unless `is_alone`. It is not for an order that has [`awaited`] details.
+/// Renders the bank transfer section of an order's page. `is_alone` is true if there is no other way to
+/// pay. Do not call this for an order whose bank details [`awaited`] renders.
+///
+/// A reservation gets no bank details yet: it gets the button that commits to a transfer if `is_alone`,
+/// and otherwise a link to the transfer page. Other orders get the bank details, in a collapsible
+/// section unless `is_alone`.
 pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: bool) -> Markup {
     let title = text!(v, "checkout-transfer");
     html! {

@@ -22,7 +22,8 @@ use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{form, url};
 
-/// The field of a form that leads to a waiting room: `draw` before the opening, and `line` after it.
+/// The form field which says that joining leads to a waiting room. Its value is `draw` before the sale
+/// opens, and `line` afterwards.
 pub(super) const ROOM_FIELD: &str = "room";
 
 /// Returns whether a sale has a waiting room, where buyers queue even while units are free. A draw
@@ -44,9 +45,9 @@ pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
             return Err(price_changed(v, &shown, price));
         }
     }
-    // A draw takes one entry per buyer anyway, so use a new key: with a cached page's key, entering
-    // again after leaving would replay the first response. A click resumed after a login has its
-    // own key.
+    // Use a new idempotency key for a draw, which allows only one entry per buyer anyway. With the key
+    // from a cached page, entering again after leaving would only replay the first response. A form
+    // resumed after a login already has its own key.
     let key = if room == "draw" && !v.is_resumed { form::new_key() } else { key(v) };
     let error = match enter(v, target, quantity(v)?, &key).await {
         Ok(entry) if entry.draw.is_some() || !room.is_empty() => {

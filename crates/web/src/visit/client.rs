@@ -28,7 +28,7 @@ pub(crate) trait Object: DeserializeOwned + Send + Sync + 'static {}
 
 impl<T: DeserializeOwned + Send + Sync + 'static> Object for T {}
 
-/// The API as one visitor calls it.
+/// The API client for one visitor's requests.
 struct Api<'v> {
     visit: &'v Visit,
     /// Whether calls carry the visitor's access token.

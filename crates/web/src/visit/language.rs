@@ -1,4 +1,4 @@
-//! The language of a visit.
+//! Chooses the language for a request.
 
 use firstcome_i18n::Locale;
 use http::{HeaderMap, Uri, header};

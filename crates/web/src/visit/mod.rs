@@ -28,11 +28,13 @@ use crate::profile::Profile;
 use crate::sealed_form::Form;
 use crate::{Pages, multipart, page_cache, sealed_form, url};
 
-/// The longest form of the shop: an address with every field.
+/// The size limit for a storefront form. The largest is an address with every field filled in.
 const FORM_BYTES_MAX: usize = 16 * 1024;
-/// The longest form of the console: 5000 characters of description, at up to 12 bytes each.
+/// The size limit for a console form: enough for a description of 5000 characters, at up to 12 bytes
+/// each.
 const LONG_FORM_BYTES_MAX: usize = 96 * 1024;
-/// Forms are read before their sender is authenticated, so only a few long ones are read at a time.
+/// Limits how many large forms are read at once, because a form is read before its sender is
+/// authenticated.
 static LONG_FORMS: Semaphore = Semaphore::const_new(64);
 
 /// The name of the form field that carries an access code.
@@ -349,8 +351,8 @@ impl From<&Visit> for Locale {
     }
 }
 
-/// Parses a URL-encoded form. A `quantity` field that follows an `item` field is stored under that
-/// item's name from [`quantity_field_of`].
+/// Parses a URL-encoded form. In a cart form, a `quantity` field that follows an `item` field is renamed
+/// with [`quantity_field_of`], so that each item keeps its own quantity.
 fn read_form(sent: &[u8]) -> Form {
     let mut item = None;
     let pairs = form_urlencoded::parse(sent).into_owned().map(|(name, value)| {

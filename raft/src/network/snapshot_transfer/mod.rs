@@ -44,7 +44,8 @@ struct CatchingUp {
     since: Instant,
 }
 
-/// A snapshot in transit. If dropped before it has arrived, it stops holding back the log.
+/// The guard of a snapshot transfer, which keeps the log entries that the receiver needs from being
+/// purged. Dropping it before the snapshot has arrived releases them.
 pub(crate) struct TransferGuard<'t> {
     transfers: &'t SnapshotTransfers,
     number: u64,

@@ -46,17 +46,17 @@ const CHUNK_ENTRIES_USUAL: usize = 64;
 
 /// A snapshot that is being sent or was received.
 pub(crate) enum SnapshotData {
-    /// Streams rows at the revision of its meta.
+    /// A snapshot to send. It streams the rows as of the revision in the snapshot's metadata.
     Outgoing(Box<SnapshotReader>),
     /// Received completely, but not yet verified as a whole.
     Incoming(Box<SnapshotWriter>),
 }
 
-/// openraft over this crate's log and state.
+/// openraft's `Raft` handle, instantiated with this crate's log and state machine.
 pub(crate) type Raft = openraft::Raft<TypeConfig, StateMachine>;
 pub(crate) type Snapshot = SnapshotOf<TypeConfig, SnapshotData>;
 
-/// The applying side of a node.
+/// The Raft state machine, which applies committed entries to this node's state.
 pub(crate) struct StateMachine {
     state: State,
     meta: stored::Meta,
@@ -178,8 +178,9 @@ impl StateMachine {
                     command = Some(decoded);
                 }
                 EntryPayload::Membership(m) => {
-                    // Checks every membership of a chunk, so that the id of a member that came and
-                    // went in it stays taken.
+                    // Update the highest node id at every membership entry, not only the chunk's last.
+                    // The id of a member that was added and removed within the chunk must never be
+                    // reused.
                     let largest = m.nodes().map(|(id, _)| *id).max().unwrap_or(0);
                     self.meta.node_id_max = self.meta.node_id_max.max(largest);
                     membership = Some(types::StoredMembership::new(Some(entry.log_id), m));
@@ -204,9 +205,9 @@ impl StateMachine {
         }
         let meta = Bytes::from(codec::encode(&self.meta));
         let began = Instant::now();
-        // A chunk takes about a millisecond. Waiting until a checkpoint has made room takes longer,
-        // and Raft's core must go on meanwhile. Calling `block_in_place` every time would cost a
-        // quarter of the throughput.
+        // Use `block_in_place` only if applying must wait for a checkpoint to free memory, because
+        // Raft's core must keep running meanwhile. Otherwise a chunk takes about a millisecond, and
+        // calling `block_in_place` every time would cost a quarter of the throughput.
         let decided = if self.state.has_room() {
             self.state.apply(&committed, meta)?
         } else {

@@ -32,7 +32,7 @@ use crate::error::Error;
 /// How many bytes of pages one step of the background check verifies. A checkpoint may have to wait for
 /// a step.
 const STEP_BYTES: u64 = if cfg!(test) { 8 << 10 } else { 1 << 20 };
-/// Reading a file's identity and applied position takes only a few pages.
+/// The page cache size for reading only a file's identity and applied position, which takes a few pages.
 const PEEK_CACHE_BYTES: usize = 1 << 20;
 
 /// Verifies the page checksums of the redb file that it opened last. Clones share the same check.
@@ -204,8 +204,8 @@ impl StorageBackend for CheckedBackend {
     }
 
     fn set_len(&self, len: u64) -> Result<(), BackendError> {
-        // Pages past the end of a truncated file must stay in the frontier, so that they are found
-        // missing.
+        // Stop tracking only the pages that this call cuts off. Pages beyond the end of a file that was
+        // truncated from outside must stay tracked, so that they are reported as missing.
         let before = self.len()?;
         if len < before {
             self.0.forget(len..before);

@@ -4,7 +4,8 @@ use std::ops::Range;
 
 use xxhash_rust::xxh3::xxh3_64;
 
-/// The size of redb's pages. With 8 bytes for each, the hashes of a GiB take 2 MiB.
+/// The size of a hashed block, which equals redb's page size. At 8 bytes per block, the hashes of a GiB
+/// take 2 MiB.
 const BLOCK_BYTES: usize = 4096;
 const UNKNOWN: u64 = 0;
 
@@ -28,7 +29,8 @@ pub(super) fn hash(offset: u64, bytes: &[u8]) -> Vec<Hashed> {
 #[derive(Debug, Default)]
 pub(super) struct BlockHashes {
     hashes: Vec<u64>,
-    /// Counts the truncations, so that a read which overlaps one can be told from others.
+    /// How often the file was truncated. A read uses this to detect that a truncation happened while it
+    /// ran.
     pub(super) truncations: u64,
 }
 

@@ -24,7 +24,8 @@ pub(super) struct WatchedFile {
     file: Arc<dyn DiskFile>,
     /// Held during each change of the file. Locked before `hashes`.
     written: Mutex<Written>,
-    /// `None` for the log, whose frames are verified by their own checksums at each read.
+    /// The hashes of a database file's blocks. It is `None` for a log file, whose frames are verified by
+    /// their own checksums at each read.
     hashes: Option<Mutex<BlockHashes>>,
     lost: OnceLock<&'static str>,
     /// Whether any file on this disk was found deleted, replaced or truncated. All its files share this
@@ -37,8 +38,8 @@ pub(super) struct WatchedFile {
 #[derive(Debug, Default)]
 struct Written {
     len: u64,
-    /// The place and the first bytes of the last write. An older copy of the file lacks them, even
-    /// if it was copied over this one and has the same length.
+    /// The offset of the last write, whose first bytes are in `sample`. An older copy of the file lacks
+    /// those bytes, so it is detected even if it was copied over this file and has the same length.
     offset: u64,
     sample: Vec<u8>,
 }

@@ -30,7 +30,8 @@ pub(crate) struct WatchedDisk {
     files: Mutex<BTreeMap<PathBuf, Weak<WatchedFile>>>,
     /// Held while names are changed or checked, so that a check never sees half of a change.
     naming: Mutex<()>,
-    /// Whether any file was ever lost. It saves looking at each file after every write.
+    /// Whether any file was ever found deleted, replaced or truncated. This flag avoids checking each
+    /// file after every write.
     any_lost: Arc<AtomicBool>,
 }
 
@@ -143,7 +144,8 @@ impl Disk for WatchedDisk {
         self.disk.remove(path)
     }
 
-    /// Succeeds if the directory was deleted, so that the node lives until a backup is saved.
+    /// Syncs a directory. Succeeds even if the data directory was deleted, so that the node keeps
+    /// running until a backup has been saved.
     fn sync_dir(&self, path: &Path) -> io::Result<()> {
         match self.disk.sync_dir(path) {
             Err(error) if error.kind() == io::ErrorKind::NotFound && self.lost().is_some() => {

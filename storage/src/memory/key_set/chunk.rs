@@ -111,8 +111,8 @@ impl Chunk {
         if self.kept == ALL || wanted.len() != last.len() {
             return partition_point(self.len(), |at| is_before(self.compare(at, bound)));
         }
-        // Compare keys in compressed form, up to the first byte position at which all keys agree but the
-        // bound differs. That position breaks any tie.
+        // Compare the keys in compressed form. Only stored bytes before the first position at which all
+        // keys agree but the bound differs matter, because that position breaks any tie.
         let first = positions(differing(wanted, last) & !self.kept).next();
         let tie = first.map_or(Ordering::Equal, |at| last[at].cmp(&wanted[at]));
         let columns = positions(self.kept).take_while(|at| first.is_none_or(|first| *at < first));

@@ -13,8 +13,8 @@ use firstcome_domain::kernel::key::Key;
 
 pub(crate) use self::chunk::Chunk;
 
-/// Keys in one chunk at most. An insert moves half of them, and a split shifts part of the chunk
-/// list.
+/// The most keys in one chunk. It is a trade-off: an insert moves half of a chunk's keys on average,
+/// while splitting a chunk shifts part of the chunk list.
 const CHUNK_KEYS_MAX: usize = if cfg!(test) { 8 } else { 256 };
 
 /// A sorted set of fixed-width keys. All keys passed to it must have that width, but range bounds may

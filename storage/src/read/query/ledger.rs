@@ -36,7 +36,8 @@ impl ReadView {
                 })
                 .peekable();
             if wanted.peek().is_none() {
-                // An entry without movements counts as examined too, so the cursor moves past it.
+                // A journal entry without matching stock movements still counts as examined. Push a
+                // placeholder key, so that the cursor moves past it.
                 let pool = pool.unwrap_or(PoolId::Product(ProductId::new(0)));
                 let revision = journal.stamp.revision;
                 let offset = u32::MAX;

@@ -24,7 +24,8 @@ pub(super) struct IndexPrefix {
 
 impl IndexPrefix {
     pub(super) fn of<I: Index, P: KeyPart>(prefix: &P) -> Self {
-        // `OrderId` stands in for any id, because all have the same width.
+        // Check at compile time that the prefix, a revision and an id make up the whole key. `OrderId`
+        // stands in for any id, because all have the same width.
         const { assert!(P::WIDTH + <(Revision, OrderId)>::WIDTH == I::Key::WIDTH) };
         Self { table: I::TABLE, prefix: Key::of(prefix) }
     }

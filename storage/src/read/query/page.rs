@@ -2,7 +2,7 @@
 
 use firstcome_domain::value::Revision;
 
-/// Rows that one call of a filtered list looks at: about a millisecond.
+/// The most rows that one call of a filtered list examines, which takes about a millisecond.
 pub(super) const EXAMINED_MAX: usize = 1000;
 
 /// The position of a row in a list, which is ordered by the log entry that created it.

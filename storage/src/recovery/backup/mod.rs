@@ -31,7 +31,8 @@ const ENCRYPTED: u32 = 4;
 pub const MAGIC: &[u8; 17] = b"firstcome backup\n";
 /// The maximum size of a backup's header. Every release refuses a longer one.
 const HEAD_BYTES_MAX: u32 = 64 << 10;
-/// The name under which the attachment is sealed, so that it cannot be mistaken for a part of the body.
+/// The name that the encryption of a backup's attachment is bound to, so that the attachment cannot be
+/// mistaken for a part of the backup's body.
 const ATTACHMENT: &str = "backup attachment";
 /// The zstd compression level: fast, and the output is small enough.
 pub(crate) const ZSTD_LEVEL: i32 = 3;

@@ -136,8 +136,8 @@ impl Backup {
 
     fn install_rows(&mut self, state: &State) -> Result<Applied, Error> {
         let path = self.input.path.clone();
-        // Reports damage against the backup's path; the receiver would name the file that it
-        // builds.
+        // Report corruption with the backup's path. The snapshot writer's errors would name the new
+        // state file instead.
         let blame = |error| match error {
             Error::Corrupt { detail, .. } => Error::corrupt(&path, detail),
             other => other,

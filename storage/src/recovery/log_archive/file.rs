@@ -71,7 +71,7 @@ impl fmt::Display for FileName {
 pub struct Writer {
     /// A counter that starts at 1 in each incarnation of the cluster.
     pub number: u64,
-    /// Orders two writers that have taken the same number.
+    /// A tie-breaker between two writers that have taken the same `number`.
     pub id: u64,
 }
 
@@ -96,7 +96,8 @@ pub fn remove_fenced(files: &mut Vec<FileName>) {
     if armed(Bug::FencedFilesRead) {
         return;
     }
-    // For each writer, this becomes the first revision that it or a greater one has uploaded.
+    // Compute, for each writer, the first revision uploaded by it or by any writer with a greater
+    // fencing token.
     let mut starts = BTreeMap::<Option<Writer>, u64>::new();
     for file in files.iter() {
         let start = starts.entry(file.writer).or_insert(u64::MAX);

@@ -92,7 +92,8 @@ impl ArchiveWriter {
 #[derive(Clone)]
 pub struct Archive {
     history: String,
-    /// Sequences of files that do not overlap, each in order. Usually there is one for each node.
+    /// The archive's files, grouped into ordered sequences within which no revisions overlap. Usually
+    /// there is one sequence for each node.
     folders: Vec<Vec<ArchiveFile>>,
     cipher: Option<Arc<dyn Cipher>>,
     successors: Vec<Self>,

@@ -24,7 +24,7 @@ const ADDED: u8 = 1;
 /// stored byte positions, and then the length-prefixed bytes.
 const CHUNK: u8 = 2;
 
-/// Chunks that are copied under one lock.
+/// The most chunks of keys that are copied each time the indexes' lock is taken.
 const CHUNKS_PER_LOCK: usize = if cfg!(test) { 2 } else { 32 };
 
 /// Identifies the build by the size and time of the program's file. Another build, even of the same
@@ -54,7 +54,7 @@ impl Changes {
         put_head(&mut self.0, if is_added { ADDED } else { REMOVED }, index, key);
     }
 
-    /// Takes the changes, and leaves capacity for as many again.
+    /// Takes the recorded changes, and leaves an empty buffer with room for the same amount.
     pub(crate) fn take(&mut self) -> Self {
         let room = Vec::with_capacity(self.0.len());
         Self(std::mem::replace(&mut self.0, room))
@@ -166,8 +166,8 @@ impl BatchFile {
         }
         self.chunk_bytes += chunks_end - 8;
         out.extend_from_slice(&mark(*cursor == Cursor::END, meta));
-        // Counts the framing too, so that a file of batches without changes does not grow without
-        // end.
+        // Count the batch's trailing hash as changes too, so that a file of otherwise empty batches is
+        // eventually rewritten instead of growing forever.
         self.change_bytes += out.len() - chunks_end;
         let length = (out.len() - 8) as u64;
         out[..8].copy_from_slice(&length.to_le_bytes());

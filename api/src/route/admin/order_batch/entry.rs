@@ -1,4 +1,4 @@
-//! One order of a batch, and what becomes of it.
+//! One order in a batch action, and the result of the action for that order.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ pub(super) struct Entry {
     pub(super) id: OrderId,
     /// The version of the order that staff saw when they selected it.
     pub(super) version: u64,
-    /// The order when the request began.
+    /// The order's state when the request began, or `None` if it does not exist.
     pub(super) order: Option<Arc<Order>>,
     pub(super) result: BatchResult,
     /// The reply to this order's command, if the command succeeded.

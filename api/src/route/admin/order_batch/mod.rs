@@ -151,7 +151,7 @@ fn require_permissions(call: &Call, request: &NewOrderBatch) -> Result<(), Probl
     Ok(())
 }
 
-/// Decides the command of each order that is not left out, or previews it in a dry run.
+/// Proposes the command for each order that is still in the batch, or only simulates it in a dry run.
 async fn act(
     call: &Call,
     request: &NewOrderBatch,
@@ -164,8 +164,8 @@ async fn act(
             if request.dry_run {
                 return entry.preview(call, command(entry.id));
             }
-            // An earlier attempt of this batch may have changed the order, so
-            // propose anyway to replay its receipt.
+            // An earlier attempt of this same batch may be what changed the order's version. Propose the
+            // command anyway, so that its stored outcome is replayed.
             if entry.is_changed() && has_versions {
                 entry.result.left_out = None;
             }
@@ -212,7 +212,7 @@ async fn cancel(
     Ok(())
 }
 
-/// Blocks the buyers of the orders that have not changed. It never blocks a member of staff.
+/// Blocks the buyers of the orders that are still in the batch. Never blocks a member of staff.
 async fn block_buyers(call: &Call, is_dry_run: bool, entries: &mut [Entry]) -> Result<(), Problem> {
     let buyers: BTreeSet<UserId> =
         entries.iter().filter_map(|it| Some(it.included()?.customer)).collect();

@@ -79,7 +79,8 @@ pub(crate) async fn serve<P: Send + Sync + 'static>(
     let stop = stopping.clone();
     let service = service_fn(move |request| {
         let exchange = Exchange::begin(&counted, &another);
-        // Boxed, or the task of an event stream would keep room for its handler until the stream ends.
+        // Box the handler's future. Otherwise the task of an event stream would hold that future's
+        // memory until the stream ends.
         Box::pin(answer(requests.clone(), request, exchange, stop.clone()))
     });
     let connection = hyper::server::conn::http2::Builder::new(TokioExecutor::new())
@@ -241,7 +242,7 @@ struct State {
     /// Whether the connection is only waiting, so that its next timeout check comes after the longer
     /// [`REST_PERIOD`].
     rests: bool,
-    /// The connection is to be closed.
+    /// Whether the connection should be closed.
     closes: bool,
 }
 

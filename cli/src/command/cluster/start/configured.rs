@@ -1,7 +1,7 @@
-//! `firstcome cluster start --config FILE`: every node of a settings file, in one terminal.
+//! `firstcome cluster start --config FILE`: runs every node of a settings file in one terminal.
 //!
-//! The nodes log to this terminal, and stop with this command, however it ends. It restarts none of
-//! them: that is for systemd.
+//! The nodes log to this terminal, and stop when this command ends for any reason. Nodes that exit are
+//! not restarted: that is systemd's job.
 
 use std::os::unix::process::CommandExt as _;
 use std::path::Path;

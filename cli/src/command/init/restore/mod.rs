@@ -68,7 +68,8 @@ pub(super) struct Args {
     /// The shop's master key, as you saved it.
     #[arg(long, value_name = "FILE", requires = "from")]
     key_file: Option<PathBuf>,
-    /// Whether this is the real shop, or a copy.
+    /// Whether this is the real shop, which keeps its connections to external services, or a copy, which
+    /// drops them.
     #[arg(long, value_name = "WHAT", value_enum, requires = "from")]
     connections: Option<Connections>,
     /// Restore the real shop although an old host still answers. Both could then sell the same units.
@@ -189,13 +190,13 @@ fn own_key_if_later(paths: &InstallPaths, given: &MasterKey) -> Option<MasterKey
     versions.all(|version| own_text.lines().any(|line| line == version)).then_some(own)
 }
 
-/// Where the data comes from.
+/// The source of the restored data: a backup file or a bucket.
 enum Input<'a> {
     File(Source),
     Bucket(BucketSource<'a>),
 }
 
-/// One run of the command.
+/// The state of one run of `init --from`.
 struct Restore<'a> {
     paths: &'a InstallPaths,
     address: IpAddr,

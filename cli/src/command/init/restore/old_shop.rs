@@ -51,12 +51,15 @@ impl OldShop {
         })?)
     }
 
-    /// Builds the restored host's settings: flags override the backup's settings, which override
-    /// the defaults. `Connections::Drop` leaves out saved settings that reach the real shop's
-    /// relay, providers or backups. Only `Connections::Keep` adds the default backup settings, with
-    /// `backup_dir` as their directory. Also returns the ports for browsers, or `None` if ACME is
-    /// switched off. Fails if no HTTPS URL with a DNS name is known, or if the backup has no trace
-    /// of ACME and `--accept-acme-terms` is missing.
+    /// Builds the restored host's settings: flags override the backup's settings, which override the
+    /// defaults. Also returns the ports for browsers, or `None` if ACME is switched off.
+    ///
+    /// `Connections::Drop` leaves out saved settings that reach the real shop's relay, providers or
+    /// backups. Only `Connections::Keep` adds the default backup settings, with `backup_dir` as their
+    /// directory.
+    ///
+    /// Fails if no HTTPS URL with a DNS name is known, or if the backup shows no use of ACME and
+    /// `--accept-acme-terms` is missing.
     pub(super) fn settings(
         &self,
         answers: &Answers,
@@ -120,8 +123,8 @@ impl OldShop {
     /// certificate. Fails unless that yields an HTTPS URL with a DNS name.
     fn url(&self, answers: &Answers, saved: &SettingsFile) -> Result<ShopUrl, ExitError> {
         let certified = self.certificate().map(|it| it.name.as_str());
-        // The profile's URL includes the port, but may name another front end,
-        // so it must match the certificate.
+        // The profile's URL is useful because it includes the port. It may point to a separate front
+        // end, though, so use it only if its host matches the certificate.
         let profile = self.profile_url.as_deref().and_then(|it| it.parse::<ShopUrl>().ok());
         let profile = profile.filter(|url| certified.is_none_or(|name| name == url.host));
         let parsed = |text: Option<&str>| text?.parse::<ShopUrl>().ok();

@@ -55,8 +55,8 @@ impl Staging {
         self.dir.join("downloads")
     }
 
-    /// Restores `source` here for a node with an unused id, in place of an earlier attempt. Returns
-    /// the unfinished restore and that id.
+    /// Restores `source` into the staging directory, replacing any earlier attempt, and gives the node
+    /// an unused id. Returns the unfinished restore and that id.
     pub(super) fn restore(&self, source: &Source) -> anyhow::Result<(Restore, u64)> {
         drop(fs::remove_dir_all(self.path()));
         source.require_key()?;
@@ -83,7 +83,7 @@ pub(super) fn node_name(id: u64) -> String {
 impl Drop for Staging {
     fn drop(&mut self) {
         drop(fs::remove_dir_all(&self.dir));
-        // `remove_dir` leaves a directory that has got other content meanwhile.
+        // Use `remove_dir`, which keeps a directory if something else has been put into it meanwhile.
         self.created.iter().for_each(|dir| drop(fs::remove_dir(dir)));
     }
 }

@@ -1,5 +1,5 @@
-//! The stored acts of a draw. An act is a staff intervention that no other field of the draw's
-//! report shows.
+//! The stored list of staff interventions in a draw (called acts). It holds only those that no other
+//! field of the draw's report shows.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,8 +21,8 @@ pub enum ActKind {
     Closing,
     /// Staff took units out of the sale while entrants were waiting.
     UnitsWithdrawn,
-    /// Staff added units to a draw without stock once the order of its entrants was known, or restocked
-    /// scrapped units.
+    /// Staff added stock when they could already know who would get it: they gave a draw its first units
+    /// after the shuffle, or restocked scrapped units.
     UnitsHeldBack,
     /// A winner's units went back into stock, although the buyer did not ask for that.
     UnitsTakenBack,
@@ -30,7 +30,7 @@ pub enum ActKind {
     Terms,
     /// Staff changed the item on offer, or the terms of its product.
     Item,
-    /// The shipping rules got worse.
+    /// Staff changed the shipping rules to the entrants' disadvantage.
     Shipping,
     /// A setting changed that buyers depend on.
     Settings,
@@ -79,7 +79,8 @@ pub struct DrawActs {
     pub sale: SaleId,
     /// Oldest first.
     pub acts: Vec<Act>,
-    /// Whether the draw's outcome was already public when staff hid the stock.
+    /// Whether staff hid the sale's exact stock only after the draw had taken place, when its outcome
+    /// was already public.
     pub was_public: bool,
 }
 

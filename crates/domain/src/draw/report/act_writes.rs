@@ -10,9 +10,9 @@ use crate::kernel::id::SaleId;
 use crate::sale::row::Sale;
 use crate::stock::row::{Pool, PoolId};
 
-/// Creates the record of staff interventions for a draw that is being frozen, unless it exists
-/// already. If the sale is paused while entrants wait, records that pause. Does nothing without
-/// `Feature::Acts`.
+/// Creates the row that lists staff interventions when a draw's entries are frozen, unless it exists
+/// already. If the sale is paused while entrants wait, records that pause as an intervention. Does
+/// nothing without `Feature::Acts`.
 pub(super) fn begin(draft: &mut Draft<'_>, sale: &Sale) {
     if sale.paused && draft.get::<Pool>(PoolId::Sale(sale.id)).is_some_and(|it| it.waiting > 0) {
         record(draft, sale.id, ActKind::Pause);

@@ -32,7 +32,8 @@ use crate::waitlist::queue;
 /// The kinds of intervention that one command made in one draw, each with its count.
 type Found = BTreeMap<ActKind, u64>;
 
-/// Detects how this staff command has intervened in any draw, and records that in the draw's acts.
+/// Detects whether this staff command has affected who gets the units of any draw, and on what terms.
+/// Records each such intervention in that draw's `DrawActs` row.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     if !draft.has(Feature::Acts) {
         return;
@@ -94,7 +95,8 @@ fn concerned(draft: &Draft<'_>) -> Vec<SaleId> {
     let sales = draft.written::<Sale>().map(|(_, it)| PoolId::Sale(it.id));
     let products = draft.written::<Product>().map(|(_, it)| PoolId::Product(it.id));
     let lines = || draft.written::<Order>().flat_map(|(_, it)| &it.lines);
-    // The limit per customer spans all variants, so an order for one of them concerns the draws of the others.
+    // The limit per customer spans all variants of a sale, so an order for one variant also affects the
+    // draws of the others.
     let wholes = lines().filter_map(Line::whole_sale).filter(|_| draft.has(Feature::WholeSaleActs));
     let sales = sales.chain(wholes.map(PoolId::Sale));
     let pools = sales
@@ -114,8 +116,8 @@ fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
         (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
     };
     let is_blocked = |it: &DrawPlace| it.is_blocked_by_staff;
-    // Merely skipping an entrant does not count as shown in the report: they may be served later with
-    // fewer units, which leaves no trace.
+    // Do not treat a skipped entrant as an intervention that the report shows. They may still be served
+    // later with fewer units, which would leave no trace in the report.
     let may_be_served = |fate| fate == PlaceStatus::Waiting && draft.has(Feature::WholeSaleActs);
     draft
         .written::<DrawReport>()
@@ -128,12 +130,13 @@ fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
         })
 }
 
-/// Returns the kinds of intervention in a draw that this decision made by changing the sale, its
-/// product, the shipping rules or the settings. Only changes that may disadvantage entrants count,
-/// and a kind may be repeated. Changed terms, a pause or a closing count only if entrants are still
-/// waiting (`is_waited_for`). A pause of the sale counts only once `draw` is frozen. Closing it now
-/// counts only if units are still held and it is not called off. A decision that closes the sale is
-/// not also counted for a worse price, limit or time to pay.
+/// Returns the kinds of change that this decision made to the sale, its product, the shipping rules or
+/// the settings, and that may disadvantage the draw's entrants. A kind may be repeated.
+///
+/// Changed terms, a pause or a closing count only if entrants are still waiting (`is_waited_for`). A
+/// pause of the sale counts only once `draw` is frozen. Closing the sale now counts only if units are
+/// still held and it is not called off. A decision that closes the sale is not also counted for a worse
+/// price, limit or time to pay.
 fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -> Vec<ActKind> {
     let base = draft.base();
     let after = draft.after();
@@ -201,7 +204,8 @@ fn mask_harmless_sale_fields(old: &Sale, new: &Sale) -> Sale {
         earlier_openings: old.extra.earlier_openings.clone(),
         ..new.extra.clone()
     };
-    // Ignore harmless changes: access codes are checked only on entry, and a faster pace delays nobody.
+    // Ignore changes that cannot harm entrants: access codes are checked only on entering the draw, and
+    // a higher admission rate delays nobody.
     let was = &old.extra.admission;
     let admission = &mut extra.admission;
     admission.needs_code = was.needs_code;
@@ -344,8 +348,8 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         show_customers: _,
         buyer_mails_per_day: _,
         is_daily_mail_off: _,
-        // This setting cannot affect entrants, because orders won in a draw get no early deadline (short
-        // hold).
+        // This setting cannot affect entrants: it sets the early deadline of reservations, which orders
+        // won in a draw never get.
         commit_within_ms: _,
         code_login,
         is_checkout_external,
@@ -359,10 +363,13 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         || (is_checkout_external && was.external_transfer_ms != external_transfer_ms)
 }
 
-/// Adds one intervention to `found` if staff ordered units of the sale ahead of waiting entrants,
-/// or gave a winner's order less time to pay, another address, another customer or a higher total.
-/// `is_waited_for` says whether entrants are still waiting. With `Feature::WholeSaleActs`, units of
-/// the sale's other variants count too, as do units added to an existing order.
+/// Records in `found`, as one `ActKind::Order`, that staff interfered with the sale's draw through an
+/// order. There are two cases: they ordered its units while entrants were still waiting
+/// (`is_waited_for`), or they gave a winner's order less time to pay, another address, another customer
+/// or a higher total.
+///
+/// With `Feature::WholeSaleActs`, the first case also covers the sale's other variants, and units added
+/// to an existing order.
 fn find_order_acts(draft: &Draft<'_>, sale: &Sale, is_waited_for: bool, found: &mut Found) {
     let is_act = |(before, now): (Option<&Order>, &Order)| {
         let units = |order: &Order| -> u32 {
@@ -396,10 +403,12 @@ fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
     order.lines.iter().find(|it| it.pool == PoolId::Sale(sale) && it.extra.draw_place.is_some())
 }
 
-/// Adds to `found` the units that staff withdrew while entrants wait (`is_waited_for`), took back
-/// from a winner who did not ask to return them, or held back. Units count as held back if they
-/// return from scrap after the freeze, or are added to a draw without stock once the order of its
-/// waiting entrants is known.
+/// Counts in `found` the units that staff moved in a way that may change who wins them in `draw`.
+///
+/// `UnitsWithdrawn` counts units taken out of the sale while entrants wait (`is_waited_for`).
+/// `UnitsTakenBack` counts units taken from a winner who did not ask to return them. `UnitsHeldBack`
+/// counts scrapped units restocked after the list of entrants was frozen, and units added to a draw
+/// without stock once the order of its waiting entrants is known.
 fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &mut Found) {
     let base = draft.base();
     let sale = draw.sale;
@@ -442,9 +451,9 @@ fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &
     }
 }
 
-/// Returns the draws in which staff have just changed the account of a waiting entrant or an unpaid
-/// winner. An account that is blocked before or after the change counts only if its role changed,
-/// because blocking already shows in the entrant's place.
+/// Returns the sales with a draw in which staff have just changed the account of a waiting entrant, or
+/// of a winner who has not paid. A change to an account that is blocked before or after it counts only
+/// if the role changed, because the draw's report already shows blocking.
 fn changed_entrants(draft: &mut Draft<'_>) -> BTreeSet<SaleId> {
     let is_changed = |old: &User, new: &User| {
         let is_block =

@@ -16,8 +16,8 @@ use crate::seeded::draws as seeded;
 use crate::stock::row::{PoolId, Reason};
 use crate::waitlist::row::{EntryEnd, WaitlistEntry};
 
-/// Checks whether `units` are enough for any entry that the draw's cursor has not reached, even one
-/// that staff have removed. If so, the cursor should advance.
+/// Returns whether the draw should advance: `units` are enough for at least one entry that has not had
+/// its turn yet. Entries that staff have removed count too.
 pub(crate) fn has_fitting(draft: &mut Draft<'_>, draw: &Draw, units: u8) -> bool {
     let fits = |least: u32| least <= units.into() && draw.cursor < draw.entries;
     draw.has_fitting(units) || least_removed(draft, draw.sale).is_some_and(fits)
@@ -37,9 +37,9 @@ pub(crate) fn is_removed(draft: &mut Draft<'_>, sale: SaleId, lot: Lot) -> bool 
         .is_some_and(|it| it.fate == PlaceStatus::RemovedByShop)
 }
 
-/// Records the initial status of the place that the draw has just reached, consuming any
-/// `EarlyStatus` stored for its entry. `index` is the entry's leaf index. Returns `false`, and does
-/// nothing, if the draw has no report.
+/// Records the first status of the place (position in the drawn order) whose turn has just come, and
+/// consumes any `EarlyStatus` stored for its entry. `index` is the entry's Merkle leaf index. Returns
+/// `false`, and does nothing, if the draw has no report.
 pub(crate) fn reach(
     draft: &mut Draft<'_>,
     draw: &Draw,
@@ -96,9 +96,9 @@ pub(crate) fn end_entry(draft: &mut Draft<'_>, entry: &WaitlistEntry, why: Entry
     note(draft, entry, fate);
 }
 
-/// Records for the draw's report that staff ordered another variant for an entrant, whose entry is
-/// skipped while that order is unpaid. If the draw has already reached the entry, its place counts
-/// as removed by the shop. Does nothing for an entry outside a draw.
+/// Records in the draw's report that an entrant is being skipped, because staff placed an order of
+/// another variant for them that is still unpaid. If the entrant's turn has already come, their place
+/// counts as removed by the shop. Does nothing for an entry outside a draw.
 pub(crate) fn mark_entry_blocked(draft: &mut Draft<'_>, entry: &WaitlistEntry) {
     note(
         draft,
@@ -115,13 +115,13 @@ pub(crate) fn lower(draft: &mut Draft<'_>, entry: &WaitlistEntry, quantity: u32)
     }
 }
 
-/// Marks the draw place behind a new order's line, if there is one, as holding units. If staff had
-/// removed that place, this also counts as an intervention.
+/// If a new order's line was won in a draw, sets the winner's place in the draw's report to `Holding`.
+/// If staff had removed that place, also records a staff intervention.
 pub(crate) fn hold(draft: &mut Draft<'_>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
         if place.fate == PlaceStatus::RemovedByShop {
-            // This new order undoes the removal of the place by staff, but that must still count as an
-            // intervention.
+            // This new order overwrites the status `RemovedByShop`, so record an intervention to keep
+            // the earlier removal visible in the report.
             act_writes::record(draft, place.sale, ActKind::Order);
         }
         let quantity = line.quantity;
@@ -139,10 +139,12 @@ pub(crate) fn settle(draft: &mut Draft<'_>, line: &Line, fate: PlaceStatus) {
     }
 }
 
-/// Updates the status of the draw place behind an order line that released its units: `Left` if the
-/// customer cancelled, `Unpaid` if the order ended unpaid without an act of staff, and otherwise
-/// `RemovedByShop`. If the units had already left the shop, the place keeps its status, unless
-/// `reason` is `Reason::Cancel` and the cluster has `Feature::Acts`.
+/// Updates the winner's status in the draw's report when an order line releases its units. The status
+/// becomes `Left` if the customer cancelled, `Unpaid` if the order ended unpaid without staff action,
+/// and otherwise `RemovedByShop`.
+///
+/// If the units had already left the shop, the status stays unchanged, unless `reason` is
+/// `Reason::Cancel` and the cluster has `Feature::Acts`.
 pub(crate) fn release(draft: &mut Draft<'_>, order: &Order, line: &Line, reason: Reason) {
     let never_left = order.is_unshipped() || (reason == Reason::Cancel && draft.has(Feature::Acts));
     let fate = match order.reason {
@@ -158,10 +160,10 @@ pub(crate) fn release(draft: &mut Draft<'_>, order: &Order, line: &Line, reason:
     settle(draft, line, fate);
 }
 
-/// Records in the draw's report that staff entered a winner's withdrawal from the purchase, which
-/// nobody else can verify. If it `removes` the units at once, the place counts as removed by the
-/// shop. Otherwise it is listed as a staff intervention, but only with `Feature::Acts`. Does
-/// nothing for a line that was not won in a draw.
+/// Notes in the draw's report that staff recorded a withdrawal from the purchase on a winner's behalf,
+/// which nobody else can verify. If the withdrawal takes the units away at once (`removes`), the
+/// winner's place counts as removed by the shop. Otherwise it is listed as a staff intervention, but
+/// only with `Feature::Acts`. Does nothing for a line that was not won in a draw.
 pub(crate) fn note_withdrawal_by_staff(draft: &mut Draft<'_>, line: &Line, removes: bool) {
     match of_line(draft, line) {
         Some(place) if removes => advance(draft, place, PlaceStatus::RemovedByShop),
@@ -170,8 +172,9 @@ pub(crate) fn note_withdrawal_by_staff(draft: &mut Draft<'_>, line: &Line, remov
     }
 }
 
-/// Records an intervention in each draw in which this unshipped order was won, because staff did not
-/// let its buyer give up units that the next entrant would have got.
+/// Records that staff refused to let the buyer give up this unshipped order. That counts as an
+/// intervention in each draw in which the order was won, because the next entrant would have got the
+/// units.
 pub(crate) fn note_refusal_to_release(draft: &mut Draft<'_>, order: &Order) {
     for line in &order.lines {
         if let Some(place) = of_line(draft, line) {
@@ -218,10 +221,12 @@ fn get(draft: &mut Draft<'_>, pool: PoolId, place: Option<u32>) -> Option<DrawPl
     draft.get::<DrawPlace>((sale, place)).map(|row| *row)
 }
 
-/// Records an entry's new status for the draw's report: in its place if the draw has reached it,
-/// and otherwise in an `EarlyStatus` row that applies once it does. A removal by the shop before
-/// then is also counted in `RemovedAhead`. Does nothing for an entry outside a draw, without
-/// `Feature::DrawReports`, or if the draw was frozen without a report.
+/// Records a waitlist entry's new status for the draw's report. If the entry's turn has come, this
+/// updates its `DrawPlace`. Otherwise the status waits in an `EarlyStatus` row, and a removal by the
+/// shop is also counted in `RemovedAhead`.
+///
+/// Does nothing for an entry outside a draw, without `Feature::DrawReports`, or if the draw was frozen
+/// without a report.
 fn note(draft: &mut Draft<'_>, entry: &WaitlistEntry, fate: PlaceStatus) {
     let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
     let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());

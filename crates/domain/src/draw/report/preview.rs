@@ -32,8 +32,8 @@ pub fn interventions(
     command: &Command,
     stamp: Stamp,
 ) -> BTreeSet<(SaleId, &'static str)> {
-    // The text is sealed only when the command is proposed. Its content
-    // does not matter, so use a placeholder.
+    // The command's free text about a buyer is encrypted only when it is proposed. Its content does not
+    // matter for the dry run, so use a placeholder.
     let mut command = command.clone();
     if let Some((_, text)) = command.action.buyer_text_mut()
         && view.level().has(Feature::SealedTexts)

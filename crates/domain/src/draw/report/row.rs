@@ -198,12 +198,13 @@ pub struct EarlyStatus {
     pub index: u32,
     /// The quantity that its entry asked for.
     pub quantity: u32,
-    /// `Left` or `RemovedByShop`; `Waiting` if it is only [blocked](DrawPlace::is_blocked_by_staff).
+    /// The status that the entrant gets when their turn comes: `Left` or `RemovedByShop`, or `Waiting`
+    /// if staff have only [blocked](DrawPlace::is_blocked_by_staff) them.
     pub fate: PlaceStatus,
 }
 
-/// The entries of a draw that staff removed before their turn. The cursor advances as if they were
-/// still waiting; otherwise, removing all remaining entries would never show in the report.
+/// Counts the entries of a draw that staff removed before their turn. The draw still advances to them as
+/// if they were waiting; otherwise, removing all remaining entries would never show in the report.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RemovedAhead {
     /// The draw's sale.

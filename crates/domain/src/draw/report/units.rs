@@ -76,8 +76,8 @@ pub(crate) fn count(draft: &mut Draft<'_>, pool: &Pool, movement: Movement, part
     if is_taken && (party == Party::Shop || (party == Party::Other && reason == Reason::Hold)) {
         pass(draft, &mut outcome, (&sale, pool), quantity);
     }
-    // A closed sale returned its free units to its product, so taking them back does not count as
-    // adding units.
+    // A closed sale has returned its unsold units to the product. If staff move them back into the sale,
+    // do not count them as added a second time.
     let own = if sale.closed && reason == Reason::Allot { outcome.units.free() } else { 0 };
     let Units { added, withdrawn, to_the_draw, to_others, .. } = &mut outcome.units;
     match (party, is_taken) {
@@ -110,9 +110,9 @@ const fn state_of(sale: &Sale) -> ReportState {
     }
 }
 
-/// Adds `quantity` units that leave the draw to the report's `past_entrants`, if an entrant could
-/// have been served. The first time, also lists this sale in the reports of the product's later
-/// draws. The caller stores `outcome`.
+/// Counts `quantity` units as having bypassed the entrants (`past_entrants`), if an entrant could have
+/// been served with the available stock. The first time, also lists this sale in the reports of the
+/// product's later draws. The caller must store the report, `outcome`.
 fn pass(
     draft: &mut Draft<'_>,
     outcome: &mut DrawReport,

@@ -1,6 +1,7 @@
-//! The benchmark of a draw: all enter, the draw serves its winners, and the verifier checks it.
+//! The benchmark of a draw: all buyers enter, the winners get their orders, and `firstcome verify draw`
+//! checks the result.
 //!
-//! It has nodes of its own, so that their memory is that of the draw alone.
+//! It starts its own nodes, so that their memory use reflects only the draw.
 
 mod opening;
 
@@ -39,7 +40,7 @@ pub(super) struct Drawn {
     verify_seconds: f64,
     peak_memory_mib: Vec<Option<u64>>,
     elections: u64,
-    /// What went wrong; must be empty.
+    /// The violations that were found. The run passes only if there are none.
     pub(super) violations: Vec<String>,
 }
 
@@ -126,7 +127,8 @@ async fn verify(address: String) -> anyhow::Result<(f64, Option<String>)> {
 }
 
 impl Drawn {
-    /// Acknowledged entries per second, from the first request to the last of them.
+    /// Returns the acknowledged draw entries per second, measured from the first request to the last
+    /// acknowledgement.
     pub(super) fn per_second(&self) -> f64 {
         self.entries.rate(|label| label == "201")
     }

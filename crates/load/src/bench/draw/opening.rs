@@ -1,6 +1,6 @@
-//! The opening of a draw, timed by the log and by this client's clock.
+//! Measures the opening of a draw, both in log time and by this client's clock.
 //!
-//! Everything in one log entry has the same log time, so the log alone could hide a slow entry.
+//! Everything in one log entry has the same log time, so log time alone could hide a slow entry.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};

@@ -1,4 +1,5 @@
-//! What a buyer's page does, as `shop.js` does it: it waits, sends the click, and pays.
+//! Simulates a buyer's page as `shop.js` runs it: it waits for the opening, submits the buy form, and
+//! pays.
 
 use std::convert::Infallible;
 use std::time::Duration;
@@ -10,7 +11,8 @@ use super::browser::{Browser, Failure, Page, next_part};
 use crate::html::{Form, attribute};
 use crate::label;
 
-/// The response label of a click that has won a unit. `SOLD_OUT` is that of a click that was too late.
+/// The response label (here only a status) of a buy form that has won a unit. A form that came too late
+/// gets `SOLD_OUT`.
 pub(super) const WON: &str = "303";
 pub(super) const SOLD_OUT: &str = "409 sold_out";
 /// How long the page waits for the response to a form before it sends the form again.
@@ -20,7 +22,7 @@ const ATTEMPTS_MAX: u64 = 10;
 /// The status of an order whose payment is being confirmed. Its page reloads itself after `RELOAD_PAUSE`.
 const PENDING: &str = "payment_pending";
 const RELOAD_PAUSE: Duration = Duration::from_secs(3);
-/// The pause between two polls, until a node names one.
+/// The pause between two polls, until a node's response specifies another.
 const POLL_SECONDS: f64 = 45.0;
 
 /// Loads the sale's page, and returns its buy form.
@@ -49,7 +51,8 @@ pub(super) async fn wait(browser: &mut Browser, sale_id: &str) -> Infallible {
     }
 }
 
-/// Sends the buy form until it is answered, pays if it has won, and counts all that.
+/// Submits the buy form until it gets a response, pays if the buyer has won a unit, and records the
+/// responses and their times.
 pub(super) async fn click(browser: &mut Browser, form: &Form, opened_at: Instant) {
     let site = browser.site.clone();
     let clicked_at = Instant::now();

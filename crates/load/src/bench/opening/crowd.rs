@@ -1,5 +1,5 @@
-//! A process that runs some thousands of browsers. It takes its steps from standard input, and ends when
-//! that is closed.
+//! A child process of `bench opening` that runs some thousands of simulated browsers. It reads its
+//! commands from standard input, and ends when that is closed.
 
 use std::rc::Rc;
 use std::time::Duration;
@@ -88,8 +88,8 @@ impl Crowd {
             sleep_until(opens_at + visitor.delay).await;
             visitor.signal.send(opens_at).map_err(|_| anyhow!("a buyer has left"))?;
             tasks.push(visitor.task);
-            // If this process is behind, it first serves the connections that it has begun. Otherwise they
-            // would look to a node like clients that have stalled.
+            // Yield, so that a process that is behind first serves the connections that it has already
+            // opened. Otherwise a node would take them for stalled clients.
             yield_now().await;
         }
         for task in tasks {

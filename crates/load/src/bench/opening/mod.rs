@@ -1,9 +1,9 @@
-//! `bench opening`: a crowd of signed-in browsers, each with a connection of its own, clicks once for a few
-//! units.
+//! `bench opening`: a crowd of signed-in browsers, each with its own connection, tries once to buy one
+//! of a few units.
 //!
-//! This module starts the nodes and times the phases. The browsers run in child processes: `processes` is
-//! this side of them, `crowd` the other, and `protocol` what they exchange. `buyer` follows the sale's
-//! page, over the connection in `browser`.
+//! This module starts the nodes and times the phases. The browsers run in child processes: `processes`
+//! controls them, `crowd` is the code that they run, and `protocol` has the messages between the two.
+//! `buyer` simulates the sale's page, over the connection in `browser`.
 
 mod browser;
 mod buyer;
@@ -57,8 +57,8 @@ const REACTION_MS: i64 = 50;
 /// The leader is killed this long after the opening, while it still has units to sell.
 const KILL_DELAY: Duration = Duration::from_millis(100);
 
-/// Runs the benchmark and prints its report. Returns `Exit::Refused` if a buyer got no true answer, a winner
-/// could not pay, or the audit fails.
+/// Runs the benchmark and prints its report. Returns `Exit::Refused` if a buyer got neither an order nor
+/// a correct "sold out", a winner could not pay, or the audit fails.
 pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
     until_interrupted(Box::pin(measure(&plan))).await
 }
@@ -105,7 +105,7 @@ async fn start_nodes(plan: &Plan) -> anyhow::Result<Target> {
     Ok(Target { addresses: cluster.addresses(), keys, own: Some(cluster) })
 }
 
-/// Creates a sale that opens tomorrow. Its real time is set once everybody waits.
+/// Creates a sale that opens tomorrow. Its real opening time is set once all buyers are waiting.
 async fn schedule_sale(plan: &Plan, target: &Target) -> anyhow::Result<SaleBody> {
     let admin = target.admin(0)?;
     let product = requests::product("Bench", "Load test.", (15000, "KRW"), 0);
@@ -118,7 +118,7 @@ async fn schedule_sale(plan: &Plan, target: &Target) -> anyhow::Result<SaleBody>
     admin.retry(op::create_sale(&sale)).await
 }
 
-/// Creates the buyers' accounts, and chooses a size and a moment for each click.
+/// Creates the buyers' accounts, and chooses which size each buyer orders, and when.
 async fn sign_up(plan: &Plan, target: &Target, sale: &SaleBody) -> anyhow::Result<Vec<Buyer>> {
     let accounts = accounts::create(target, plan.buyers as u64).await?;
     let within_us = u64::try_from(plan.within.as_micros())?;
@@ -154,7 +154,8 @@ fn assign(
     Ok(assignments)
 }
 
-/// Connects the buyers who wait, and measures what they cost the nodes until the opening.
+/// Connects the buyers who keep the sale's page open, and measures the nodes' CPU time and memory for
+/// them until the opening.
 async fn wait(
     plan: &Plan,
     target: &Target,

@@ -1,5 +1,5 @@
-//! The crowd processes, as the benchmark sees them. There are several, because one process may open only
-//! so many files.
+//! Controls the child processes that run the simulated browsers. There are several, because each process
+//! has a limit on open files.
 
 use std::process::Stdio;
 
@@ -78,7 +78,7 @@ impl Processes {
         Ok(sum)
     }
 
-    /// Has all processes take a step, and returns the sum of their tallies.
+    /// Sends `step` to all child processes, and returns the sum of the counts that they report.
     pub(super) async fn take(&mut self, step: &Step) -> anyhow::Result<Tally> {
         let mut sum = Tally::default();
         for tally in try_join_all(self.0.iter_mut().map(|it| it.take(step))).await? {

@@ -1,4 +1,5 @@
-//! What the benchmark and its crowd processes say to each other, as one line of JSON each.
+//! The messages between the benchmark and the child processes that run its browsers. Each is one line of
+//! JSON.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -43,7 +44,7 @@ pub(super) struct Buyer {
 pub(super) struct Tally {
     /// Handshakes, streams and polls, by kind.
     pub(super) traffic: BTreeMap<String, u64>,
-    /// The responses to the first attempt of each click, by label.
+    /// How often each response (status and error code) came to a buyer's first attempt to order.
     pub(super) first_answers: BTreeMap<String, u64>,
     /// The responses that buyers saw in the end, after the page's retries.
     pub(super) answers: BTreeMap<String, u64>,

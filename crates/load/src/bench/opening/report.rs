@@ -15,7 +15,8 @@ use crate::bench::audit::Audit;
 use crate::bench::report::machine;
 use crate::latency;
 
-/// What the connected buyers cost all nodes together before the opening.
+/// The CPU time, memory and traffic that the waiting, connected buyers cause on all nodes together
+/// before the opening.
 pub(super) struct Waiting {
     /// How many of them have an event stream. The others poll.
     pub(super) streams: u64,
@@ -40,7 +41,8 @@ impl Clicks {
         self.tally.answers.get(WON).copied().unwrap_or(0)
     }
 
-    /// Describes each way in which buyers were not told the truth, or could not pay.
+    /// Returns a message for each kind of failure: buyers who got a wrong answer or none, and winners
+    /// who could not pay.
     pub(super) fn violations(&self, plan: &Plan) -> Vec<String> {
         let mut found = Vec::new();
         let unanswered = plan.buyers as u64 - true_answers(&self.tally.answers);

@@ -1,4 +1,4 @@
-//! Takes CPU time from the nodes, but not from the load.
+//! Starves the nodes of CPU time, without slowing down the load generator.
 
 use std::io;
 use std::sync::Arc;
@@ -10,7 +10,8 @@ pub(super) struct Starvation {
 }
 
 impl Starvation {
-    /// Moves the `nodes` to one core and the `load` to the others, and starts `threads` beside the nodes.
+    /// Pins the `nodes` processes to one core and the `load` processes to the others, and starts
+    /// `threads` busy threads on the nodes' core.
     pub(super) fn begin(nodes: &[u32], load: &[u32], threads: usize) -> anyhow::Result<Self> {
         let cores = affinity::cores()?;
         let [shared, _, ..] = cores[..] else { anyhow::bail!("--busy needs at least two cores") };

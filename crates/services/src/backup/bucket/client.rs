@@ -22,8 +22,8 @@ const REPLY_BYTES_MAX: usize = 64 << 20;
 const SLOWEST_BYTES_PER_MS: u64 = 100;
 /// A connection that was idle for longer is not used again, because a firewall may have dropped it.
 const IDLE_TIME: Duration = Duration::from_secs(5);
-/// How long a request's signature is valid. Each attempt is signed anew, so the margin is only for a
-/// local clock that is behind.
+/// How long a request's signature is valid. Each attempt is signed again, so this only needs to allow
+/// for a local clock that is behind.
 const SIGNATURE_LIFE: Duration = Duration::from_mins(15);
 /// The same number of attempts as botocore makes.
 pub(super) const ATTEMPTS_MAX: u32 = 5;
@@ -42,13 +42,14 @@ pub(super) struct Patience {
 }
 
 impl Patience {
-    /// For backups and restores. An attempt has enough time to download one part at 1 Mbit/s.
+    /// The timeouts for backups and restores. An attempt has enough time to download one part of a
+    /// backup at 1 Mbit/s.
     const LONG: Self = Self {
         attempt_time: Duration::from_mins(3),
         first_pause: Duration::from_millis(if cfg!(test) { 1 } else { 2000 }),
         retry_time: Duration::MAX,
     };
-    /// For requests that a person or a payment waits for.
+    /// The timeouts for requests that keep a person or a payment waiting.
     pub(super) const SHORT: Self = Self {
         attempt_time: Duration::from_secs(10),
         first_pause: Duration::from_millis(50),
@@ -60,7 +61,8 @@ impl Patience {
 pub(super) struct Client {
     tls: Option<TlsConnector>,
     pub(super) patience: Patience,
-    /// The connection of the latest request, and when that ended. Reusing it saves the handshakes.
+    /// The connection of the latest request, and the time at which that request ended. Reusing the
+    /// connection saves the handshakes.
     idle: Arc<Mutex<Option<(Connection, Instant)>>>,
 }
 

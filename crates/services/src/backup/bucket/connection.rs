@@ -21,7 +21,7 @@ const TEST_TIME: Duration = Duration::from_secs(30);
 pub struct BucketLogin {
     /// `https://HOST/BUCKET`, or with `/FOLDER` after it.
     pub url: String,
-    /// Empty for the default of `backup.s3.region`.
+    /// The bucket's region. If empty, the default of `backup.s3.region` is used.
     pub region: String,
     /// The ID of the access key.
     pub key_id: String,
@@ -36,8 +36,8 @@ pub struct BucketLogin {
     /// bucket, so reopening the shop must check it and write its claim file there too.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left: Option<(u32, Box<Self>)>,
-    /// For a copy that was restored for a rehearsal: the id under which it stores its objects, in place
-    /// of the cluster's. From feature level 7 on.
+    /// In a copy of the shop that was restored for a rehearsal, the id under which the copy stores its
+    /// objects instead of the cluster's id. Used from feature level 7 on.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub copy_id: Option<String>,
 }
@@ -103,7 +103,8 @@ impl Bucket {
         )))
     }
 
-    /// Returns the failure of a connection's test. `what` continues a sentence about the bucket.
+    /// Builds the error for a failed test of this bucket. `what` says what went wrong, and follows the
+    /// bucket's name in the message.
     pub(crate) fn failed_test(&self, what: &str) -> TestFailure {
         let detail =
             format!("{self:?} {what}; check the URL, the region, the key and its permissions");

@@ -23,7 +23,8 @@ pub use self::connection::BucketLogin;
 use super::{BackupError, BucketError, Chunks, run_blocking};
 use crate::outbound::WebUrl;
 
-/// S3 takes 10 000 parts of at least 5 MiB, so 16 MiB allow a backup of 156 GiB.
+/// The size of each part of a multipart upload. S3 allows 10 000 parts of at least 5 MiB, so 16 MiB
+/// parts allow a backup of 156 GiB.
 const PART_BYTES: usize = 16 << 20;
 const PARTS_MAX: u16 = 10_000;
 const URL_FORM: &str = "https://HOST/BUCKET or https://HOST/BUCKET/FOLDER";
@@ -31,13 +32,14 @@ const URL_FORM: &str = "https://HOST/BUCKET or https://HOST/BUCKET/FOLDER";
 /// The `backup.s3` settings.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BucketOptions {
-    /// `https://HOST/BUCKET`, or with `/FOLDER` after it; empty: there is no bucket.
+    /// The bucket's URL: `https://HOST/BUCKET`, optionally followed by `/FOLDER`. Empty if no bucket is
+    /// configured.
     pub url: String,
     /// The region that requests are signed for.
     pub region: String,
     /// The ID of the access key.
     pub key_id: String,
-    /// Holds the secret of the access key.
+    /// The path of the file that holds the secret of the access key.
     pub secret_file: String,
 }
 
@@ -231,8 +233,8 @@ impl Bucket {
         }
     }
 
-    /// Returns a handle of the same bucket for callers that somebody waits for. It retries a request
-    /// quickly, and gives up within seconds.
+    /// Returns a handle to the same bucket that retries a request quickly and gives up within seconds.
+    /// Use it where somebody is waiting for the result.
     #[must_use]
     pub fn with_short_retries(&self) -> Self {
         let mut bucket = self.clone();
@@ -285,7 +287,8 @@ struct Parts {
 
 struct Part {
     bytes: Vec<u8>,
-    /// In base64. Object Lock requires a checksum, and this is the one that older servers know too.
+    /// The part's MD5 checksum in base64. S3 Object Lock requires a checksum, and older servers support
+    /// MD5 too.
     md5: String,
 }
 

@@ -1,4 +1,5 @@
-//! `GET` over HTTPS, for key sets only: one connection, one answer, no redirects.
+//! A minimal HTTPS client that fetches only JSON Web Key Sets. It sends one `GET` per connection, and
+//! follows no redirects.
 
 use std::net::SocketAddr;
 use std::time::Duration;

@@ -62,7 +62,8 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             w.say("mail-order-questions");
             "mail-cancellation-rejected-subject"
         }
-        // A return request has a notice of its own, and `Confirmed` needs none.
+        // Send no mail for these statuses: a return request has a separate notice, and `Confirmed` needs
+        // none.
         Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
         Topic::Changed(OrderNotice::TotalChanged) => {
             say_balance(w, order);
@@ -296,7 +297,8 @@ fn say_next_step(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<&'
         return Some("mail-order-link-complete");
     }
     if order.amount_missing() == 0 {
-        // The order is free or its money has arrived. It waits for its address, which may add a shipping fee.
+        // Nothing is left to pay, so the order only lacks a delivery address. Entering one may still add
+        // a shipping fee.
         w.say_time("mail-order-address-by", pay_by);
         return Some("mail-order-link");
     }
@@ -510,7 +512,7 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     w.say("mail-order-address-changed");
     w.address(address);
     if facts.order.status == Status::PaymentPending {
-        // The shipping fee depends on the country.
+        // Show the prices again, because the shipping fee depends on the new address's country.
         w.prices();
     }
     if facts.order.is_unshipped() {

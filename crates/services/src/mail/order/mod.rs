@@ -41,8 +41,9 @@ pub(super) enum Topic {
 }
 
 impl Topic {
-    /// Returns whether this mail asks for something that the order no longer needs. `then` is the order that
-    /// the mail is made from, and `now` the current one.
+    /// Returns whether this mail asks the buyer for something that the order no longer needs, such as
+    /// payment. `then` is the version of the order that the mail is rendered from, and `now` is its
+    /// current version.
     fn is_needless(self, then: &Order, now: &Order) -> bool {
         use OrderNotice::{
             AddressWanted, BalanceChanged, Extended, Reinstated, Reminder, TotalChanged,
@@ -91,7 +92,7 @@ impl Topic {
 /// What mails about an order are made from.
 pub(super) struct OrderFacts {
     pub(super) order: Order,
-    /// Decrypted by the caller, if the mail shows it.
+    /// The delivery address. The caller decrypts it and sets it here if the mail shows it.
     pub(super) address: Option<DeliveryAddress>,
     /// The decrypted name of the person who declared a withdrawal.
     pub(super) signature: Option<String>,
@@ -100,7 +101,7 @@ pub(super) struct OrderFacts {
     return_window_ms: i64,
     /// The products of its lines, for their pictures.
     products: Vec<Arc<Product>>,
-    /// The legal texts and the delivery time of the moment when the order became binding.
+    /// The legal texts and the delivery time that applied when the order became binding.
     agreed: Agreed,
     /// The distinct pick-up instructions of the order's lines.
     pickup_instructions: Vec<String>,

@@ -1,4 +1,5 @@
-//! What a mail says about refunds. Only a refund that has succeeded is called refunded.
+//! Writes the parts of order mails that describe refunds. A mail says "refunded" only if the refund has
+//! succeeded.
 
 use firstcome_domain::BuyerText;
 use firstcome_domain::id::RefundId;

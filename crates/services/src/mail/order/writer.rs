@@ -244,7 +244,8 @@ impl<'a> Writer<'a> {
             subject = text!(self.locale, "mail-order-test-subject", subject = subject);
             self.body.insert(0, Block::Text(text!(self.locale, "mail-order-test")));
         }
-        // A reservation is no contract, so there is nothing to withdraw from.
+        // Omit the withdrawal link for a reservation: it is not a contract yet, so there is nothing to
+        // withdraw from.
         let of_reservation =
             if self.order.is_uncommitted() { Some(self.shop.without_withdrawal()) } else { None };
         Email::new(

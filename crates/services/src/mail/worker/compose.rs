@@ -89,7 +89,8 @@ impl MailWorker {
         };
         let of_alarm = |number, write: fn(String, Language, &Storefront, &MailedAlarm) -> Email| {
             let mailed = self.read(|rows| rows.get::<AlarmMails>(()))?.unwrap_or_default();
-            // A later mail about the same alarm replaces this one, and a restore drops it.
+            // If the alarm is no longer stored, this mail is obsolete: a later mail about the same alarm
+            // has replaced it, or a restore has dropped it.
             let alarm = mailed.find(number).ok_or(ComposeError::Obsolete)?;
             Ok(write(recipient.clone(), opened.account.language, shop, alarm))
         };
@@ -178,8 +179,8 @@ impl MailWorker {
         let now =
             self.read(|rows| rows.get::<Order>(id))?.ok_or(ComposeError::Failed("no_order"))?;
         if topic == Topic::Promoted && now.status == Status::Expired {
-            // Report a failure, so that staff learn that the customer's turn expired before they
-            // were notified.
+            // The order that the customer got from the waitlist expired before they were notified.
+            // Report that as a failure, so that staff learn of it.
             return Err(ComposeError::Failed("order_over"));
         }
         let facts = self.read(|rows| OrderFacts::read(rows, mail, topic, &now))?;

@@ -51,7 +51,7 @@ const HELD_WAIT_MS: i64 = 1_000;
 const PARKED_TIME: Duration = Duration::from_secs(25);
 /// The longest wait between two attempts at an urgent mail, and at recording a result.
 const SHORT_WAIT_MAX_MS: i64 = 30_000;
-/// How long a report may take from its proposal until this node has applied it.
+/// The timeout for recording a send result, from proposing it until this node has applied it.
 const REPORT_TIME: Duration = Duration::from_mins(1);
 
 /// Sends mail while its node leads.
@@ -114,7 +114,8 @@ impl MailWorker {
     }
 
     async fn send(&self) {
-        // A mail stays in `taken` from the start of its attempt until the rows show the result.
+        // A mail stays in `taken` from the start of its send attempt until the result is visible in the
+        // replicated state.
         let mut taken = BTreeSet::new();
         let mut sending = FuturesUnordered::new();
         let mut settling = FuturesUnordered::new();
@@ -125,7 +126,8 @@ impl MailWorker {
             if !self.node.is_leader() && has_mail() {
                 bulk_from = Instant::now() + HANDOVER_TIME;
             }
-            // A node with outdated data could not record that a mail was sent.
+            // Send nothing while this node's data is out of date, because it could not record that a
+            // mail was sent.
             let may_send = self.node.is_leader()
                 && !self.node.is_in(Mode::Stale)
                 && may_mail_alarms(&self.node);
@@ -160,8 +162,9 @@ impl MailWorker {
         may_send_bulk: bool,
     ) -> Vec<Arc<Effect>> {
         use Priority::{Alarm, Bulk, Normal, Urgent};
-        // List the queues in the order in which they are served. Each entry is a priority, whether it
-        // selects held mails, and the most mails that may be in flight while it is served.
+        // Choose the order in which the queues are served. Each entry has a priority, whether it selects
+        // mails that were held back, and the most sends that may be in flight while that queue is
+        // served.
         let capacity = self.mailer.capacity();
         let one = in_flight + 1;
         let queues = match capacity {
@@ -259,8 +262,8 @@ impl MailWorker {
     }
 
     fn after_error(&self, effect: &Effect, error: &MailError) -> Next {
-        // Requeue the mail if the failure is not its own fault. Such a failure is recorded in the log
-        // only once the circuit breaker holds all mail.
+        // Requeue the mail if the failure was not caused by this mail. Such a failure is recorded in the
+        // log only once the circuit breaker has stopped all mail.
         if error.retry_in.is_some() || error.is_hold() && !self.is_held() {
             tracing::debug!(effect = %effect.id, "a mail is put back: {error}");
             return Next::Requeue(

@@ -116,7 +116,8 @@ impl Bridge {
         let number = number.map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
         let total = match total {
             Some(total) => amount_in(&total, order.currency),
-            // Once a link was offered, a bridge may omit a total that has not changed.
+            // Once the payment link has been offered to the buyer, the bridge may omit the total if it
+            // has not changed.
             None if link.url.is_some() => {
                 link.seen.as_ref().and_then(|it| it.total).or(Some(order.total))
             }

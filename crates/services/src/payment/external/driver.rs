@@ -18,7 +18,8 @@ use crate::payment::gateway::{Buyer, CallError, Failure};
 use crate::payment::incidents::{Notes, REACH};
 use crate::payment::limiter::Permit;
 
-/// The rate limiter's name for all requests, because a small shop has one limit for all its routes.
+/// The endpoint name under which the rate limiter counts all requests to the other shop, because a small
+/// shop has one limit for all its routes.
 pub(super) const ENDPOINT: &str = "shop";
 pub(super) const KEY_REFUSED: &str = "secret_key_refused";
 /// The first version of WooCommerce that stores `created_via` and filters by it.
@@ -121,7 +122,7 @@ pub struct SampleSale {
     pub(in crate::payment) adds_tax: bool,
     /// Whether `external_transfer_seconds` is set.
     pub(in crate::payment) holds_for_transfers: bool,
-    /// Whether the order is really made in the other shop.
+    /// Whether the checkout test creates a real order in the other shop.
     pub(in crate::payment) makes_order: bool,
 }
 

@@ -42,8 +42,9 @@ const NOT_SUPPORTED: CallError = CallError::refused("not_supported");
 /// A client of the seller's other shop.
 pub(super) struct OtherShop {
     driver: Driver,
-    /// When this client was created. For an order placed after that, the log has a record of every
-    /// request to the external shop: only a restore could lose one, and that restarts the node.
+    /// When this client was created. If an order was placed after that, the log records every request to
+    /// the external shop about it. Only a restore could lose such a record, and a restore restarts the
+    /// node.
     pub(super) connected_at: Millis,
 }
 

@@ -33,7 +33,7 @@ const REST: (Duration, Duration) = (Duration::from_millis(250), Duration::from_s
 const CATCH_UP: Duration = Duration::from_millis(200);
 /// How often a background request checks whether buyers are still waiting.
 const GIVE_WAY: Duration = Duration::from_millis(20);
-/// The most calls of one kind that may wait for their first turn when no rate limit is set.
+/// The most calls of one kind that may be waiting to send their first request when no rate limit is set.
 const UNSENT_MAX: usize = 128;
 const SECOND: Duration = Duration::from_secs(1);
 
@@ -193,8 +193,8 @@ impl Drop for Permit<'_> {
 /// Lets requests through one at a time, at a pace.
 struct Pacer {
     pace: Mutex<Pace>,
-    /// Requests wait in two FIFO queues: this one, and a second one for background requests. Only the
-    /// first background request competes with those of buyers.
+    /// The FIFO queue in which buyers' requests wait to be sent. Background requests wait in
+    /// `background_line`, and only the first of them competes with buyers' requests.
     line: tokio::sync::Mutex<()>,
     background_line: tokio::sync::Mutex<()>,
 }
@@ -231,7 +231,7 @@ impl Pacer {
 
 /// When the next request may leave. Pure: time is passed in.
 struct Pace {
-    /// Requests a second, without any 429.
+    /// The allowed requests per second while no 429 response has lowered the rate.
     limit: f64,
     /// The rate after the last 429, and when that came.
     slowed: Option<(f64, Instant)>,

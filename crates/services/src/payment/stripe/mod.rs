@@ -1,7 +1,9 @@
-//! Stripe, with a `PaymentIntent` for each payment: the buyer's browser authorises the money, and
-//! the confirmation captures it. Money that is not wanted any more is released, not refunded.
+//! The Stripe client. Each payment has a `PaymentIntent`: the buyer's browser authorises the money, and
+//! the shop's confirmation captures it. An authorisation that is no longer wanted is canceled instead of
+//! refunded.
 //!
-//! Stripe rate-limits each endpoint separately, so a payment makes one request to each of two.
+//! Stripe rate-limits each endpoint separately, so a payment uses two endpoints and sends one request to
+//! each.
 
 mod callback;
 mod create;
@@ -291,15 +293,16 @@ impl Gateway for Stripe {
             match self.send::<Refund>(permit, create).await? {
                 Ok(made) => {
                     let made = made.fact();
-                    // A replayed reply is older than the list, so the list's version of the refund
-                    // wins.
+                    // Add the refund only if the charge does not list it yet. If it does, this reply is
+                    // an idempotent replay, and is older than the listed version.
                     if charge.refunds.iter().all(|it| it.provider_ref != made.provider_ref) {
                         charge.refunds.push(made);
                     }
                     Ok(RefundResult::Charge(charge))
                 }
                 Err((_, error)) => match error.code.as_deref() {
-                    // Somebody else refunded it first: the next try sees their refund.
+                    // Somebody else has already refunded the charge. Retry, so that the next attempt
+                    // sees their refund.
                     Some("charge_already_refunded") => Err(CallError::refused("temporary_error")),
                     code => Ok(RefundResult::Refused(plain_code(code.unwrap_or("refused")))),
                 },
@@ -325,7 +328,8 @@ impl Gateway for Stripe {
                     Err((_, error)) => Err(plain_code(error.code.as_deref().unwrap_or("refused"))),
                 });
             }
-            // Without an amount, Stripe refunds what is left, so a repeated request needs no key.
+            // Without an amount, Stripe refunds what is left of the charge, so the request is safe to
+            // repeat without an idempotency key.
             let form = Content::Form(format!("payment_intent={}", name_in_path(name)?));
             Ok(match self.send::<Refund>(permit, Outgoing::post("refund", REFUNDS, form)).await? {
                 Ok(made) if made.fact().status == RefundStatus::Failed => Err("failed".to_owned()),
@@ -523,8 +527,8 @@ impl Stripe {
                     .filter(|it| is_its(&it.payment_intent))
                     .map(Dispute::fact)
                     .collect(),
-                // The key may not read the dispute's status. That a dispute exists is enough to
-                // stop the shipment.
+                // The API key lacks the permission to read disputes. Record the dispute as open, because
+                // its existence is enough to stop the shipment.
                 Err(error) if error.code == PERMISSION_MISSING => {
                     tracing::error!("Stripe's disputes cannot be read; let the key read them");
                     let provider_ref = intent.id.clone();
@@ -594,7 +598,7 @@ impl Stripe {
                 self.http.notes.refused(endpoint, PERMISSION_MISSING, permit);
                 failed(PERMISSION_MISSING, Failure::Misconfigured)
             }
-            // The first request with the same key is not done yet.
+            // An earlier request with the same idempotency key is still running.
             StatusCode::CONFLICT => failed("busy", Failure::Busy(reply.retry_after)),
             status if status.is_client_error() => {
                 self.http.json(&reply).map(|ErrorBody { error }| Err((status, error)))

@@ -8,8 +8,9 @@ use firstcome_domain::order::Order;
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
-/// The methods that can hold money, other than cards and Link, each with the days for which it can be
-/// refunded. `None` means that it prohibits pre-orders, or that its terms are not known.
+/// The payment methods that support manual capture, other than cards and Link, each with the number of
+/// days for which it can be refunded. `None` means that the method prohibits pre-orders, or that its
+/// terms are not known.
 const REFUND_DAYS: [(&str, Option<i64>); 16] = [
     ("affirm", None),
     ("afterpay_clearpay", None),

@@ -20,7 +20,8 @@ use crate::payment::remedy::{
     CANNOT_CREATE, CLIENT_KEY_FOREIGN, CLIENT_KEY_REFUSED, CREATE_REFUSED, failure,
 };
 
-/// In minor units. The second is for currencies in which the first is below Stripe's minimum.
+/// The amounts of a test payment, in minor units. The second is for currencies in which the first is
+/// below Stripe's minimum.
 const AMOUNTS: [i64; 2] = [5_000, 5_000_000];
 
 impl Stripe {
@@ -40,7 +41,8 @@ impl Stripe {
             self.send::<Intent>(permit, Outgoing::post("cancel", &cancel, Content::Nothing)).await;
         fetched?;
 
-        // Nothing was paid, so Stripe refuses this refund in any case. A 403 shows that the permission is missing.
+        // Test the key's permission to refund. Nothing was paid, so Stripe refuses this refund anyway,
+        // but a 403 shows that the permission is missing.
         let refund = Content::Form(format!("payment_intent={}", intent.id));
         let disputes = format!("{DISPUTES}?limit=1");
         let has_only_cards = intent.payment_method_types.as_ref().is_some_and(|it| it == &["card"]);

@@ -14,8 +14,8 @@ pub(super) const DECLINED: &[&str] = &[
     "EXCEED_MAX_ONE_TIME_WITHDRAW_AMOUNT",
     "EXCEED_MAX_PAYMENT_AMOUNT",
     "FDS_ERROR",
-    // This does not imply a wrong setting:
-    // Toss also returns it if a browser sends somebody else's payment key.
+    // This code counts as a decline and not as a wrong setting, because Toss also returns it if a
+    // browser sends somebody else's payment key.
     "FORBIDDEN_REQUEST",
     "INVALID_ACCOUNT_INFO_RE_REGISTER",
     "INVALID_AUTHORIZE_AUTH",
@@ -65,7 +65,7 @@ pub(super) const NOT_FOUND: &[&str] = &["NOT_FOUND_PAYMENT", "NOT_FOUND"];
 /// The secret key is wrong.
 pub(super) const KEY_REFUSED: &[&str] =
     &["INVALID_API_KEY", "UNAUTHORIZED_KEY", "INCORRECT_BASIC_AUTH_FORMAT"];
-/// The first request with the same key is not done yet.
+/// The error code which says that an earlier request with the same idempotency key is still running.
 pub(super) const KEY_IN_USE: &str = "IDEMPOTENT_REQUEST_PROCESSING";
 /// Toss's error codes for too many consecutive requests. Toss may replay such an error for the same
 /// idempotency key.

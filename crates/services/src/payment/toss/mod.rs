@@ -1,8 +1,9 @@
-//! Toss Payments: the buyer's browser authenticates, and the money moves when the payment is
-//! confirmed.
+//! The Toss Payments client. The buyer authenticates in the browser, and the money moves when the shop
+//! confirms the payment.
 //!
-//! Each attempt has an order of its own at Toss, `pay_...-1`, `pay_...-2`, so that it can be looked
-//! up by our own name for it, whatever a browser claimed. Callbacks are not signed; they are hints.
+//! Each attempt has its own order id at Toss, such as `pay_...-1` and `pay_...-2`, so the shop can look
+//! it up without trusting what a browser sent. Callbacks are not signed, so they are treated only as
+//! hints.
 
 mod codes;
 mod objects;
@@ -145,7 +146,8 @@ impl Gateway for Toss {
                 let key = chosen(order).filter(|key| is_last && name_in_path(key).is_ok());
                 let name = key.map_or_else(|| format!("orders/{ours}"), str::to_owned);
                 let found = self.payment(request.permit, &name).await?;
-                // A browser may send the key of somebody else's payment.
+                // Skip a payment with another order id, because a browser may send the key of somebody
+                // else's payment.
                 let Some(found) = found.filter(|found| found.order_id == ours) else { continue };
                 let progress = self.progress(request, &found).await?;
                 statement.is_open |=
@@ -178,11 +180,13 @@ impl Gateway for Toss {
                 return Ok(RefundResult::Charge(charge));
             }
             if found.virtual_account.is_some() {
-                // Toss needs the buyer's bank account, which is not known here.
+                // To refund a deposit into a virtual account, Toss needs the buyer's bank account, which
+                // the shop does not know.
                 return refused("refund_account_required");
             }
             let mut body = json!({ "cancelReason": refund.id.to_string() });
-            // Without an amount Toss cancels the balance, which may have changed since it was read.
+            // Send the amount of a partial refund explicitly. Without it, Toss refunds the whole
+            // remaining balance, which may have changed since it was read.
             if amount < charge.amount {
                 body["cancelAmount"] = amount.into();
                 // Work out the refund's tax-free part. Toss treats the rest as taxed, and a payment that
@@ -215,7 +219,8 @@ impl Gateway for Toss {
                     }
                     Ok(RefundResult::Charge(charge))
                 }
-                // Somebody else refunded it first: the next try sees their refund.
+                // Somebody else has already refunded the payment. Retry, so that the next attempt sees
+                // their refund.
                 Err(code) if ALREADY_DONE.contains(&code.as_str()) => {
                     Err(CallError::refused("temporary_error"))
                 }
@@ -230,7 +235,8 @@ impl Gateway for Toss {
         name: &'a str,
     ) -> Response<'a, Result<(), String>> {
         Box::pin(with_retries(move || async move {
-            // Without an amount, Toss cancels the balance, so a repeated request needs no key.
+            // Without an amount, Toss refunds the remaining balance, so the request is safe to repeat
+            // without an idempotency key.
             let path = cancel_path(name)?;
             let body = json!({ "cancelReason": "order not found" });
             let cancel = Outgoing::post("cancel", &path, Content::Json(body));
@@ -341,7 +347,8 @@ impl Toss {
         let cancel = Outgoing::post("cancel", &path, Content::Json(body));
         match self.send::<Payment>(request.permit, cancel).await {
             Ok(Ok(closed)) => closed.progress().map_err(|status| self.unlisted(status)),
-            // The confirmation went through, so a failure here leads to a lookup.
+            // The payment's confirmation has already succeeded, so if canceling fails, report it as
+            // still processing, which leads to a later lookup.
             _ => Ok(Progress::Processing),
         }
     }

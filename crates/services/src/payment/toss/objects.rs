@@ -12,7 +12,8 @@ use crate::payment::callback::{Callback, Claim};
 use crate::payment::gateway::{Progress, TIMED_OUT};
 use crate::payment::incidents::plain_code;
 
-/// Why a virtual account is canceled, and the code of that decline.
+/// The decline code and cancellation reason for a payment by deposit into a virtual account, which the
+/// shop does not support.
 pub(super) const NO_DEPOSITS: &str = "deposit_not_supported";
 
 #[derive(Deserialize)]

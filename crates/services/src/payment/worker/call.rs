@@ -44,7 +44,8 @@ const BUYER_WAIT_MAX_MS: i64 = 5_000;
 const LOOK_WAIT_MAX_MS: i64 = 60 * 1_000;
 /// The wait after a 429 without `Retry-After`. The limiter has slowed down already.
 const BUSY_WAIT_MS: i64 = 500;
-/// The longest wait before a refund is repeated without a log entry.
+/// The longest wait before a failed refund is retried without logging the failure, so that the retry
+/// keeps its idempotency key.
 const KEEP_KEY_WAIT_MAX: Duration = Duration::from_mins(1);
 /// The code of a call that has to be made again because something is still open at the provider.
 const OPEN: &str = "open_at_provider";
@@ -110,7 +111,8 @@ impl ProviderCall<'_> {
             Err(error) => match self.wait_to_keep_key(&error) {
                 Some(wait) => {
                     tracing::warn!(payment = %self.order.payment_id(), "a refund has no answer yet: {error}");
-                    // Frees its permit for other calls during the wait.
+                    // Release this call's concurrency permit, so that other calls can run during the
+                    // wait.
                     drop(self);
                     tokio::time::sleep(wait).await;
                 }
@@ -139,8 +141,9 @@ impl ProviderCall<'_> {
     async fn confirm(&self) -> Result<Next, CallError> {
         let unknown = Next::Settle(Settlement::Unknown { attempt: self.order.payment.attempt });
         if !self.may_take_money() {
-            // The hold is about to end, or has ended. If an earlier request began, it may have
-            // taken the money, so a lookup must decide.
+            // The order's units are no longer reserved, or soon will not be. If an earlier request was
+            // started, it may have taken the money, so report the outcome as unknown until a lookup
+            // settles it.
             return Ok(if self.wanted.begun_at.is_some() { unknown } else { self.give_up() });
         }
         for _ in 0..sandbox::callbacks(&self.order) {
@@ -175,7 +178,8 @@ impl ProviderCall<'_> {
             Progress::Authorized | Progress::Absent if !statement.is_open && self.is_over() => {
                 self.give_up()
             }
-            // We did not reach the provider before the order ended, so this is not a real decline.
+            // The provider timed the attempt out because we did not confirm it before the order ended,
+            // so this is not a real decline.
             Progress::Declined { code, .. }
                 if code == TIMED_OUT && self.order.status != Status::PaymentPending =>
             {
@@ -292,8 +296,9 @@ impl ProviderCall<'_> {
         self.wanted.begun_at.is_none_or(|at| at.plus(answer_ms) <= self.node.log_time())
     }
 
-    /// Returns the next step for an attempt that took no money: closing it if the order no longer
-    /// awaits payment, or else a retry, because staff or an outage may still extend the hold.
+    /// Returns the next step for a payment attempt that took no money. The attempt is closed if the
+    /// order no longer awaits payment. Otherwise it is retried, because the payment deadline may still
+    /// be extended, by staff or after an outage.
     fn give_up(&self) -> Next {
         let attempt = self.order.payment.attempt;
         if self.order.status == Status::PaymentPending {
@@ -352,7 +357,8 @@ impl ProviderCall<'_> {
             }
             Next::Nothing => return,
         };
-        // If the call is still wanted, schedules a retry instead of repeating it at once.
+        // Record the result. If the order still needs the same call afterwards, schedule a retry instead
+        // of repeating the call at once.
         match self.propose(action).await {
             Some(Outcome::Done(Done::Order(order))) if self.is_wanted_by(&order) => {
                 self.retry(OPEN, None).await;
@@ -406,7 +412,8 @@ impl ProviderCall<'_> {
         let backoff_ms = match self.wanted.call.kind() {
             CallKind::Confirm | CallKind::Create => wait_ms(attempts).min(BUYER_WAIT_MAX_MS),
             CallKind::Lookup => wait_ms(attempts).min(LOOK_WAIT_MAX_MS),
-            // Units stay held until the link is closed, so the backoff is capped.
+            // Cap the backoff for closing a payment link in the external shop, because the order's units
+            // stay reserved until the link is closed.
             CallKind::Void if self.provider == Provider::External => {
                 wait_ms(attempts).min(LOOK_WAIT_MAX_MS)
             }

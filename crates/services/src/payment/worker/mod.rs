@@ -38,9 +38,9 @@ use crate::outbound::breaker::Attempt;
 
 /// How often the leader looks for calls that are due.
 const PERIOD: Duration = Duration::from_millis(20);
-/// How many queued calls are scanned beyond those in flight. Calls from feature level 1 name no provider
-/// and share one queue per kind, so the scan must look ahead to find calls for a provider with spare
-/// capacity. It skips refunds that are held back in the same way.
+/// How many queued calls are scanned beyond those in flight. Calls queued at feature level 1 name no
+/// provider and share one queue per kind, so the scan must look ahead to find calls for a provider with
+/// spare capacity. It must also look past refunds that are being held back.
 const SHARED_QUEUE_LOOK: usize = 512;
 
 /// The name of the alarm condition that is set while the leader holds back automatic refunds until the

@@ -135,8 +135,8 @@ impl Response {
     }
 }
 
-/// Returns whether the route came after release 0.4.0 and has no id in its path, so that only a node
-/// of an earlier release answers it with 404.
+/// Returns whether a 404 for this call can only mean that the node runs an earlier release. That holds
+/// if the route was added after release 0.4.0 and has no id in its path.
 fn is_new_route(Call { operation, .. }: &Call) -> bool {
     operation.missing_feature(Level::FOURTH, |_| false).is_some() && !operation.path.contains('{')
 }
@@ -290,8 +290,8 @@ impl Client {
             }
             response = self.send_in(request, &stored).await?;
         }
-        // Besides an invalid token, the node also refuses a session that is newer than its restored
-        // data, or whose user has lost their role.
+        // The login may be refused for three reasons: the token is invalid, the session is newer than
+        // the node's restored data, or its user has lost their role.
         let is_login_refused = response.has_code(Code::RevisionNotReached)
             || [StatusCode::UNAUTHORIZED, StatusCode::FORBIDDEN].contains(&response.status);
         if is_login_refused

@@ -13,9 +13,9 @@ pub(super) const ADVICE: &str = "\n  if no node has a leader, the master key wor
     backup save and the other tools of `firstcome manual runbook/no-leader`: pass --key-file FILE";
 
 impl Client {
-    /// Returns the master key's token to repeat a request with, and prints a note, if `refused`
-    /// says that the node has no leader. Returns `None` for other refusals, without such a token,
-    /// or if the request may not use the master key.
+    /// Returns a token signed with the master key for retrying `request`, if the response `refused` says
+    /// that the node has no leader. Also prints a note about that. Returns `None` for other refusals, if
+    /// the client has no such token, or if the request may not use the master key.
     pub(super) fn outage_token(&self, request: &Call, refused: &Response) -> Option<&str> {
         let is_outage = refused.has_code(Code::StaleNode);
         let token = self.token.as_deref().filter(|_| is_outage && is_for_outages(request))?;
@@ -23,10 +23,10 @@ impl Client {
         Some(token)
     }
 
-    /// Returns the master key's token as a fallback for a login that does not work, and prints a note
-    /// that begins with `why`. Only operator requests such as `doctor` get it, so that a stale login
-    /// does not lock root out of them. Returns `None` for other requests, or if the client has no such
-    /// token.
+    /// Returns a token signed with the master key as a fallback for a login that does not work, and
+    /// prints a note that begins with `why`. This is allowed only for operator requests such as
+    /// `doctor`, so that a stale login does not lock the host's root user out of them. Returns `None`
+    /// for other requests, or if the client has no such token.
     pub(super) fn token_of_root(&self, request: &Call, why: &str) -> Option<&str> {
         let of_root = [
             op::get_diagnosis::OPERATION,

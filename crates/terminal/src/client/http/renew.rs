@@ -1,7 +1,8 @@
-//! Token refresh: renews a session whose access token has expired.
+//! Renews a session whose access token has expired.
 //!
-//! Several processes may do this at once: a node gives all of them the same successor of a refresh
-//! token, as it does after a lost response. A later process finds the new token in the file.
+//! Several processes may do this at once. A node returns the same new refresh token to everyone who
+//! presents the old one, as it does after a lost response. A process that comes later finds the new
+//! token in the session file.
 
 use firstcome_api_types::auth::RefreshRequest;
 use firstcome_api_types::op;

@@ -41,7 +41,7 @@ pub(super) struct Batch {
     /// The orders that are still to do.
     pub(super) orders: Vec<SeenOrder>,
     pub(super) filter: OrderFilter,
-    /// More orders may match the filter than the batch has.
+    /// Whether the filter may match more orders than this batch contains.
     pub(super) is_cut_short: bool,
     pub(super) is_confirmed: bool,
     /// The idempotency key of all the batch's requests.
@@ -270,7 +270,7 @@ fn order_link(id: &str, name: &str) -> Markup {
     html! { a href={ "/console/orders/" (crate::url::encode(id)) } { code { (name) } } " " }
 }
 
-/// Renders links to the orders that are not left out, and for which `is_meant` holds.
+/// Renders links to the orders that the batch did not skip, and for which `is_meant` is true.
 pub(super) fn links(results: &[BatchResult], is_meant: impl Fn(&BatchResult) -> bool) -> Markup {
     html! { @for it in results.iter().filter(|it| it.left_out.is_none() && is_meant(it)) {
         (order_link(&it.order_id, it.number.as_ref().unwrap_or(&it.order_id)))

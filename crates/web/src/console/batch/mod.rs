@@ -115,7 +115,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let batch = Batch::entered(v).await?;
     if batch.orders.is_empty() {
         // Reloading a page of newly printed packing slips gives an empty batch, because its orders are
-        // now marked as being packed. So offer to print those.
+        // now marked as being packed and no longer match the filter. So offer to print the orders that
+        // are being packed.
         let was_printing =
             batch.request.action == BatchAction::Print && batch.filter.has("packed=false");
         let body = html! {

@@ -25,7 +25,8 @@ pub(super) async fn slips(v: &Visit, batch: Batch, can_export: bool) -> Result<P
     for orders in batch.orders.chunks(ORDERS_MAX).take(SLIPS_MAX / ORDERS_MAX) {
         match batch.send(v, orders, false).await {
             Ok(body) => results.extend(body.results),
-            // The orders processed so far are already marked as being packed, so their slips must be shown.
+            // Stop without failing: the orders processed so far are already marked as being packed, so
+            // their slips must still be shown.
             Err(error) if is_passing(&error) || !results.is_empty() => break,
             Err(error) => return Err(error),
         }

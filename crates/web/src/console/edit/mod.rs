@@ -73,7 +73,8 @@ pub(super) async fn page(v: &Visit, object: &[&str], is_form: bool) -> Result<Pa
                 edit.form(v, v.form_value("version"), v.form_value(SHOWN))
             }))
         }
-        // The confirmation step submits only the changed fields, so fill in the others from the new version.
+        // Somebody else has changed the object, so show the form again. The confirmation step submits
+        // only the edited fields, so the others are filled in from the object's new version.
         Err(PageError::Refused(mut problem)) if problem.code == Code::VersionMismatch => {
             problem.body.detail = Some(text!(v, "refusal-changed-kept"));
             let form = || html! { (edit.changes_by_others(v)) (edit.form(v, &edit.version, &edit.shown())) };
@@ -138,7 +139,8 @@ impl Edit {
         let (name, current, version) = match object {
             ["products", id] => {
                 let (mut product, version) = v.get_with_etag(op::get_product(id)).await?;
-                // This status follows from the stock, and cannot be set.
+                // `OutOfStock` is derived from the stock and cannot be chosen in the form, so show it as
+                // `Available`.
                 if product.status == Availability::OutOfStock {
                     product.status = Availability::Available;
                 }

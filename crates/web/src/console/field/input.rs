@@ -11,7 +11,7 @@ use crate::visit::Visit;
 use crate::words::{lookup, word};
 
 impl Field {
-    /// The labelled input, with this text in it.
+    /// Renders the field's labelled input, prefilled with `text`.
     pub(in crate::console) fn input(self, v: &Visit, text: &str, is_required: bool) -> Markup {
         self.input_in(v, text, is_required, v.shop.details.currency.as_deref())
     }

@@ -81,7 +81,7 @@ pub(super) const DISCLOSURE: Field =
     Field("disclosure", Kind::OneOf(&["exact", "bucketed", "hidden"]));
 pub(super) const IMAGES: Field = Field("images", Kind::Pictures(pictures::Kind::List));
 pub(super) const TAX_RATE: Field = Field("tax_basis_points", Kind::Percent);
-/// What a product has besides its name, price, stock and status.
+/// The form fields for a product's details, other than its name, price, stock and status.
 pub(super) static PRODUCT_DETAILS: LazyLock<Vec<Field>> = LazyLock::new(|| {
     let flags = PRODUCT_FLAGS.iter().rev().map(|flag| Field(flag.name, Kind::Flag));
     let numbers = [
@@ -165,7 +165,7 @@ impl Field {
         match (self.1, value) {
             (Kind::Pictures(kind), _) => kind.text(value),
             (_, Value::Null) => String::new(),
-            // Inputs have no milliseconds.
+            // Drop the milliseconds, because time inputs cannot show them.
             (Kind::Time, Value::String(at)) => format!("{}Z", at.get(..19).unwrap_or(at)),
             (Kind::Price, _) => {
                 MoneyBody::deserialize(value).map_or_default(|it| decimal::price_text(&it))

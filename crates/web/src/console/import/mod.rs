@@ -34,7 +34,8 @@ const KINDS: [(&str, &Operation); 3] = [
     ("shipments", op::import_shipments::OPERATION),
     ("products", op::import_products::OPERATION),
 ];
-/// The choices of the API's `same_name`. The first is its default.
+/// The values of the API's `same_name` import parameter: refuse a name that already exists, update the
+/// existing entry, or create another. The first is the default.
 const SAME_NAME: [&str; 3] = ["refuse", "update", "create"];
 /// Limits concurrent uploads, because each stays in memory until its response is sent.
 static UPLOADS: Semaphore = Semaphore::const_new(4);

@@ -1,4 +1,4 @@
-//! The report of a file of products or shipments.
+//! Renders the report on an imported file of products or shipments.
 
 use firstcome_api_types::import::{ImportBody, MAPPING_HINT, UNREAD_VALUES};
 use firstcome_i18n::text;

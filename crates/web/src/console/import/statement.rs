@@ -38,7 +38,7 @@ const SETTINGS: [Field; 2] = [
 const CHECKED: &str = "checked_settings";
 
 pub(super) struct Report {
-    /// What was recorded, and what staff can do next. It has forms of its own.
+    /// The markup that shows what was recorded and what staff can do next. It contains its own forms.
     pub(super) next_steps: Markup,
     /// The content of the form that records the lines.
     pub(super) lines: Markup,
@@ -125,8 +125,8 @@ async fn lines(
         _ => 0,
     });
     let shown: Vec<_> = all.iter().skip(page * PAGE_LINES).take(PAGE_LINES).collect();
-    // Collect the candidate orders of the lines that staff decide, so that they can compare each payer
-    // with those orders' buyers.
+    // For the lines that staff must decide, collect the candidate orders, so that staff can compare each
+    // payer with those orders' buyers.
     let open = shown
         .iter()
         .filter(|line| line.outcome == StatementOutcome::Undecided || chosen(line).is_some());

@@ -18,14 +18,16 @@ use crate::visit::Visit;
 pub(super) const CHOICE: &str = "line.";
 /// The name prefix of the field in which staff type another order for a statement line.
 pub(super) const TYPED: &str = "order.";
-/// The choice that keeps a line from being recorded, although it pays its order exactly.
+/// The form value with which staff exclude a statement line from being recorded, even though its amount
+/// pays its order exactly.
 pub(super) const LEAVE_OUT: &str = "-";
 
 /// The choices in a submitted report, by line.
 #[derive(Default)]
 pub(super) struct Choices {
     pub(super) by_line: BTreeMap<usize, String>,
-    /// Staff have typed an order, and have not yet seen what its line would do.
+    /// Whether staff have typed in an order for a statement line, and have not yet seen a preview of the
+    /// effect.
     pub(super) has_unchecked: bool,
 }
 

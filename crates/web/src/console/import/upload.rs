@@ -13,7 +13,8 @@ use crate::visit::Visit;
 
 /// The size limit for an upload: the API's limit for a file, after Base64 encoding.
 const UPLOAD_BYTES_MAX: usize = FILE_BYTES_MAX.div_ceil(3) * 4;
-/// The button that shows another page of a report. Like "Check again", it imports nothing.
+/// The form field of the button that shows another page of an import's report. Like the "Check again"
+/// button, it imports nothing.
 const PAGE: &str = "page";
 
 pub(super) struct Upload {

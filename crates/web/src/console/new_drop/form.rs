@@ -1,4 +1,4 @@
-//! The form of a drop.
+//! Renders the "New drop" form, which creates a sale together with its product.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
@@ -201,7 +201,8 @@ impl Form<'_> {
                 (self.stock_notes(product))
                 (stocked::inputs(v, product)) (error(v, "units"))
                 (stocked::price_inputs(v, product, self.value))
-                // New pictures would show at once on a public product, even if its drop is a draft.
+                // Offer picture fields only for a draft product. On a public product, new pictures would
+                // appear at once, even if the new sale is still a draft.
                 @if product.draft && colours::is_offered(v, product) { (colours::inputs(v, product)) }
             }
         }
@@ -248,8 +249,9 @@ impl Form<'_> {
         }
     }
 
-    /// Renders notes on what happens if the first day of shipping is left empty. After a pre-order, it
-    /// may be empty only if staff confirm that the units are in stock.
+    /// Renders notes on what happens if the first day of shipping is left empty. If the product's last
+    /// sale is a pre-order that has not begun to ship, adds the checkbox with which staff confirm that
+    /// the new units are in stock. Only then may the day be left empty.
     fn first_day_notes(&self) -> Markup {
         let v = self.v;
         let Some(product) = self.product else { return html! {} };

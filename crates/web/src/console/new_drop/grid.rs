@@ -21,7 +21,8 @@ use crate::form::{Errors, clean, count, count_input, error, is_invalid};
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The style sheet shows an empty row only once the row before it is in use.
+/// The number of size rows in the grid. The style sheet shows an empty row only once the row before it
+/// is in use.
 const ROWS: usize = 40;
 /// The number of colour columns. `drop.css` has a rule for each, which hides it until it is needed.
 const COLUMNS: usize = 8;
@@ -70,7 +71,8 @@ fn is_row_used(v: &Visit, row: usize) -> bool {
         || (0..COLUMNS).any(|at| is_filled(v, &units_field(row, at)))
 }
 
-/// Returns whether a colour has pictures, or had a file that was refused.
+/// Returns whether the submitted form has pictures for this colour column, or had an upload for it that
+/// was refused.
 fn has_pictures(v: &Visit, column: usize) -> bool {
     is_filled(v, &format!("images{column}")) || is_filled(v, &format!("images{column}.refused"))
 }
@@ -173,8 +175,8 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Option<Vec<Cell>> {
         let images = errors.check(&field, pictures::entered_list(v, &field)).unwrap_or_default();
         let before = cells.len();
         for (&row, size) in rows.iter().zip(&sizes) {
-            // An empty cell creates no variant, so skip it. If its whole row is empty, keep the first
-            // cell, so that it is reported as an error.
+            // An empty cell creates no variant, so skip it. But if its whole row is empty, do not skip
+            // the row's first cell, so that it is reported as an error.
             let is_elsewhere = || columns.iter().any(|at| is_filled(v, &units_field(row, *at)));
             let name = units_field(row, column);
             if !is_filled(v, &name) && (is_elsewhere() || column != columns[0]) {

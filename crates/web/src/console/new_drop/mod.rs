@@ -138,7 +138,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
     match sale {
         Ok(sale) => Ok(Page::Redirect(format!("/console/sales/{}", sale.id))),
-        // A refusal is stored under its idempotency key, so this form needs a new key.
+        // The API stores a refusal under its idempotency key and would replay it, so show the form again
+        // with a new key.
         Err(PageError::Refused(mut problem)) if problem.is_about_input() => {
             if problem.code == Code::IdempotencyKeyReused {
                 problem.body.title = text!(v, "console-drop-sent-before");
@@ -151,7 +152,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Returns the page which says that the form made no drop, because its product already has this draft.
+/// Returns the error page which says that no sale was created, because the product already has the
+/// unpublished sale `draft`.
 fn refused_for(v: &Visit, draft: &SaleBody) -> Page {
     let title = text!(v, "console-drop-new");
     let body = html! { h1 { (title) } (repeat::draft_notice(v, draft)) };
@@ -203,10 +205,13 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
     Ok(sale)
 }
 
-/// Creates a variant of `product` with pictures for each cell, and returns them as parts of a sale. A
-/// variant gets those units as its stock, unless the sale `restocks`. Unless this form created the product (`is_new`), an existing variant with the
-/// same options is reused, and keeps its own stock and pictures. Pauses before each request to stay
-/// within the rate limit. A failure leaves the variants already created.
+/// Creates a variant of `product`, with its pictures, for each cell of the grid, and returns the
+/// variants for the new sale. Each gets its cell's units as stock, unless the sale itself adds them
+/// (`restocks`).
+///
+/// Unless this form created the product (`is_new`), an existing variant with the same options is reused,
+/// and keeps its own stock and pictures. Pauses before each request to stay within the rate limit. After
+/// a failure, the variants already created remain.
 async fn create_variants(
     v: &Visit,
     product: &ProductBody,
@@ -217,7 +222,8 @@ async fn create_variants(
     for (position, Cell { options, units, price, images }) in cells.iter().enumerate() {
         let in_sale =
             |product_id| NewSaleVariant { product_id, units: *units, price: price.clone() };
-        // Reuse a variant that an earlier, refused submission created: the new key would not deduplicate it.
+        // Reuse a variant that was created by an earlier submission which then failed. The form has a
+        // new idempotency key since then, so the API would create a duplicate.
         if let Some(made) = product.variants.iter().find(|it| !is_new && it.options == *options) {
             variants.push(in_sale(made.id.clone()));
             continue;

@@ -1,4 +1,5 @@
-//! The form of a drop, parsed and validated, so that invalid input cannot fail it halfway through.
+//! Parses and validates the whole "New drop" form first, so that invalid input cannot make the drop's
+//! creation fail halfway through.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product::{NewProduct, ProductBody};
@@ -26,7 +27,7 @@ use crate::form::{Errors, clean, count, flag};
 use crate::format::is_ahead;
 use crate::visit::Visit;
 
-/// For a new product, an opening within the last minute does not count as past.
+/// How far in the past the sale of a new product may open: one minute.
 const NEW_OPENED_AGO_MAX_MS: i64 = 60_000;
 /// How far in the past an existing product's sale may open. This is the API's own limit.
 const OPENED_AGO_MAX_MS: i64 = 86_400_000;
@@ -34,7 +35,8 @@ const OPENED_AGO_MAX_MS: i64 = 86_400_000;
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * 86_400_000;
 
 pub(super) const SHIPS_FROM: Field = Field("ships_from", Kind::Date);
-/// The checkbox with which staff say that a drop after a pre-order ships at once.
+/// The name of the checkbox with which staff confirm that the new sale's units are in stock and can ship
+/// immediately. It is shown if the product's last sale is a pre-order that has not begun to ship.
 pub(super) const IN_STOCK: &str = "in_stock";
 
 /// What goes into the sale.
@@ -65,9 +67,10 @@ pub(super) struct Plan {
     /// Whether the product ends up as a draft; `None` leaves an existing one as it is.
     pub(super) draft: Option<bool>,
     pub(super) sale_only: bool,
-    /// Whether the sale adds the units that an existing product's stock lacks.
+    /// Whether creating the sale also adds stock to an existing product that has too few units for it.
     pub(super) restocks: bool,
-    /// Whether the sale is a draft, because its product is public and must stay so.
+    /// Whether the sale itself is saved as a draft. That is needed if its product is already public, and
+    /// so must not become a draft.
     is_sale_draft: bool,
     ships_from: Option<String>,
     pickup_instructions: Option<String>,

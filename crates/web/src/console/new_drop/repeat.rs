@@ -1,5 +1,5 @@
-//! What a new drop takes from its product's earlier sales: the terms of the last one, and what staff must know
-//! about them.
+//! Prefills a new sale with the terms of its product's last sale, and renders what staff must know about
+//! the product's earlier sales.
 
 use std::collections::BTreeMap;
 
@@ -45,7 +45,8 @@ pub(super) fn copied(last: &SaleBody) -> BTreeMap<String, String> {
         waitlist,
         pickup_instructions,
         variants,
-        // These are converted to the form's own fields below, except the date on which entries open.
+        // These admission fields are converted to the form's own fields below. The date on which a draw
+        // opens for entries is not copied.
         opening: _,
         admit_per_second: _,
         limit_by: _,
@@ -139,7 +140,8 @@ pub(super) fn draft(product: &ProductBody) -> Option<&SaleBody> {
     product.sales.iter().flatten().find(|sale| sale.draft)
 }
 
-/// Renders the notice that the product has this draft, and so can have no other.
+/// Renders the notice that the product already has the unpublished sale `draft`, and so cannot have a
+/// second one.
 pub(super) fn draft_notice(v: &Visit, draft: &SaleBody) -> Markup {
     html! { p.waiting data-code="has_draft" { (text!(v, "drop-has-draft")) " " a href={ "/console/sales/" (draft.id) } { (draft.title) } } }
 }

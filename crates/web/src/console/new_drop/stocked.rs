@@ -74,8 +74,9 @@ fn row_option<'g>(grid: &'g Grid<'_>) -> Option<&'g String> {
 }
 
 /// Renders a grid with a units input for each variant that is not discontinued, prefilled with the
-/// submitted value or else its available stock. One without any is left empty, and so out of the sale. A last
-/// row and a last column take a new size and a new colour.
+/// submitted value or else its available stock. The input of a variant without stock is left empty,
+/// which keeps it out of the sale. An extra row and an extra column let staff add a new size and a new
+/// colour.
 pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
     let variants = offered(product);
     let grid = grid_of(product);

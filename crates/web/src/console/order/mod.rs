@@ -121,8 +121,8 @@ fn customer_box(
     html! {
         @if let Some(address) = address {
             div.customer {
-                // For a customer without an account, the name is just the recipient's, so it is not
-                // shown separately.
+                // A customer without an account has no name besides the recipient's in the address, so
+                // no name is shown separately.
                 @if let Some(customer) = customer.filter(|it| it.email.is_some()) { p { (customers::name(customer)) } }
                 @match address {
                     Some(address) if has_parcel(order) => (address_lines(v, address)),

@@ -112,7 +112,8 @@ fn button(
     )
 }
 
-/// Renders the button that records money. For an unpaid order, its form begins with what is due.
+/// Renders the button that records a bank transfer for an order. If the order is unpaid, the form is
+/// prefilled with the amount due.
 fn transfer_button(v: &Visit, order: &OrderBody) -> Markup {
     let Some(step) = transfers::step(v, order) else { return html! {} };
     let path = format!("orders/{}/{step}", order.id);

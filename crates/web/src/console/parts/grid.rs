@@ -31,7 +31,7 @@ impl<'o> Grid<'o> {
         grid
     }
 
-    /// Returns the position of the variant in this cell, if there is one.
+    /// Returns the list index of the variant in this cell of the grid, or `None` if the cell is empty.
     pub(in crate::console) fn variant_at(&self, row: usize, column: usize) -> Option<usize> {
         self.places.iter().position(|place| *place == (row, column))
     }

@@ -11,7 +11,7 @@ use crate::words::word;
 /// The title of a page, with at most one main action and a menu for the others.
 pub(in crate::console) struct Head<'t> {
     pub(in crate::console) title: &'t str,
-    /// The state of the page's object, below the title.
+    /// The markup below the title that shows the state of the page's subject, such as an order's status.
     pub(in crate::console) facts: Markup,
     pub(in crate::console) main: Markup,
     pub(in crate::console) menu: Markup,
@@ -42,7 +42,7 @@ impl<'t> Head<'t> {
     }
 }
 
-/// Renders a page that has no actions under its title.
+/// Renders a page with a title and a body, but no action buttons.
 pub(in crate::console) fn titled(title: &str, body: &Markup) -> Page {
     Page::private(title, html! { h1 { (title) } (body) })
 }
@@ -54,8 +54,8 @@ pub(in crate::console) fn menu(v: &Visit, items: &Markup) -> Markup {
     } }
 }
 
-/// Renders a button that opens `content` above the page, which does not move. `name` tells apart the
-/// dialogs of one page that have the same label.
+/// Renders a button that opens `content` in a popover dialog, without shifting the page's layout. `name`
+/// distinguishes dialogs on one page that have the same label.
 pub(in crate::console) fn dialog(v: &Visit, name: &str, label: &str, content: &Markup) -> Markup {
     let id = format!("dialog-{:x}", xxh3_64(format!("{name} {label}").as_bytes()));
     html! {

@@ -13,7 +13,7 @@ pub(in crate::console) struct Tab {
     /// The translation key of the tab's label.
     pub(in crate::console) name: &'static str,
     pub(in crate::console) path: String,
-    /// How many items it has, if that is known and not 0.
+    /// The number of items in the tab's view, if it is known and not 0.
     pub(in crate::console) count: Option<String>,
     pub(in crate::console) is_current: bool,
 }
@@ -34,8 +34,8 @@ pub(in crate::console) fn tabs(
     }
 }
 
-/// A table with these words as its headings. A column with an empty heading is left out. On a
-/// phone, each row becomes a card.
+/// Renders a table whose column headings are the translated `heads`. A column with an empty heading is
+/// left out. On a phone, each row becomes a card.
 pub(in crate::console) fn table<const N: usize>(
     v: &Visit,
     heads: [&str; N],
@@ -68,7 +68,8 @@ pub(in crate::console) fn or_dash(value: Option<impl maud::Render>) -> Markup {
     value.map_or_else(|| cell("–"), cell)
 }
 
-/// The link to the next page of a list. `kept` are further parameters, each after an `&`.
+/// Renders the link to the next page of a list, if there is one. `kept` holds further query parameters
+/// for the link, each formatted as `&name=value`.
 pub(in crate::console) fn more<T>(v: &Visit, list: &List<T>, kept: &str) -> Markup {
     html! {
         @if let Some(cursor) = &list.next_cursor {

@@ -1,4 +1,4 @@
-//! Links to objects that a list names only by id, under the names that people know them by.
+//! Looks up the titles of objects that a list gives only by id, and renders links with those titles.
 
 use std::collections::{BTreeMap, BTreeSet};
 

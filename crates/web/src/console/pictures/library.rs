@@ -14,7 +14,7 @@ use crate::page::Page;
 use crate::picture::small;
 use crate::visit::Visit;
 
-/// The name of the field in what the script sends.
+/// The name of the form field in which the browser's script uploads a picture.
 const UPLOADED: &str = "uploaded";
 
 /// Routes a request below `/console/pictures`.

@@ -37,9 +37,9 @@ pub(super) const ENCODING: &str = multipart::MEDIA;
 /// What a field of pictures holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Kind {
-    /// The `images` of a product, in order. Its text is their JSON.
+    /// The ordered `images` of a product. The form field's text value is that list as JSON.
     List,
-    /// The `logo` of the shop. Its text is an id.
+    /// The shop's `logo`. The form field's text value is the picture's id.
     Single,
 }
 
@@ -152,7 +152,7 @@ impl Kind {
         })
     }
 
-    /// Renders the pictures in a field's text, as thumbnails.
+    /// Renders thumbnails of the pictures encoded in `text`, the value of a picture field.
     pub(super) fn shown(self, text: &str) -> Markup {
         let pictures = self.parse(text);
         html! {

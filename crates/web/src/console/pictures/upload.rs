@@ -19,7 +19,8 @@ use crate::problem::Problem;
 use crate::sealed_form::Form;
 use crate::visit::Visit;
 
-/// As many pictures as a product can have, and room for the rest of the form.
+/// The size limit for all files of one form: enough for a product's maximum number of pictures, with
+/// room for the rest of the form.
 const FILES_BYTES_MAX: usize = (IMAGES_MAX + 1) * IMAGE_BYTES_MAX;
 /// How long the whole form may take to arrive over a slow connection.
 const READ_TIME: Duration = Duration::from_mins(3);

@@ -68,9 +68,9 @@ const PAGES: &[Field] = &[
     Field("withdrawal", Flag),
 ];
 
-/// The shipping rules, which have inputs of their own.
+/// The form field for the shipping rules, which is rendered by its own code as a table of inputs.
 const SHIPPING: Field = Field("shipping", Given);
-/// The shop's languages, which have inputs of their own.
+/// The form field for the shop's languages, which is rendered by its own code as a group of inputs.
 const LANGUAGES: Field = Field("languages", Given);
 
 /// The pages of the shop's profile: the translation key of each tab's label, and its path.
@@ -151,7 +151,8 @@ async fn submit(v: &Visit, part: &str) -> Result<Page, PageError> {
     // matters more.
     let line = audience::of_shop(v, |_| true).await.unwrap_or_default();
     match error {
-        // The form keeps what staff have changed, and takes all other fields from the new version.
+        // Somebody else saved the profile meanwhile. Show the form again with this user's edits, and
+        // with the newly saved values in all other fields.
         PageError::Refused(mut problem) if problem.code == Code::VersionMismatch => {
             let label = |name: &&str| {
                 if *name == SHIPPING.0 { text!(v, "console-shop-shipping") } else { word(v, name) }

@@ -99,7 +99,8 @@ async fn order(v: &Visit) -> Result<String, PageError> {
     }
 }
 
-/// Refills the cart if it became this order, and that has ended unpaid. Returns whether it did.
+/// Puts an order's items back into the cart, if the order was placed from the cart and has ended unpaid.
+/// Returns whether it refilled the cart.
 pub(in crate::store) async fn follow(v: &Visit, order: &OrderBody) -> bool {
     if order.status == OrderStatus::PaymentPending
         || v.cookies.lock().checkout.as_ref() != Some(&order.id)

@@ -13,7 +13,8 @@ use crate::visit::{Visit, quantity_field_of};
 /// The hidden field with the items and quantities that the cart page showed.
 pub(super) const SHOWN: &str = "shown";
 
-/// An item as the page showed it, and with the quantity that was typed.
+/// A cart item in a submitted form, with the quantity that the page showed and the one that the buyer
+/// typed.
 pub(super) struct Line<'v> {
     pub(super) target: &'v str,
     pub(super) shown: u32,

@@ -120,8 +120,8 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { status, ..HtmlPage::new(text!(v, "common-wishlist"), body) }))
 }
 
-/// Returns how many units the cart has of a sale, in all its variants together. `sales` has the
-/// sale of each item.
+/// Returns how many units of `sale` are in the cart, summed over all its variants. `sales` holds the
+/// sale of each of the `items`, in the same order.
 fn units_in(sale: &SaleBody, items: &[WishBody], sales: &[Option<Arc<SaleBody>>]) -> u32 {
     let is_same = |other: &SaleBody| {
         other.id == sale.id || (sale.parent_id.is_some() && other.parent_id == sale.parent_id)

@@ -171,7 +171,8 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         // On a reservation's page, ask for the name only if it is required first. Otherwise this form
         // would look like the step that completes the order.
         @if is_name_first || (lacks_name && !order.reservation) { (name::request(v, order, is_name_first)) }
-        // What the buyer has to do, or to check before ordering, comes first.
+        // Show the address section first if the buyer has to enter or correct the address, or should
+        // check it before ordering.
         @let is_address_first = order.address_required || refusal.is_some() || (is_held && order.reservation);
         @if is_address_first { (address) }
         (summary::table(v, order))

@@ -46,8 +46,8 @@ pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Returns whether there is nothing to pay, and no address that is still missing can add a shipping
-/// fee.
+/// Returns whether the order is free: its total is 0, and entering a missing address cannot add a
+/// shipping fee.
 pub(super) fn is_free(v: &Visit, order: &OrderBody) -> bool {
     order.total.amount == 0 && (!order.address_required || v.shop.details.shipping.is_empty())
 }

@@ -152,7 +152,8 @@ pub(in crate::store) fn why_canceled(v: &Visit, order: &OrderBody) -> Option<Str
     })
 }
 
-/// Returns whether an order has ended without any money while a transfer may be on its way.
+/// Returns whether an order has ended without any payment received, although the buyer may have sent a
+/// bank transfer that has yet to arrive.
 const fn may_have_transferred(order: &OrderBody) -> bool {
     order.reason.is_some()
         && order.transfer_possible

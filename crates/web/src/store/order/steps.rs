@@ -56,8 +56,8 @@ impl Step {
 
     fn is_offered(self, order: &OrderBody) -> bool {
         order.allows(&match self {
-            // The API lets a client cancel an order that is being packed, but the storefront only
-            // requests it.
+            // For an order that is being packed, the storefront only asks staff to cancel it, although
+            // the API would let a client cancel it directly.
             Self::Cancel if order.packed_at.is_some() => OrderAction::RequestCancellation,
             Self::Cancel => OrderAction::Cancel,
             Self::Receive => OrderAction::Confirm,

@@ -126,9 +126,9 @@ async fn statement<'v>(
     })
 }
 
-/// Renders the units that the buyer has already withdrawn or is returning, if more of the same item
-/// could be withdrawn. A new withdrawal includes those units instead of adding to them. `all` has the
-/// remaining units of each line.
+/// Renders how many units the buyer has already withdrawn from or is returning, if some line has further
+/// units that could be withdrawn. The notice explains that a new withdrawal's quantities include those
+/// units. `all` has the remaining units of each line.
 fn stated_so_far(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
     let stated = |it: &LineBody| it.withdrawn_quantity.unwrap_or(0).max(it.returning_quantity);
     let has_more = order.lines.iter().zip(all).any(|(line, all)| (1..*all).contains(&stated(line)));
@@ -156,7 +156,8 @@ pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageEr
         ))
         .await
     };
-    // The order's page shows the statement, also if this form has been sent before.
+    // Redirect to the withdrawals on the order's page. They include this one, even if the form was
+    // already submitted earlier.
     let shown = Page::Redirect(format!("{}#withdrawals", url::order(id)));
     match sent.await {
         Ok(_) => Ok(shown),

@@ -1,4 +1,5 @@
-//! Withdrawal for a buyer who cannot log in: first their e-mail address, then the statement with the mailed code.
+//! Withdrawal from an order for a buyer who cannot log in. They enter their e-mail address, and then
+//! submit the withdrawal with the code that is mailed to it.
 
 use firstcome_api_types::auth::EmailRequest;
 use firstcome_api_types::code::Code;

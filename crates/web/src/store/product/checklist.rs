@@ -37,9 +37,9 @@ pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// Renders the buyer's checklist for an upcoming sale, and the calendar link. On the cached page
-/// `buyer` is `None`: the first link leads to the personal page, and the script copies the steps
-/// from there.
+/// Renders the buyer's checklist for an upcoming sale, and the calendar link. `buyer` is `None` on the
+/// cached page that all visitors share. There the login link leads to the buyer's personal page, from
+/// which the script also copies the checklist.
 pub(super) fn section(
     v: &Visit,
     product: &ProductBody,

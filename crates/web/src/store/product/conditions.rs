@@ -11,7 +11,8 @@ use crate::store::{shipping, terms};
 use crate::url;
 use crate::visit::Visit;
 
-/// More countries than this are only counted. The table of fees names them all.
+/// If the shop ships to more countries than this, the conditions show their number instead of their
+/// names. The table of shipping fees still names them all.
 const COUNTRIES_MAX: usize = 8;
 
 /// Renders an offer's conditions, such as the time to pay and the shipping countries. On the cached

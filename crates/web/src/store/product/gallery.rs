@@ -11,8 +11,8 @@ use super::offer::Offer;
 use crate::picture;
 use crate::visit::Visit;
 
-/// Renders the pictures of the item in a waiting room. `line` is the id of the sale, or of one of
-/// its variants.
+/// Renders the product's pictures for a waiting room. `line` is the id of the sale or variant's sale
+/// that the buyer is queuing for.
 pub(in crate::store) fn of_line(
     v: &Visit,
     product: &ProductBody,

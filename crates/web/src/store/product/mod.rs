@@ -34,7 +34,7 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{markdown, url};
 
-/// The states of a sale that still has units for buyers, the most pressing first.
+/// The states in which a sale still has units for buyers, in order of priority.
 const CURRENT: [SaleState; 3] = [SaleState::Open, SaleState::Paused, SaleState::Scheduled];
 
 /// Returns the sales that are open, paused or scheduled.
@@ -98,8 +98,8 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
         (is_last_resort, !successor::is_public(sale), rank(sale), awaited)
     });
     let is_for_sale = product.status == Availability::Available && !product.sale_only;
-    // If the product's best sale is sold out and the product has its own waitlist, show the product's
-    // page with that waitlist instead.
+    // If the product has its own waitlist and no current sale, show the product's page with that
+    // waitlist instead of a sold-out sale's page.
     let has_waitlist = product.waitlist && !product.sale_only;
     let first = sales.first().filter(|sale| rank(sale).is_some() || !has_waitlist);
     if let Some(sale) = first.filter(|_| !is_for_sale) {

@@ -40,7 +40,8 @@ pub(in crate::store) struct Offer<'a> {
     queued: Vec<String>,
     own_price: &'a MoneyBody,
     chosen: Option<usize>,
-    /// The option that buyers choose first, if that is not the first by name.
+    /// The name of the option, such as the colour, that buyers choose first because the pictures depend
+    /// on it. If `None`, they start with the first option by name.
     lead: Option<&'a str>,
     /// If the buyer has chosen a colour but no size, the index of that colour's first variant.
     colour: Option<usize>,
@@ -49,7 +50,7 @@ pub(in crate::store) struct Offer<'a> {
 /// One variant of an offer, such as a size or a colour.
 #[derive(Clone)]
 pub(super) struct Variant<'a> {
-    /// The id that an order names.
+    /// The id to use when ordering this variant.
     pub(super) id: &'a str,
     /// The index among all variants, including those that are no longer offered.
     pub(super) position: usize,
@@ -257,8 +258,8 @@ impl<'a> Offer<'a> {
         self.queued.iter().any(|it| it == id)
     }
 
-    /// Checks whether nothing can be ordered directly: the offer is sold out, or each variant is
-    /// either gone or has a queue.
+    /// Checks whether nothing can be ordered directly: the offer is sold out, or each variant either has
+    /// no units left or has them reserved for its waitlist.
     pub(super) fn must_wait(&self) -> bool {
         let is_taken = |it: &Variant<'_>| it.is_gone || self.is_queued(it.id);
         let are_taken = !self.queued.is_empty() && self.variants.iter().all(is_taken);

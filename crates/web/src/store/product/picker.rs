@@ -1,4 +1,5 @@
-//! The choice of a variant. With several options, one of them, such as the colour, is a choice of its own.
+//! The variant picker. If variants have several options, buyers choose one of them, such as the colour,
+//! in a separate step.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
@@ -35,7 +36,7 @@ pub(super) fn picker<'a>(
             @for it in variants { (size(v, product, offer, it, (country, &joined(options(it).map(|it| it.1))))) }
         }
     };
-    // The script shows this instead of sending a form without a size.
+    // A hidden error message. The script shows it, and does not submit the form, if no size is selected.
     let reminder = html! { small.error #size-wanted role="alert" hidden { (text!(v, "error-variant-required")) } };
     if !offer.has_colours() {
         return html! { fieldset #sizes.sizes { (sizes(&offer.variants.iter().collect::<Vec<_>>(), 0)) (reminder) } };

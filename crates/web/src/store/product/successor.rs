@@ -54,7 +54,8 @@ pub(in crate::store) async fn best_sale(
     }))
 }
 
-/// Returns the sale that follows one that is over or sold out.
+/// Returns the product's next public sale after `sale`, if `sale` is over or sold out. Returns `None` if
+/// `sale` is still current or has no successor.
 pub(in crate::store) async fn of(
     v: &Visit,
     sale: &SaleBody,
@@ -103,7 +104,8 @@ pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> 
     // After a POST, the refused form is shown again for the same sale, not for its successor.
     let next = if v.method() == Method::POST { None } else { of(v, sale, &product).await? };
     let Some(next) = next else { return sale_page(v, sale, &product, None).await };
-    // A variant has another id in every sale, so the choice is passed on as the id of its product.
+    // A variant's sale id differs from sale to sale, so pass the buyer's choice to the next sale as the
+    // variant's product id.
     let chosen = chosen(v);
     let variant = sale.variants.iter().find(|it| Some(&it.sale_id) == chosen.as_ref());
     let choice = variant.map(|it| it.product_id.as_str()).or(chosen.as_deref());
@@ -122,7 +124,8 @@ pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> 
     Ok(Page::Html(HtmlPage { body: html! { p.successor { (note) } (page.body) }, ..page }))
 }
 
-/// Adds links to the public ones among `others`, the product's other sales, to the page of one of its sales.
+/// Adds links to the product's other sales (`others`) at the top of a sale's page. Only public sales are
+/// linked.
 pub(super) fn with_others<'s>(
     v: &Visit,
     page: Page,

@@ -1,4 +1,4 @@
-//! A buyer's entry with its sale, and its receipt.
+//! Loads a buyer's waitlist entry with its sale, and builds the receipt of a draw entry.
 
 use std::sync::Arc;
 
@@ -96,7 +96,8 @@ pub(super) async fn own_in(
     for status in ["waiting", "ended"] {
         let entries = op::list_waitlist_entries().query("limit", 100).query("status", status);
         let entries = v.read_own(entries).await?;
-        // Prefer an entry that was not given up for another size.
+        // Prefer an entry that the buyer has not left, because switching to another size leaves the old
+        // entry.
         let own = entries
             .data
             .iter()

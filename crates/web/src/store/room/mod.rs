@@ -31,8 +31,8 @@ use crate::{assets, form, url};
 
 /// Without script, the page of an entry that waits is loaded again, at most this often.
 const REFRESH_SECONDS: u32 = 30;
-/// How long before the opening size changes stop. A change leaves one draw and enters another, and
-/// must not straddle the opening.
+/// How long before a sale's opening draw entrants can no longer change their size. A change leaves one
+/// variant's draw and enters another's, and the opening must not fall between those two steps.
 const CHANGE_UNTIL_MS: i64 = 10_000;
 
 /// Shows the waiting room page for a waitlist entry, or redirects to the entry that replaced it.

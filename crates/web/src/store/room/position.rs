@@ -1,4 +1,5 @@
-//! The numbers of the waiting room. `room.js` keeps them up to date by the same rules.
+//! The figures in the waiting room, such as the buyer's position and the units left. `room.js` updates
+//! them in the browser with the same logic.
 
 use std::cmp::Ordering;
 
@@ -42,7 +43,7 @@ pub(super) fn in_line(
 ) -> Markup {
     let body = &entry.body;
     let has_draw = entry.sale.opening.is_draw();
-    // Without a draw, an inexact position is only a lower bound, so it is not used.
+    // Without a draw, a position that is not `position_exact` is only a lower bound, so ignore it.
     let position = body.position.filter(|_| body.position_exact || has_draw);
     let ahead = position.unwrap_or_else(|| line.waiting.saturating_sub(1));
     let place = body.draw.as_ref().and_then(|draw| draw.place);

@@ -17,7 +17,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let is_waiting = entry.status == WaitlistEntryStatus::Waiting;
     let title =
         if is_waiting { text!(v, "room-in-line") } else { text!(v, "waitlist-item-withdrawn") };
-    // A draft's draw is public only if it has taken place.
+    // While the product is a draft, buyers can see the sale's draw only if it has already taken place.
     let is_drawn = entry.draw.as_ref().is_some_and(|draw| draw.place.is_some());
     let body = html! {
         section #room.notice {

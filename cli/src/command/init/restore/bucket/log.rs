@@ -138,7 +138,8 @@ impl BucketSource<'_> {
     }
 }
 
-/// Links each entry of the directory `from` into `to`, unless that has one of the same name.
+/// Creates a symbolic link in `to` for each entry of the directory `from`, skipping names that already
+/// exist in `to`.
 fn link_folders(from: &Path, to: &Path) -> io::Result<()> {
     for entry in fs::read_dir(from.canonicalize()?)? {
         let entry = entry?;

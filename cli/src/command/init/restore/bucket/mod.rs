@@ -55,7 +55,7 @@ pub(super) struct BucketArgs {
 }
 
 impl BucketArgs {
-    /// Fails if one of these flags was given.
+    /// Fails if any of the flags that apply only to a bucket was given.
     pub(super) fn require_none(&self) -> Result<(), ExitError> {
         let why =
             "--key-id, --secret-file, --region and --cluster need the URL of a bucket in --from";
@@ -161,9 +161,9 @@ impl<'a> BucketSource<'a> {
         self.restore_history(files, &backups, current, staging).await
     }
 
-    /// Restores from the newest intact one of the sorted `backups` from which the restore's target can
-    /// be reached. Considers only backups of the incarnation `current`, unless the operator accepts
-    /// losing changes.
+    /// Restores from the newest intact backup from which the restore point can be reached. `backups`
+    /// must be sorted. Each restore or recovery starts a new incarnation of the cluster, and only
+    /// backups of the incarnation `current` are considered, unless the operator accepts losing changes.
     async fn restore_history(
         &self,
         files: ShopFiles<'_>,
@@ -227,7 +227,7 @@ impl<'a> BucketSource<'a> {
         )))
     }
 
-    /// Returns whether a backup was taken at the target or before it.
+    /// Returns whether a backup was taken at or before the time or revision to restore to.
     async fn leads_to_target(&self, backup: &Candidate, dir: &Path) -> anyhow::Result<bool> {
         let target = self.replay.target();
         if backup.revision.is_none_or(|revision| target.is_before(revision, None)) {
@@ -242,8 +242,8 @@ impl<'a> BucketSource<'a> {
         Ok(!target.is_before(0, Some(Millis::new(source.head.log_time_ms))))
     }
 
-    /// Fails if one of the `candidates` could not be read, and has changes that `data` lacks. The data
-    /// was restored from the backup `used`.
+    /// Fails if one of the `candidates` is an unreadable backup with changes that the restored `data`
+    /// lacks. `used` is the backup that `data` came from.
     fn require_no_better_backup(
         &self,
         used: &Candidate,
@@ -356,7 +356,8 @@ fn advice_on(error: &BucketError) -> (Exit, &'static str) {
     }
 }
 
-/// Turns the error about a damaged backup into a warning.
+/// Prints a warning and returns `None` if `opened` is the error for a damaged backup. Passes any other
+/// result through.
 fn skip_if_damaged(name: &str, opened: anyhow::Result<Source>) -> anyhow::Result<Option<Source>> {
     match opened {
         Err(error) if Exit::of(&error) == Exit::Corrupt => {

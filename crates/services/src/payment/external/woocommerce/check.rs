@@ -123,7 +123,8 @@ impl WooCommerce {
         sale: &SampleSale,
         report: &mut CheckoutReport,
     ) -> Result<(), CallError> {
-        // An order is accepted in any currency, and then charged in the shop's own.
+        // Compare the currencies, because WooCommerce accepts an order in any currency, but then charges
+        // it in the shop's own.
         let currency: Value =
             self.client.get(permit, "/settings/general/woocommerce_currency", &[]).await?;
         if currency["value"] != sale.cart.currency.as_str() {

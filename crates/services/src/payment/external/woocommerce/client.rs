@@ -22,9 +22,9 @@ use crate::payment::limiter::Permit;
 
 pub(super) const REDIRECTED: &str = "redirected";
 pub(super) const READ_ONLY: &str = "key_read_only";
-/// Something in front of the API, such as a firewall, has refused a write.
+/// The error code for a write that was refused by something in front of the API, such as a firewall.
 pub(super) const BLOCKED: &str = "request_blocked";
-/// PHP has failed during a write.
+/// The error code for a write during which WooCommerce's PHP code failed with status 500.
 pub(super) const CRASHED: &str = "server_error_500";
 pub(super) const UNREADABLE: CallError =
     CallError { code: "reply_unreadable", kind: Failure::Unknown };
@@ -167,8 +167,8 @@ impl Client {
         let notes = &self.http.notes;
         let is_api = json_in(&reply.body).is_some_and(|it| it["code"].is_string());
         let (code, kind) = match reply.status.as_u16() {
-            // A firewall may block only requests that contain one particular buyer's address, so this
-            // failure does not stop other calls at once.
+            // A firewall may block only the requests that contain one particular buyer's address. So
+            // this does not count as a misconfiguration, which would stop all other calls at once.
             403 | 405 | 406 if !is_api => (BLOCKED, Failure::NotSent),
             401 | 403 => (READ_ONLY, Failure::Misconfigured),
             500 => return Err(CallError { code: CRASHED, kind: Failure::Unknown }),

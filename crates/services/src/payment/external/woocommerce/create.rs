@@ -78,8 +78,8 @@ impl WooCommerce {
             body["shipping"] = self.address(permit, address).await;
             body["billing"] = body["shipping"].clone();
         }
-        // Our fee includes tax, and WooCommerce adds tax to what it is sent. So the fee is sent net
-        // of the rate that WooCommerce will apply, and the buyer pays our gross fee.
+        // Our shipping fee includes tax, but WooCommerce adds tax to the amounts that it receives. So
+        // send the fee without the tax that WooCommerce will add, and the buyer pays exactly our fee.
         if cart.shipping.amount > 0 {
             let total =
                 net(cart.currency, cart.shipping.amount, self.shipping_rate(permit, cart).await);

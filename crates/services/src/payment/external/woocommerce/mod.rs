@@ -86,9 +86,9 @@ impl WooCommerce {
         })
     }
 
-    /// Carries out a request on the link's order as it was `found`, and returns the resulting order. `Open`
-    /// reuses an existing order. `Close` leaves an order alone that is paid or may stay open, `Flag` a
-    /// closed one, and `Release` one that is not on hold.
+    /// Carries out a request on a payment link's WooCommerce order, which is `found` if it exists, and
+    /// returns the resulting order. `Open` reuses an existing order. `Close` skips an order that is paid
+    /// or may stay open, `Flag` skips a closed order, and `Release` skips an order that is not on hold.
     async fn change(
         &self,
         request: &LinkRequest<'_>,
@@ -97,8 +97,9 @@ impl WooCommerce {
         let permit = request.permit;
         Ok(Some(match (found, request.call) {
             (Some(found), LinkCall::Close) => self.close(request, found).await?,
-            // The buyer has paid, but we have sold no units for that money. The order must not ship
-            // until staff refund it or decide otherwise.
+            // The buyer has paid in WooCommerce, but this shop has not sold them any units for that
+            // payment. Put the order on hold, so that it does not ship until staff refund it or decide
+            // otherwise.
             (Some(found), LinkCall::Flag) if found.state(false) != LinkState::Closed => {
                 self.flag(permit, &found).await?
             }
@@ -113,9 +114,9 @@ impl WooCommerce {
         }))
     }
 
-    /// Turns a failed write into a refusal of this one order, if the order's own data may have caused
-    /// it. WooCommerce has just answered a read, so it is not down, and the calls for other buyers must
-    /// go on.
+    /// Turns a failed write into a refusal that affects only this order, if the order's own data may
+    /// have caused the failure. WooCommerce has just answered a read, so it is not down, and the calls
+    /// for other buyers must continue.
     fn about_one_order(&self, permit: &Permit<'_>, error: CallError) -> CallError {
         if ![BLOCKED, CRASHED].contains(&error.code) {
             return error;
@@ -185,10 +186,12 @@ impl WooCommerce {
     }
 
     /// Cancels a `WooCommerce` order, unless it is paid or may stay open for its buyer's payment, and
-    /// returns the resulting order. If the buyer paid just before this or an interrupted earlier
-    /// cancellation, restores the paid status, because `WooCommerce` cancels without a refund. A
-    /// bank transfer chosen at that moment puts the order back on hold, if it may stay open for
-    /// one.
+    /// returns the resulting order.
+    ///
+    /// `WooCommerce` cancels without a refund. So if the buyer paid just before this cancellation, or
+    /// before an earlier one that was interrupted, the paid status is restored. If they chose a bank
+    /// transfer at that moment, the order goes back on hold, provided that it may stay open for a
+    /// transfer.
     async fn close(
         &self,
         request: &LinkRequest<'_>,

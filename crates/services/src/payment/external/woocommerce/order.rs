@@ -1,4 +1,4 @@
-//! An order as WooCommerce reports it, and its state in our terms.
+//! An order as WooCommerce reports it, and how its status maps to the state of a payment link.
 
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::link::{LinkAttempt, LinkState, PaymentLink};
@@ -7,7 +7,7 @@ use firstcome_input::price;
 use serde::Deserialize;
 use serde_json::Value;
 
-/// How `created_via` begins for our orders.
+/// The prefix of the `created_via` field in the WooCommerce orders that this shop creates.
 pub(super) const ORIGIN: &str = "firstcome:";
 /// The custom field that keeps the status which an order had when we put it on hold.
 pub(super) const STATUS_BEFORE_FLAG: &str = "firstcome_status_before_hold";
@@ -37,10 +37,12 @@ pub(super) struct WooOrder {
 }
 
 impl WooOrder {
-    /// Drops the payment date if it comes from a failed capture of our `order`'s authorised payment.
-    /// WooCommerce sets that date when staff choose `processing`. The gateway captures only then, and
-    /// sets the order to `failed` if it cannot. The date then stays, also when the buyer's next attempt
-    /// puts the order on hold.
+    /// Removes the payment date if it was left by a failed capture of the authorised payment for our
+    /// `order`.
+    ///
+    /// WooCommerce sets that date when staff choose the status `processing`. Only then does its payment
+    /// gateway try to capture the money, and it sets the order to `failed` if it cannot. The date
+    /// remains, even if the buyer's next attempt puts the order on hold.
     pub(super) fn without_failed_capture(mut self, order: &Order, link: &PaymentLink) -> Self {
         let is_unpaid_there = match self.status.as_str() {
             "failed" | "pending" => true,

@@ -66,10 +66,11 @@ pub(in crate::payment) async fn run(
     }
 }
 
-/// Compares the `WooCommerce` orders modified after `since` (milliseconds since 1970) with our
-/// records. Records or looks up those that differ, and cancels or holds duplicates. Returns the
-/// `since` for the next poll, which stays early enough to see the differing orders again, for about
-/// `LOOK_BACK_MS` after their change.
+/// Compares the `WooCommerce` orders modified after `since` (milliseconds since 1970) with our records.
+/// Records or looks up those that differ, and cancels or holds duplicates.
+///
+/// Returns the `since` for the next poll. That time is early enough to include the differing orders
+/// again, for about `LOOK_BACK_MS` after they changed.
 async fn poll_changes(
     node: &Node,
     shop: &WooCommerce,
@@ -85,8 +86,8 @@ async fn poll_changes(
     for page in 1_u32.. {
         let per_page = PAGE_ORDERS.to_string();
         let page = page.to_string();
-        // Sorting by id keeps an order that changes during paging from pushing another onto a page that was
-        // read already.
+        // Sort by id, so that an order which changes during paging does not push another order onto a
+        // page that was already read.
         let query = [
             ("modified_after", after),
             ("dates_are_gmt", "true"),
@@ -121,8 +122,8 @@ async fn poll_changes(
             break;
         }
     }
-    // The shop's clock may be ahead of ours or behind it, so continue from the earliest time, less
-    // an overlap.
+    // WooCommerce's clock may be ahead of ours or behind it, so start the next poll at the earliest of
+    // these times, minus an overlap.
     Ok(since.max(newest.min(began).min(first_open) - OVERLAP_MS))
 }
 
@@ -144,10 +145,10 @@ enum Comparison {
     Same,
     /// One of our own calls about this WooCommerce order is still in progress.
     Pending,
-    /// A request that timed out created this WooCommerce order after all, but its payment link uses
-    /// another order. No units are held for the duplicate.
+    /// This WooCommerce order is a duplicate. A request that timed out created it after all, but the
+    /// payment link uses another order, and no units are held for this one.
     Duplicate,
-    /// This command brings our records up to date.
+    /// The WooCommerce order differs from our records. Holds the action that updates them.
     Differs(Box<Action>),
 }
 
