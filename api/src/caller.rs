@@ -87,7 +87,7 @@ mod tests {
     const ROLES: [Role; 4] = [Role::Customer, Role::Support, Role::Operator, Role::Admin];
 
     #[test]
-    fn permission_matrix_matches_document() {
+    fn the_permissions_of_each_role_match_the_table_in_the_docs() {
         let roles = ROLES.map(Role::as_str).join(" | ");
         let (_, table) = include_str!("../../docs/reference/permissions.md")
             .split_once(&format!("| permission | {roles} |\n"))

@@ -137,7 +137,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_password_file_is_read_both_trimmed_and_verbatim_as_the_first_release_read_it() {
+    fn a_password_file_yields_the_trimmed_password_and_an_untrimmed_one_for_compatibility() {
         for (file, password, verbatim) in [
             (&b" a b \r\n"[..], " a b ", None),
             (b"ab\r", "ab", Some("ab\r")),

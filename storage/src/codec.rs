@@ -266,7 +266,7 @@ mod tests {
     }
 
     #[test]
-    fn decode_limits_and_trailing_bytes_rejected() {
+    fn decoding_rejects_truncated_input_trailing_bytes_and_an_unknown_version() {
         let bytes = encode(&(7u64, String::from("seven")));
         let refused = |bytes: &[u8]| decode::<(u64, String)>(bytes).is_err();
         assert!(!refused(&bytes));
@@ -298,7 +298,7 @@ mod tests {
     }
 
     #[test]
-    fn a_forged_length_allocates_nothing() {
+    fn decoding_a_huge_length_prefix_returns_an_error_instead_of_allocating() {
         // Varint 253 announces eight bytes of length: 2^63 elements.
         let bytes = [1, 253, 0, 0, 0, 0, 0, 0, 0, 0x80, 1, 2, 3];
         assert!(decode::<Vec<u8>>(&bytes).is_err());

@@ -16,7 +16,7 @@ const UNAVAILABLE: i32 = 69;
 static MACHINE: RwLock<()> = RwLock::new(());
 
 #[test]
-fn buyers_and_staff_get_through_a_sale_whose_leader_dies() {
+fn buyers_and_staff_complete_a_sale_although_the_leader_dies() {
     run("main");
 }
 
@@ -26,12 +26,12 @@ fn a_pre_order_waits_60_days_and_is_shipped_and_refunded_in_part() {
 }
 
 #[test]
-fn a_buyer_enters_a_draw_gets_their_turn_and_checks_it() {
+fn a_buyer_enters_a_draw_is_offered_a_purchase_and_verifies_the_draw() {
     run("draw");
 }
 
 #[test]
-fn waiting_rooms_witness_a_beacon_draw_and_the_check_page_lists_interventions() {
+fn the_draw_check_page_compares_the_entry_list_seen_earlier_and_shows_staff_interventions() {
     let _alone = MACHINE.write().unwrap_or_else(PoisonError::into_inner);
     let beacon = Beacon::new();
     run_with("outcome", &beacon.arguments(&[beacon.relay(Relay::Honest)]));
@@ -43,7 +43,7 @@ fn a_new_buyer_pays_in_few_steps_in_a_shop_with_realistic_images_and_long_names(
 }
 
 #[test]
-fn buying_works_after_back_and_without_storage_and_blocked_cookies_are_explained() {
+fn buying_works_after_the_back_button_or_with_storage_blocked_and_blocked_cookies_are_explained() {
     run("detours");
 }
 
@@ -68,7 +68,7 @@ fn staff_settle_and_ship_500_orders_in_ten_actions_and_remove_a_hoarder_in_five(
 }
 
 #[test]
-fn a_batch_of_five_thousand_orders_shows_its_progress_and_outlives_its_leader() {
+fn a_batch_of_five_thousand_orders_shows_its_progress_and_finishes_after_the_leader_is_killed() {
     run("large-batch");
 }
 
@@ -98,7 +98,7 @@ fn pages_and_mails_of_earlier_orders_stay_correct_through_three_weeks_of_changes
 }
 
 #[test]
-fn the_typescript_client_runs_the_manuals_front_end_while_the_leader_dies() {
+fn the_manuals_front_end_example_works_with_the_typescript_client_while_the_leader_dies() {
     run("front-end");
 }
 

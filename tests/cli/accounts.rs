@@ -314,7 +314,7 @@ fn accounts_are_managed_from_the_command_line() {
 }
 
 #[test]
-fn commands_at_the_same_time_refresh_one_session() {
+fn concurrent_commands_that_must_refresh_the_same_session_all_succeed() {
     let here = tempfile::tempdir().expect("a directory");
     let (_node, address) = development_node(here.path());
     let ann = Terminal::new(here.path(), &address);

@@ -16,7 +16,7 @@ fn buyer(number: u32) -> String {
 }
 
 #[test]
-fn a_draw_is_set_up_entered_and_followed() {
+fn cli_commands_create_a_draw_enter_a_buyer_and_show_the_result() {
     let shop = Shop::start();
     let create = format!("{} --opens-at +1h", create(&shop));
     for wrong in
@@ -63,7 +63,7 @@ fn a_draw_is_set_up_entered_and_followed() {
 }
 
 #[test]
-fn a_presale_takes_the_codes_that_were_printed() {
+fn a_presale_requires_an_access_code_and_accepts_those_that_the_cli_generated() {
     let shop = Shop::start();
     let settings = shop.json("settings set limit_by=account,Mailbox");
     assert_eq!(settings["limit_by"], json!(["account", "mailbox"]));

@@ -77,7 +77,7 @@ fn streams_outlast_an_election_and_end_when_the_majority_is_lost() {
 }
 
 #[test]
-fn a_drained_node_sends_its_watchers_to_the_others() {
+fn draining_a_node_closes_its_event_streams_but_not_those_of_other_nodes() {
     let cluster = Cluster::start(&[]);
     let sale = cluster.sale(10, LONG_AGO);
     cluster.hashes();

@@ -74,7 +74,7 @@ fn a_restored_cluster_backs_up_at_once_although_the_old_backups_are_fresh() {
 }
 
 #[test]
-fn a_new_shop_does_not_delete_the_backups_of_the_lost_shop_before_it() {
+fn a_new_cluster_does_not_prune_a_previous_clusters_backups_in_the_same_directory() {
     let here = tempfile::tempdir().expect("a directory");
     let flags = ["--set=backup.dir=saved", "--set=backup.every=1s", "--set=backup.keep=1"];
     let start = || serving(firstcome(here.path(), &[SERVE, &flags].concat()));
@@ -119,7 +119,7 @@ fn a_backup_is_overdue_from_when_it_was_due_until_it_is_made() {
 
 /// Story: an upload hung for a quarter of an hour, while the alarm told the operator to start a follower.
 #[test]
-fn a_bucket_that_never_responds_is_named_by_the_alarm() {
+fn the_backup_alarm_names_the_bucket_when_the_bucket_never_responds() {
     let here = tempfile::tempdir().expect("a directory");
     let silent = std::net::TcpListener::bind("127.0.0.1:0").expect("a port");
     let bucket = format!("http://{}/shop", silent.local_addr().expect("an address"));

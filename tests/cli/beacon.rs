@@ -199,7 +199,7 @@ fn a_round_comes_over_https_only_from_a_relay_whose_certificate_is_trusted() {
 }
 
 #[test]
-fn a_node_refuses_a_beacon_that_it_could_not_use() {
+fn invalid_randomness_beacon_settings_exit_with_78_and_an_explanation() {
     let here = tempfile::tempdir().unwrap();
     for (setting, said) in [
         ("beacon.relays=relay.example", "relay 1 is invalid"),

@@ -30,7 +30,7 @@ fn bench_runs_a_draw_and_verifies_it() {
 
 /// The product is shipped, so an order without the buyer's own saved address would be refused.
 #[test]
-fn each_real_buyer_orders_and_pays_once_beside_readers_of_the_sale_page() {
+fn bench_with_real_buyers_orders_and_pays_once_per_buyer_while_readers_load_the_sale_page() {
     let report = report(
         "--real-buyers 12 --pay --warmup 0 --seconds 60 --readers 1 --read-path /sales/{sale}",
     );
@@ -42,7 +42,7 @@ fn each_real_buyer_orders_and_pays_once_beside_readers_of_the_sale_page() {
 }
 
 #[test]
-fn only_seconds_with_load_are_reported() {
+fn the_bench_report_covers_only_the_seconds_in_which_load_was_sent() {
     let report = report("--warmup 1 --seconds 1 --rate 20");
     let seconds = report["purchases"]["first_seconds"].as_array().map(Vec::len);
     assert_eq!((seconds, &report["purchases"]["seconds"]), (Some(2), &json!(1.0)), "{report}");
@@ -76,7 +76,7 @@ fn every_buyer_at_a_sale_opening_gets_a_correct_response_although_the_leader_die
 }
 
 #[test]
-fn an_opening_may_have_more_variants_than_an_admin_can_create_at_once() {
+fn the_sale_opening_benchmark_succeeds_with_25_variants() {
     let output = opening("--buyers 4 --units 25 --variants 25 --nodes 1");
     assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
 }

@@ -112,7 +112,7 @@ fn product_pictures_keep_their_order_and_can_be_reused_by_id() {
 }
 
 #[test]
-fn the_profile_takes_files_and_keeps_each_version_of_the_terms() {
+fn shop_set_reads_the_logo_and_terms_from_files_and_keeps_every_version_of_the_terms() {
     let shop = with_pictures();
     shop.write("terms.md", "\u{feff}# Terms\r\n\r\nOne pair each.\r\n".as_bytes());
     let set = "shop set seller.email=hi@shop.example --logo black.png --terms terms.md";

@@ -66,7 +66,7 @@ fn help_does_not_show_internal_arguments() {
 }
 
 #[test]
-fn version_names_the_build() {
+fn the_version_flag_prints_the_release_number_and_build_details() {
     let here = tempfile::tempdir().expect("a directory");
     let text = stdout(&run(here.path(), &["--version"]));
     assert!(text.starts_with(&format!("firstcome {} (", env!("CARGO_PKG_VERSION"))), "{text}");
@@ -161,7 +161,7 @@ fn a_version_is_added_to_a_key_file_and_tokens_are_signed_with_the_oldest() {
 }
 
 #[test]
-fn a_token_is_the_only_output() {
+fn the_token_command_prints_only_tokens_one_per_line() {
     let here = tempfile::tempdir().expect("a directory");
     run(here.path(), &["keys", "init", "k"]);
     let one = stdout(&run(here.path(), &["token", "--role", "admin", "--key-file", "k"]));
@@ -176,7 +176,7 @@ fn a_token_is_the_only_output() {
 }
 
 #[test]
-fn a_token_needs_a_master_key() {
+fn the_token_command_exits_with_78_without_a_master_key() {
     let here = tempfile::tempdir().expect("a directory");
     let output = run(here.path(), &["token", "--role", "admin"]);
     assert_eq!(code(&output), 78);

@@ -61,7 +61,7 @@ fn until_it_waits_for(api: &str, words: &str) {
 }
 
 #[test]
-fn the_first_founder_replaces_itself_after_losing_its_volume() {
+fn the_first_founding_node_rejoins_as_a_voter_with_a_new_id_after_losing_its_volume() {
     let (mut cluster, sale) = shop();
     cluster.lose_volume(0);
     cluster.doctor_says(1, "its data directory is empty");
@@ -83,7 +83,7 @@ fn without_the_repair_setting_an_empty_node_waits_until_its_member_is_removed() 
 }
 
 #[test]
-fn a_removed_node_stays_out_until_its_volume_is_deleted() {
+fn a_removed_node_exits_at_every_start_and_rejoins_only_after_its_volume_is_deleted() {
     let (mut cluster, _) = shop();
     cluster.insist("cluster remove n3 --yes");
     for _start in 0..2 {
@@ -133,7 +133,7 @@ fn a_node_missing_from_the_config_forms_no_cluster_and_is_unready_until_it_is_a_
 }
 
 #[test]
-fn a_node_with_the_name_of_a_member_at_another_address_waits() {
+fn a_new_node_waits_to_join_if_a_member_at_another_address_has_the_same_name() {
     let (cluster, _) = shop();
     let (first, api) = cluster.start_unlisted("n4", &["--set=autopilot.promote_after=1h"]);
     until_it_waits_for(&api, "it is not a voter yet");

@@ -25,7 +25,7 @@ fn changing_a_product_price_lists_the_sales_that_keep_their_own_price() {
 }
 
 #[test]
-fn staff_add_a_size_exchange_it_write_to_the_buyers_and_call_the_sale_off() {
+fn staff_add_a_variant_exchange_an_ordered_size_message_the_buyers_and_cancel_the_sale() {
     let shop = Shop::start();
     let runner = shop.field("product create --name Runner --price 99EUR --stock 0", "id");
     let [small, large] = [41, 42].map(|size| {
@@ -69,7 +69,7 @@ fn staff_add_a_size_exchange_it_write_to_the_buyers_and_call_the_sale_off() {
 }
 
 #[test]
-fn buyers_ask_for_fewer_units_and_return_some_and_staff_scrap_what_they_cancel() {
+fn cli_commands_scrap_canceled_units_return_part_of_an_order_and_lower_a_waitlist_quantity() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4 --waitlist", "id");
     let buy = || {
@@ -98,7 +98,7 @@ fn buyers_ask_for_fewer_units_and_return_some_and_staff_scrap_what_they_cancel()
 }
 
 #[test]
-fn staff_record_a_short_transfer_and_decide_about_a_withdrawal() {
+fn staff_accept_an_underpaid_bank_transfer_and_approve_a_buyers_contract_withdrawal() {
     let shop = Shop::start();
     shop.exits(0, "shop set withdrawal=true");
     let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
@@ -176,7 +176,7 @@ fn a_transfer_to_an_order_that_was_reinstated_prints_how_to_move_it_to_the_new_o
 }
 
 #[test]
-fn a_withdrawn_code_is_refused() {
+fn an_order_with_a_revoked_access_code_is_refused() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4 --no-shipping", "id");
     let terms = "--units 1 --opens-at now --access code";
@@ -189,7 +189,7 @@ fn a_withdrawn_code_is_refused() {
 }
 
 #[test]
-fn the_seller_sees_customers_parcels_and_revenue() {
+fn cli_commands_show_an_orders_customer_export_parcels_and_report_revenue() {
     let shop = Shop::start();
     let runner = shop.field("product create --name Runner --price 119EUR --stock 0", "id");
     let [small, large] = [41, 42].map(|size| {
@@ -216,7 +216,7 @@ fn the_seller_sees_customers_parcels_and_revenue() {
 }
 
 #[test]
-fn a_new_sale_shows_its_warnings_and_can_have_the_consoles_defaults() {
+fn sale_create_warns_about_risky_settings_and_the_safe_defaults_flag_avoids_the_warnings() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 12.90EUR --stock 10", "id");
     let draw = format!(

@@ -33,7 +33,7 @@ fn health_says_whether_a_node_is_ready_and_what_it_waits_for() {
 }
 
 #[test]
-fn systemd_hears_that_a_node_is_ready_and_that_it_stops() {
+fn a_node_notifies_systemd_when_it_is_ready_and_when_it_is_stopping() {
     let here = tempfile::tempdir().expect("a directory");
     let path = here.path().join("notify");
     let socket = UnixDatagram::bind(&path).expect("a socket");
@@ -67,7 +67,7 @@ fn deploy() -> &'static Path {
 }
 
 #[test]
-fn settings_for_kubernetes_name_every_pod() {
+fn the_cluster_config_in_the_kubernetes_manifest_is_valid_for_each_pod() {
     let yaml = std::fs::read_to_string(deploy().join("kubernetes/firstcome.yaml")).expect("it");
     let (_, settings) = yaml.split_once("  cluster.toml: |\n").expect("settings");
     let settings = settings.lines().take_while(|line| line.starts_with("    "));
@@ -105,7 +105,7 @@ fn deployed_settings_are_valid_and_their_ports_match() {
 
 /// Docker counts the failures of `on-failure:N` over a container's whole life.
 #[test]
-fn compose_never_gives_up_on_a_node() {
+fn the_compose_file_restarts_nodes_without_a_retry_limit() {
     let compose = std::fs::read_to_string(deploy().join("compose.yaml")).expect("the file");
     let policies = compose.lines().filter_map(|line| line.trim().strip_prefix("restart: "));
     assert_eq!(policies.collect::<Vec<_>>(), ["unless-stopped"]);
@@ -113,7 +113,7 @@ fn compose_never_gives_up_on_a_node() {
 
 /// systemd.exec(5): later lines change the filter, and `@resources` includes `setpriority`.
 #[test]
-fn the_unit_lets_password_hashing_lower_its_priority() {
+fn the_systemd_unit_allows_the_setpriority_system_call_for_password_hashing() {
     let unit = std::fs::read_to_string(deploy().join("firstcome@.service")).unwrap();
     let last = unit.lines().rfind(|line| line.starts_with("SystemCallFilter="));
     assert_eq!(last, Some("SystemCallFilter=setpriority"));

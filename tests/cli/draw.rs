@@ -85,7 +85,7 @@ pub(crate) fn report(directory: &Path, exit: i32, arguments: &str) -> Value {
 }
 
 #[test]
-fn the_example_of_the_docs_verifies_with_the_order_that_they_give() {
+fn the_example_draw_in_the_docs_verifies_and_produces_the_documented_ranking() {
     let example = Example::new();
     let printed = example.exits(0, ". --receipt receipt.json --earlier frozen.json --order order");
     assert!(printed.contains("came number 1 of 5 (place 0)"), "{printed}");
@@ -106,7 +106,7 @@ fn the_example_of_the_docs_verifies_with_the_order_that_they_give() {
 }
 
 #[test]
-fn the_order_flag_overwrites_its_earlier_output_but_never_an_evidence_file() {
+fn the_order_output_flag_overwrites_its_previous_output_but_never_an_input_file() {
     let example = Example::new();
     for file in ["receipt.json", "frozen.json", "draw.json", "leaves.txt"] {
         assert!(example.exits(64, &format!(". --order {file}")).contains("evidence"));
@@ -161,7 +161,7 @@ fn the_verifier_waits_for_a_busy_shop_but_not_beyond_its_timeout() {
 }
 
 #[test]
-fn a_shop_that_cheats_and_signs_again_is_caught_by_a_receipt_or_a_witness() {
+fn a_forged_and_re_signed_draw_fails_verification_against_a_receipt_or_an_earlier_copy() {
     let dropped = Example::new().forged("dropped").with_leaves(|leaves| drop(leaves.remove(2)));
     dropped.exits(0, ".");
     let printed = dropped.exits(65, ". --receipt receipt.json --order order");
@@ -268,7 +268,7 @@ fn a_postponed_draw_uses_a_later_beacon_round_and_verifies_with_a_warning() {
 }
 
 #[test]
-fn a_buyer_follows_real_draws_and_checks_them_again_without_the_shop() {
+fn draws_downloaded_from_a_running_shop_verify_again_offline() {
     let mut shop = DrawShop::start();
     shop.beacon.set_late(true);
     let runner = shop.id("product create --name Shoe --price 9EUR --no-shipping");

@@ -109,7 +109,7 @@ fn blocking_top_placed_entrants_and_canceling_winners_are_reported_as_interventi
 }
 
 #[test]
-fn removed_units_a_second_draw_and_a_price_increase_are_reported_in_the_outcome() {
+fn removed_units_a_second_draw_and_a_price_increase_appear_in_the_draw_report() {
     let shop = DrawShop::start();
     let drop = Drop::new(&shop, true);
     drop.staff("sale allot SALE --delta -1 --reason friend", Some("went past people"));
@@ -224,7 +224,7 @@ fn the_previous_release_can_verify_an_outcome_that_lists_staff_interventions() {
 }
 
 #[test]
-fn a_busy_shop_is_not_accused_of_removing_its_outcome() {
+fn a_429_or_503_for_the_draw_report_is_treated_as_unavailable_and_only_a_404_as_removed() {
     let shop = DrawShop::start();
     let drop = Drop::new(&shop, false);
     let home = shop.home();

@@ -160,7 +160,7 @@ fn only_clients_with_a_certificate_are_served() {
 }
 
 #[test]
-fn bench_buys_over_https() {
+fn bench_with_the_tls_flag_places_orders_successfully() {
     let here = tempfile::tempdir().expect("a directory");
     let line = "bench --tls --nodes 1 --connections 2 --rate 50 --seconds 1 --warmup 0";
     let report = ok(here.path(), line);

@@ -218,7 +218,7 @@ impl World {
 }
 
 #[test]
-fn a_reader_of_events_agrees_with_the_api_across_expiry_and_a_restore() {
+fn state_rebuilt_from_the_event_feed_matches_the_api_across_event_expiry_and_restores() {
     let mut world = World::start();
     for round in 0..ROUNDS {
         for _ in 0..COMMANDS_PER_ROUND {
@@ -255,7 +255,7 @@ fn a_reader_of_events_agrees_with_the_api_across_expiry_and_a_restore() {
 }
 
 #[test]
-fn the_comparison_notices_any_one_lost_event_that_moves_money() {
+fn dropping_any_event_that_moves_money_changes_the_state_rebuilt_from_the_feed() {
     let mut world = World::start();
     (0..2 * COMMANDS_PER_ROUND).for_each(|_| world.act());
     let events = world.catch_up();
@@ -272,7 +272,7 @@ fn the_comparison_notices_any_one_lost_event_that_moves_money() {
 }
 
 #[test]
-fn only_positions_from_the_lost_history_are_refused_after_a_restore() {
+fn after_a_restore_an_event_cursor_gets_410_only_if_it_is_newer_than_the_backup() {
     let mut world = World::start();
     let kept = world.shown().1;
     world.shop.ends(0, "backup save shop.backup");

@@ -4,7 +4,7 @@ use crate::support::markers::{MARKERS, search_in};
 use crate::support::process::{run, stdout};
 
 #[test]
-fn a_plain_binary_contains_nothing_of_the_fault_build() {
+fn the_normal_binary_contains_no_fault_injection_code() {
     let contains = search_in(env!("CARGO_BIN_EXE_firstcome"));
     assert!(contains("FIRSTCOME_MASTER_KEY_FILE"), "the search does not find text that is there");
     for marker in MARKERS {

@@ -140,7 +140,7 @@ fn check_alone(cluster: &Cluster, alone: usize, sale: &str) {
 }
 
 #[test]
-fn without_a_quorum_requests_are_refused_quickly_with_executed_no() {
+fn without_a_quorum_requests_are_refused_quickly_and_reported_as_not_executed() {
     let mut cluster = Cluster::start(&[]);
     let sale = cluster.sale(10, LONG_AGO);
     // Once the leader remains, once a follower.
@@ -302,7 +302,7 @@ fn a_killed_cluster_keeps_every_acknowledged_order() {
 
 /// Story: a node that waited for its peers refused connections, like one that was not there.
 #[test]
-fn a_starting_node_is_live_and_says_what_it_waits_for() {
+fn a_starting_node_passes_the_liveness_probe_and_its_readiness_probe_names_the_missing_peers() {
     let health = format!("127.0.0.1:{}", free_ports(1)[0]);
     let port = format!("node.listen.ops={health}");
     let mut cluster = Cluster::stopped([OWN; 3], &[(0, &["--set", &port])]);
@@ -333,7 +333,7 @@ fn a_starting_node_is_live_and_says_what_it_waits_for() {
 
 /// Story: somebody removed a node, and was woken by the error that it logged.
 #[test]
-fn a_removed_node_ends_without_an_error() {
+fn a_removed_node_exits_with_77_without_logging_an_error() {
     let mut cluster = Cluster::start(&[]);
     let leader = cluster.leader();
     let at = (leader + 1) % 3;

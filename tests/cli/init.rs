@@ -37,7 +37,7 @@ fn start_command(printed: &str) -> &str {
 }
 
 #[test]
-fn one_node_starts_without_relay_or_provider_and_prints_a_link_until_it_has_an_admin() {
+fn a_node_from_init_starts_without_mail_or_payments_and_logs_a_setup_link_until_it_has_an_admin() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let (port, ports) = ports();
@@ -84,7 +84,7 @@ fn one_node_starts_without_relay_or_provider_and_prints_a_link_until_it_has_an_a
 
 /// Story: the shop of `init` refused the sandbox, and nothing said how else to try a purchase.
 #[test]
-fn the_trial_shop_sells_to_a_buyer_who_reads_the_code_from_a_file() {
+fn a_buyer_in_the_trial_shop_signs_in_with_a_code_from_a_mail_file_and_pays() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let printed = ok(here, &format!("init --url https://shop.example {}", ports().1));

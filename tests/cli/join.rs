@@ -114,7 +114,7 @@ impl Shop {
 }
 
 #[test]
-fn a_token_lets_one_host_join_and_each_error_explains_its_fix() {
+fn an_invitation_token_admits_only_one_host_and_each_join_error_explains_its_fix() {
     let shop = Shop::start();
     let here = shop.here.path();
     let host = own_host();
@@ -216,7 +216,7 @@ fn a_revoked_token_is_refused_and_an_uninstalled_host_can_join_again() {
 }
 
 #[test]
-fn an_invalid_domain_name_is_refused_and_a_differing_setting_only_causes_advice() {
+fn invalid_domain_names_are_refused_and_doctor_reports_an_acme_name_that_differs_from_the_shops() {
     let mut shop = Shop::start();
     let here = shop.here.path().to_owned();
     let run = |shop: &Shop, line: &str| typed(&here, &format!("{line} {}", shop.remote), "");

@@ -237,7 +237,7 @@ fn a_development_node_starts_at_the_newest_level() {
 }
 
 #[test]
-fn the_old_log_leads_to_the_old_state_hash() {
+fn replaying_the_level_1_fixture_log_reproduces_its_recorded_state_hash() {
     Shop::unpack(1).replays_its_log();
 }
 

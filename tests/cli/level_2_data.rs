@@ -45,12 +45,12 @@ impl Shop {
 }
 
 #[test]
-fn the_old_log_leads_to_the_old_state_hash() {
+fn replaying_the_level_2_fixture_log_reproduces_its_recorded_state_hash() {
     Shop::unpack(2).replays_its_log();
 }
 
 #[test]
-fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
+fn restoring_the_level_2_backup_and_replaying_the_log_reproduces_the_recorded_state_hash() {
     let mut shop = Shop::unpack(2);
     let point = format!("--archive=logs --to-revision={}", shop.facts["revision"]);
     let restored = shop.run(&format!("backup restore shop.backup {point} --data-dir=new --json"));
@@ -227,7 +227,7 @@ fn the_old_draw_can_be_postponed_and_still_verifies_against_its_old_receipts() {
 }
 
 #[test]
-fn the_old_sale_is_called_off() {
+fn a_sale_created_at_level_2_can_be_canceled_and_refunded_after_the_upgrade() {
     let mut shop = Shop::unpack(2);
     let node = shop.start();
     shop.run("upgrade finalize");

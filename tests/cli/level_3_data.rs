@@ -9,12 +9,12 @@ use crate::support::cluster::until;
 use crate::support::serve::terminate;
 
 #[test]
-fn the_old_log_leads_to_the_old_state_hash() {
+fn replaying_the_level_3_fixture_log_reproduces_its_recorded_state_hash() {
     Shop::unpack(3).replays_its_log();
 }
 
 #[test]
-fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
+fn restoring_the_level_3_backup_and_replaying_the_log_reproduces_the_recorded_state_hash() {
     let mut shop = Shop::unpack(3);
     let point = format!("--archive=logs --to-revision={}", shop.facts["revision"]);
     let restored = shop.run(&format!("backup restore shop.backup {point} --data-dir=new --json"));

@@ -73,12 +73,12 @@ fn settings_of(connection: &Value) -> Value {
 }
 
 #[test]
-fn the_old_log_leads_to_the_old_state_hash() {
+fn replaying_the_level_4_fixture_log_reproduces_its_recorded_state_hash() {
     Shop::unpack(4).replays_its_log();
 }
 
 #[test]
-fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
+fn restoring_the_level_4_backup_and_replaying_the_log_reproduces_the_recorded_state_hash() {
     let mut shop = Shop::unpack(4);
     let restore = "backup restore shop.backup --connections=keep";
     let point = format!("--archive=logs --to-revision={}", shop.facts["revision"]);
@@ -98,7 +98,7 @@ fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
 }
 
 #[test]
-fn a_copy_from_the_old_backup_has_no_connections() {
+fn restoring_the_level_4_backup_with_connections_drop_removes_all_external_service_settings() {
     let mut shop = Shop::unpack(4);
     fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
     shop.run("backup restore shop.backup --connections=drop");

@@ -98,7 +98,7 @@ impl Shop {
 }
 
 #[test]
-fn the_old_log_leads_to_the_old_state_hash() {
+fn replaying_the_level_5_fixture_log_reproduces_its_recorded_state_hash() {
     Shop::unpack(5).replays_its_log();
 }
 
@@ -122,7 +122,7 @@ pub(crate) fn restores_its_backup(level: u64) {
 }
 
 #[test]
-fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
+fn restoring_the_level_5_backup_and_replaying_the_log_reproduces_the_recorded_state_hash() {
     restores_its_backup(5);
 }
 
@@ -198,7 +198,7 @@ pub(crate) fn completes_reservations(level: u64) {
 }
 
 #[test]
-fn old_reservations_are_committed_and_paid() {
+fn reservations_made_at_level_5_can_be_confirmed_and_paid_after_the_upgrade() {
     completes_reservations(5);
 }
 
@@ -234,7 +234,7 @@ pub(crate) fn completes_payments(level: u64) {
 }
 
 #[test]
-fn old_payments_are_completed_paid_back_or_expired() {
+fn payments_left_open_at_level_5_can_complete_be_refunded_or_expire_after_the_upgrade() {
     completes_payments(5);
 }
 
@@ -269,7 +269,7 @@ pub(crate) fn completes_returns(level: u64) {
 }
 
 #[test]
-fn old_returns_withdrawals_and_deliveries_are_completed() {
+fn returns_withdrawals_and_deliveries_begun_at_level_5_can_be_completed_after_the_upgrade() {
     completes_returns(5);
 }
 

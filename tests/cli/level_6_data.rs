@@ -34,17 +34,17 @@ fn stored_objects(shop: &Shop) -> BTreeMap<String, Vec<u8>> {
 }
 
 #[test]
-fn the_old_log_leads_to_the_old_state_hash() {
+fn replaying_the_level_6_fixture_log_reproduces_its_recorded_state_hash() {
     Shop::unpack(6).replays_its_log();
 }
 
 #[test]
-fn the_old_backup_and_the_log_after_it_lead_to_the_old_state_hash() {
+fn restoring_the_level_6_backup_and_replaying_the_log_reproduces_the_recorded_state_hash() {
     restores_its_backup(6);
 }
 
 #[test]
-fn a_copy_of_the_old_bucket_leads_to_the_old_state_hash() {
+fn restoring_from_a_copy_of_the_level_6_bucket_reproduces_the_recorded_state_hash() {
     let shop = Shop::unpack(6);
     let newest = stored_objects(&shop).into_keys().rfind(|it| it.contains(".backups/"));
     let newest = newest.expect("a backup");
@@ -59,7 +59,7 @@ fn a_copy_of_the_old_bucket_leads_to_the_old_state_hash() {
 }
 
 #[test]
-fn a_shop_is_restored_from_the_old_bucket_and_claims_it() {
+fn a_shop_restored_from_the_level_6_bucket_reopens_and_takes_ownership_of_the_bucket() {
     let old = Shop::unpack(6);
     let bucket = S3::start().expect("a port");
     bucket.state().objects = stored_objects(&old);
@@ -132,22 +132,22 @@ fn level_6_data_reads_the_same_before_and_after_the_upgrade() {
 }
 
 #[test]
-fn old_reservations_are_committed_and_paid() {
+fn reservations_made_at_level_6_can_be_confirmed_and_paid_after_the_upgrade() {
     completes_reservations(6);
 }
 
 #[test]
-fn old_payments_are_completed_paid_back_or_expired() {
+fn payments_left_open_at_level_6_can_complete_be_refunded_or_expire_after_the_upgrade() {
     completes_payments(6);
 }
 
 #[test]
-fn old_returns_withdrawals_and_deliveries_are_completed() {
+fn returns_withdrawals_and_deliveries_begun_at_level_6_can_be_completed_after_the_upgrade() {
     completes_returns(6);
 }
 
 #[test]
-fn old_short_holds_are_committed_or_expire_early() {
+fn level_6_reservations_keep_their_early_deadline_after_the_upgrade_unless_confirmed() {
     let (shop, node) = upgraded(6);
     let full_pay_by = shop.order("held")["full_pay_by"].clone();
     assert_eq!(shop.act(&shop.customer, "held", "commitments", &json!({}))["pay_by"], full_pay_by);
@@ -205,7 +205,7 @@ fn an_old_draft_is_published_and_an_old_pre_order_is_postponed() {
 }
 
 #[test]
-fn old_queued_mails_news_and_reminders_are_sent() {
+fn mails_and_reminders_queued_at_level_6_are_sent_after_the_upgrade() {
     let (shop, node) = upgraded(6);
     let relay = send_old_mails(&shop);
     for (name, words) in [

@@ -90,7 +90,7 @@ fn a_dump_has_settings_metrics_and_slow_requests_but_no_secrets() {
 }
 
 #[test]
-fn commands_that_would_have_to_guess_a_node_are_refused() {
+fn cluster_leave_and_join_are_refused_if_the_target_node_is_ambiguous_or_missing() {
     let here = tempfile::tempdir().expect("a directory");
     for (command, why) in [
         ("cluster leave --token t --url http://127.0.0.1:1,http://127.0.0.1:2", "several nodes"),

@@ -19,7 +19,7 @@ fn send_twice(cluster: &Cluster, other: usize, request: Request<'_>) {
 }
 
 #[test]
-fn each_change_of_the_membership_is_replayed_by_another_node() {
+fn a_membership_change_retried_on_another_node_with_the_same_key_gets_the_first_response() {
     let mut cluster = Cluster::start(&[]);
     let mut third = json!({ "api": cluster.api(2), "peer": cluster.nodes[2].peer });
     for request in [

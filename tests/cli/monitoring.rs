@@ -9,7 +9,7 @@ use crate::support::process::{code, firstcome, run, stderr, stdout};
 use crate::support::serve::{SERVE, serving};
 
 #[test]
-fn metrics_count_events_problems_and_stock() {
+fn metrics_include_counts_of_events_http_errors_and_held_units() {
     let Scrape { leader: metrics, sale, .. } = Scrape::after_a_sale();
     for line in [
         "firstcome_events_total{event=\"order.created\"} 5",

@@ -211,7 +211,7 @@ fn an_address_can_be_saved_changed_and_used_for_an_order() {
 }
 
 #[test]
-fn settings_are_shown_and_changed() {
+fn settings_set_applies_valid_changes_and_rejects_invalid_ones() {
     let here = tempfile::tempdir().expect("a directory");
     let (node, address) = development_node(here.path());
     let url = format!("http://{address}");
@@ -354,7 +354,7 @@ fn start_cluster(directory: &Path) -> (Running, String) {
 }
 
 #[test]
-fn a_cluster_in_one_terminal_stops_with_ctrl_c_and_goes_on_later() {
+fn cluster_start_stops_on_ctrl_c_and_resumes_the_same_cluster_when_run_again() {
     let here = tempfile::tempdir().expect("a directory");
     let mut clusters = Vec::new();
     for _ in 0..2 {
@@ -416,7 +416,7 @@ fn grows_shrinks_and_starts_again(here: &Path) {
 /// Story: a container whose name was not known yet when it started ended as if its settings were wrong,
 /// and was not started again.
 #[test]
-fn a_name_that_does_not_resolve_yet_is_tried_again() {
+fn a_node_keeps_retrying_if_its_listen_host_name_does_not_resolve_yet() {
     let here = tempfile::tempdir().expect("a directory");
     let nowhere = ["serve", "--listen=shop.invalid:7400", "--set=tls.insecure=true"];
     let mut command = firstcome(here.path(), &nowhere);

@@ -98,7 +98,7 @@ fn orders_and_mails_from_level_6_still_work_in_this_release() {
 }
 
 #[test]
-fn a_backup_with_an_inconsistent_order_is_intact_and_restores() {
+fn a_backup_with_an_order_that_violates_an_invariant_still_verifies_and_restores() {
     let shop = Shop::unpack(5);
     let backup = include_bytes!("../fixtures/level-5/inconsistent.backup");
     std::fs::write(shop.here.path().join("new.backup"), backup).unwrap();

@@ -10,7 +10,7 @@ use crate::support::process::{code, run, stderr};
 const NEW_COMMAND: &str = "name list";
 
 #[test]
-fn a_node_without_the_route_is_reported_as_an_earlier_release() {
+fn a_404_for_a_newer_api_route_is_reported_as_the_node_running_an_older_release() {
     let listener = TcpListener::bind("127.0.0.1:0").unwrap();
     let address = listener.local_addr().unwrap();
     std::thread::spawn(move || {

@@ -128,7 +128,7 @@ fn a_refund_takes_an_amount_or_lines_and_restocks_only_as_chosen() {
 }
 
 #[test]
-fn an_order_is_corrected_by_its_number() {
+fn commands_that_change_an_order_accept_its_order_number_in_place_of_its_id() {
     let shop = Shop::start();
     let lamp = shop.lamp();
     let token =
@@ -195,7 +195,7 @@ fn the_payment_deadline_is_at_most_two_weeks_and_a_late_order_can_be_reinstated(
 }
 
 #[test]
-fn wishlist_orders_and_waitlist_entries_accept_address_later() {
+fn ordering_a_wishlist_and_joining_a_waitlist_accept_the_address_later_flag() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 1EUR --stock 1 --waitlist", "id");
     let [first, second] = [1, 2].map(|user| format!("--subject usr_{user:026}"));
@@ -235,7 +235,7 @@ fn the_shop_url_can_be_set_and_cleared_and_doctor_asks_for_it_when_missing() {
 
 /// Story: each call acted as a new member of staff, whose keys are their own, and so bought again.
 #[test]
-fn staff_retry_an_order_with_its_key() {
+fn an_order_that_staff_retry_with_the_same_idempotency_key_is_created_once() {
     let shop = Shop::start();
     let lamp = shop.lamp();
     let create =
@@ -244,7 +244,7 @@ fn staff_retry_an_order_with_its_key() {
 }
 
 #[test]
-fn a_short_hold_is_committed_packed_and_delivered() {
+fn cli_commands_take_a_reservation_through_confirmation_payment_packing_and_delivery() {
     let shop = Shop::start();
     shop.exits(0, "shop set payment_instructions=IBAN");
     shop.exits(0, "settings set pay_within_seconds=432000");

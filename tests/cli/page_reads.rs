@@ -29,7 +29,7 @@ fn cost(address: &str, mut page: impl FnMut(usize)) -> u64 {
 /// Story: each API call of a page got its own read index, so `/account` took 7 round trips to the
 /// leader.
 #[test]
-fn a_page_at_a_follower_needs_one_read_index() {
+fn a_page_served_by_a_follower_makes_only_one_read_index_request_to_the_leader() {
     let cluster = Cluster::start(&[(0, OFF), (1, OFF), (2, OFF)]);
     let sale = cluster.sale(5, "2026-01-01T00:00:00Z");
     let buyer = &cluster.customers(1)[0];

@@ -73,7 +73,7 @@ fn sessions(here: &Path) -> serde_json::Map<String, Value> {
 }
 
 #[test]
-fn outage_commands_accept_the_master_key_while_there_is_no_leader() {
+fn backup_and_diagnostic_commands_accept_the_master_key_while_there_is_no_leader() {
     let (mut cluster, [n1, ..]) = cluster();
     let here = &cluster.directory().to_owned();
     for_admins_with_a_leader(here, &n1);

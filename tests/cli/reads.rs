@@ -127,7 +127,7 @@ fn buy_beside_reads() -> bool {
 }
 
 #[test]
-fn bench_compares_purchases_beside_two_kinds_of_reads() {
+fn bench_reports_purchases_and_reads_separately_for_each_read_path() {
     let here = tempfile::tempdir().expect("a directory");
     let command = "bench --json --nodes 1 --connections 2 --warmup 0 --seconds 1 --products 20 \
                    --sales 2 --random-buyers \
@@ -155,7 +155,7 @@ fn bench_compares_purchases_beside_two_kinds_of_reads() {
 }
 
 #[test]
-fn bench_audits_a_sale_over_variants_as_a_whole() {
+fn bench_checks_the_stock_ledger_across_all_variants_of_a_sale() {
     let here = tempfile::tempdir().expect("a directory");
     let command = "bench --json --nodes 1 --connections 3 --warmup 0 --seconds 1 --rate 30 \
                    --variants 3 --sold-out";
@@ -170,7 +170,7 @@ fn bench_audits_a_sale_over_variants_as_a_whole() {
 /// Story: a few strangers could stop everybody's purchases. `just long-abuse` measures how much of them
 /// is left beside ten thousand connections.
 #[test]
-fn purchases_go_on_beside_every_kind_of_abuse() {
+fn purchases_succeed_and_the_leader_is_unchanged_under_each_kind_of_abusive_traffic() {
     assert_keeps_its_leader(buy_beside_abuse);
 }
 

@@ -94,7 +94,7 @@ fn a_toss_rehearsal_reports_the_setting_that_causes_the_bottleneck() {
 }
 
 #[test]
-fn a_draw_is_compared_with_first_come() {
+fn a_draw_rehearsal_compares_the_share_won_by_bots_with_a_first_come_sale() {
     let here = tempfile::tempdir().expect("a directory");
     // With one unit fewer than buyers, at least 3 of the 4 scripts win, whatever the order.
     let flags = "--opening draw --scripts 80% --buyers 5 --units 4 --nodes 1 --skip-accounts \

@@ -151,7 +151,7 @@ fn a_single_node_skips_damaged_old_entries_and_makes_a_backup_to_cover_the_archi
 }
 
 #[test]
-fn a_repair_is_mailed_happens_once_a_day_and_keeps_the_old_files_for_two_weeks() {
+fn a_self_repair_mails_admins_runs_at_most_once_a_day_and_deletes_old_files_after_two_weeks() {
     let (mut cluster, sale) = shop();
     let relay = Relay::start();
     fs::write(cluster.directory().join("password"), "a long and rare phrase 81").unwrap();
@@ -205,7 +205,7 @@ fn a_learner_stays_a_learner_even_if_its_disk_is_rolled_back_to_before_its_repai
 }
 
 #[test]
-fn two_damaged_nodes_wait_and_the_third_can_be_recovered() {
+fn with_two_of_three_nodes_damaged_neither_self_repairs_and_recovery_from_the_third_works() {
     let (mut cluster, sale) = shop();
     cluster.kill(&[1, 2]);
     for at in [1, 2] {
@@ -267,7 +267,7 @@ fn without_auto_repair_a_damaged_node_exits_and_doctor_recommends_enabling_it() 
 }
 
 #[test]
-fn recover_does_not_count_a_node_that_has_exited_with_damaged_data() {
+fn recover_plan_marks_a_node_as_damaged_if_it_exited_because_of_damaged_data() {
     let mut cluster = Cluster::start(&[]);
     cluster.kill(&[0, 1, 2]);
     let damaged = cluster.data(1).join("blobs.redb");

@@ -89,7 +89,7 @@ fn a_repaired_voter_is_not_ready_until_it_is_a_voter_again_even_across_interrupt
 }
 
 #[test]
-fn a_node_that_is_removed_after_it_has_joined_again_stays_out() {
+fn a_node_removed_after_rejoining_during_a_repair_exits_and_does_not_rejoin() {
     for is_down in [false, true] {
         let (mut cluster, _) = shop();
         cluster.damage_third(NO_PROMOTION);
@@ -108,7 +108,7 @@ fn a_node_that_is_removed_after_it_has_joined_again_stays_out() {
 }
 
 #[test]
-fn a_node_that_is_removed_before_it_has_moved_its_files_stays_out() {
+fn a_node_removed_early_in_its_repair_exits_without_moving_its_files_or_rejoining() {
     for stage in ["found", "leaving", "moving"] {
         let (mut cluster, _) = shop();
         cluster.interrupt_third_at(stage);
@@ -183,7 +183,7 @@ fn a_rejoined_node_leaves_again_if_an_operator_asked_to_remove_its_old_id() {
 }
 
 #[test]
-fn a_node_that_cannot_join_again_does_not_hold_up_other_changes() {
+fn an_unreachable_rejoining_node_does_not_block_other_membership_commands() {
     let (mut cluster, _) = shop();
     cluster.strand_third();
     // Calls to n3 are accepted here, and time out.
@@ -206,7 +206,7 @@ fn a_drained_voter_does_not_delay_a_repair() {
 }
 
 #[test]
-fn a_promotion_that_is_blocked_says_why() {
+fn doctor_explains_why_a_repaired_node_has_not_been_promoted_to_voter() {
     let (mut cluster, _) = shop();
     cluster.damage_third(NO_PROMOTION);
     cluster.spawn(2);

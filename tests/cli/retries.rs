@@ -11,7 +11,7 @@ fn sale_of(shop: &Shop, product: &str) -> String {
 }
 
 #[test]
-fn a_command_that_adds_units_or_time_takes_effect_once_for_each_key() {
+fn restock_allot_and_extend_commands_take_effect_once_per_idempotency_key() {
     let shop = Shop::start();
     let lamp = shop.lamp();
     let sale = sale_of(&shop, &lamp);
@@ -60,7 +60,7 @@ fn a_message_is_sent_once_for_each_key() {
 }
 
 #[test]
-fn an_idempotency_key_without_a_fixed_subject_gets_a_warning() {
+fn an_idempotency_key_without_the_subject_flag_gets_a_warning() {
     let shop = Shop::start();
     let create = format!("order create --product {} --address {HOME}", shop.lamp());
     let warns = |more: &str| shop.exits(0, &format!("{create}{more}")).contains("add --subject");
@@ -93,7 +93,7 @@ fn behind_failing_proxy(status: &'static str, command: &str) -> (i32, String) {
 }
 
 #[test]
-fn after_a_proxy_has_given_up_on_a_write_its_outcome_is_unknown() {
+fn a_write_that_gets_502_or_504_from_a_proxy_is_reported_as_possibly_executed() {
     let write = "product create --name Lamp --price 15EUR --stock 5";
     for (status, command, exit, advice) in [
         ("504 Gateway Timeout", write, 2, "may have been executed"),

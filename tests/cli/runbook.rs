@@ -74,7 +74,7 @@ scripts! {
 }
 
 #[test]
-fn every_section_with_commands_is_rehearsed() {
+fn every_runbook_section_with_commands_is_covered_by_a_test_script() {
     let scripts = SCRIPTS.iter().map(|name| Script::read(name));
     let followed: Vec<_> = scripts.flat_map(|script| script.follows).collect();
     for (name, page) in pages() {
@@ -88,7 +88,7 @@ fn every_section_with_commands_is_rehearsed() {
 
 /// Story: the pages staged their own faults, so an operator who followed one destroyed a node's data.
 #[test]
-fn no_page_has_a_destructive_or_staging_command() {
+fn no_runbook_page_contains_a_destructive_or_test_only_command() {
     for (name, page) in pages() {
         assert_eq!(forbidden(&page), None, "in {name}.md");
     }

@@ -82,7 +82,7 @@ fn a_password_that_was_set_with_a_byte_order_mark_still_opens_its_account() {
 }
 
 #[test]
-fn a_dry_run_shows_what_mapped_columns_mean() {
+fn a_csv_import_dry_run_shows_the_column_mapping_and_the_parsed_values() {
     let shop = crate::orders::Shop::start();
     shop.write("krug.csv", b"Artikel;Preis;Menge\nKrug;4,50 EUR;7\n");
     assert!(shop.exits(1, "import products krug.csv").contains("--column"));

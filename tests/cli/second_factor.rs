@@ -42,7 +42,7 @@ fn json_of(here: &Path, line: &str) -> Value {
 }
 
 #[test]
-fn a_factor_is_set_up_used_restored_and_reset() {
+fn a_second_factor_is_enrolled_required_at_login_kept_across_a_restore_and_reset() {
     let dir = tempfile::tempdir().expect("a directory");
     let here = dir.path();
     fs::write(here.join("password"), PASSWORD).expect("a file");

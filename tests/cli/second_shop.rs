@@ -71,7 +71,7 @@ fn exit_code(node: &mut Started) -> Option<i32> {
 }
 
 #[test]
-fn a_second_shop_stops_permanently_when_the_old_cluster_contacts_it() {
+fn an_accidentally_bootstrapped_second_cluster_exits_for_good_when_the_original_contacts_it() {
     let mut cluster = grown_from_one_node();
     let mut second = start_alone(&cluster, "master.key");
     second.link();
@@ -98,7 +98,7 @@ fn survives_calls(cluster: &mut Cluster, node: &mut Started, refusal: &str) {
 }
 
 #[test]
-fn a_shop_with_an_admin_is_not_stopped_when_the_old_cluster_contacts_it() {
+fn a_second_cluster_that_has_an_admin_keeps_running_when_the_original_contacts_it() {
     let mut cluster = grown_from_one_node();
     let mut shop = start_alone(&cluster, "master.key");
     shop.link();

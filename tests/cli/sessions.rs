@@ -246,7 +246,7 @@ fn an_expired_access_token_is_refreshed_once_and_kept() {
 /// Story: a command renewed the session, could not save the new refresh token, and the old one ended
 /// the session.
 #[test]
-fn a_session_is_not_renewed_on_a_full_disk() {
+fn a_command_does_not_refresh_its_token_if_the_session_file_cannot_be_written() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(node(&["a1"]));
@@ -337,7 +337,7 @@ fn commands_report_an_ended_session_until_the_user_logs_out() {
 }
 
 #[test]
-fn logout_from_a_node_that_is_gone_keeps_the_session_unless_told_otherwise() {
+fn a_failed_logout_keeps_the_saved_session_and_the_local_flag_deletes_it() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(|asked| match asked.line.as_str() {
@@ -549,7 +549,7 @@ fn staff_commands_send_the_expected_api_requests() {
 }
 
 #[test]
-fn an_operators_read_uses_the_master_key_if_the_node_refuses_the_login() {
+fn alarm_list_falls_back_to_the_master_key_if_the_node_refuses_the_logged_in_user() {
     for (status, refusal) in [(403, "permission_denied"), (503, "revision_not_reached")] {
         let here = tempfile::tempdir().expect("a directory");
         let here = here.path();

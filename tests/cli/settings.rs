@@ -206,7 +206,7 @@ fn cognito_clients_or_clerk_origins_replace_the_audience() {
 }
 
 #[test]
-fn issuers_are_set_in_the_file_only() {
+fn token_issuers_can_be_set_only_in_the_config_file() {
     let here = tempfile::tempdir().expect("a directory");
     let output = run(here.path(), &["serve", "--print-config", "--set", "auth.issuers=[]"]);
     assert_eq!(code(&output), 78);
@@ -234,7 +234,7 @@ fn flags_override_variables_which_override_the_file_and_each_origin_is_shown() {
 }
 
 #[test]
-fn unknown_variables_and_assignments_are_refused() {
+fn unknown_environment_variables_and_invalid_set_flags_exit_with_78() {
     let here = tempfile::tempdir().expect("a directory");
     let mut command = firstcome(here.path(), &["serve", "--print-config"]);
     let output = command.env("FIRSTCOME_RAFT__HARTBEAT", "1s").output().expect("starts");
@@ -296,7 +296,7 @@ fn a_node_does_not_start_with_a_password_that_it_cannot_read() {
 }
 
 #[test]
-fn plaintext_off_loopback_refused() {
+fn a_non_loopback_address_without_tls_is_refused_unless_tls_insecure_is_set() {
     let node = "cluster.nodes = [{ name = \"n1\", api = \"10.0.0.1:1\", peer = \"10.0.0.1:2\" }]\n";
     let text = error_of(node);
     assert!(text.contains("10.0.0.1:1") && text.contains("tls.insecure"), "{text}");
@@ -307,7 +307,7 @@ fn plaintext_off_loopback_refused() {
 }
 
 #[test]
-fn the_example_has_every_setting_with_its_default() {
+fn the_example_config_lists_every_setting_with_its_default() {
     let here = tempfile::tempdir().expect("a directory");
     std::fs::write(here.path().join("c.toml"), EXAMPLE).expect("the file");
     let defaults = shown(here.path(), &[], &[]);
@@ -329,7 +329,7 @@ fn the_example_has_every_setting_with_its_default() {
 }
 
 #[test]
-fn cluster_needs_a_shared_key_and_a_known_name() {
+fn a_cluster_node_refuses_to_start_without_a_master_key_or_a_configured_node_name() {
     let here = tempfile::tempdir().expect("a directory");
     std::fs::write(here.path().join("c.toml"), EXAMPLE).expect("the file");
     for (node, expected) in [

@@ -72,7 +72,7 @@ impl KeyServer {
 }
 
 #[test]
-fn a_token_made_with_the_rust_recipe_is_accepted() {
+fn a_token_signed_by_the_documented_rust_example_is_accepted() {
     let here = tempfile::tempdir().unwrap();
     recipe::keys(here.path()).unwrap();
     let shop = Shop::open(here.path(), "ES256");
@@ -141,7 +141,7 @@ fn keys_fetched_from_a_url_still_work_after_a_restart_while_its_server_is_down()
 }
 
 #[test]
-fn a_key_url_needs_certificate_authorities() {
+fn a_node_with_an_https_jwks_url_refuses_to_start_without_ca_certificates() {
     let here = tempfile::tempdir().unwrap();
     let none = here.path().join("none.pem");
     std::fs::write(&none, "").unwrap();

@@ -83,7 +83,7 @@ impl Receiver {
 }
 
 #[test]
-fn events_go_on_after_the_leader_is_killed_while_it_sends_one() {
+fn a_new_leader_resends_the_unacknowledged_webhook_event_and_delivers_the_rest_in_order() {
     let mut cluster =
         Cluster::start(&[(0, ALLOW_LOOPBACK), (1, ALLOW_LOOPBACK), (2, ALLOW_LOOPBACK)]);
     let sale = cluster.sale(10, LONG_AGO);

@@ -71,21 +71,21 @@ fn is_caught(bug: &str, check: &str) {
 }
 
 #[test]
-fn an_honest_draw_verifies() {
+fn a_draw_without_an_injected_bug_passes_verification() {
     assert_eq!(verify(None), (0, Vec::new()));
 }
 
 #[test]
-fn a_dropped_entry_is_caught_by_its_receipt() {
+fn a_draw_that_drops_an_entry_fails_verification_against_that_entrys_receipt() {
     is_caught("draw_drops_entry", "receipt");
 }
 
 #[test]
-fn an_entry_added_after_the_freeze_is_caught_by_the_root() {
+fn a_draw_that_adds_an_entry_after_entries_closed_fails_the_entry_list_check() {
     is_caught("draw_takes_late_entry", "list");
 }
 
 #[test]
-fn a_repeated_draw_is_caught_by_the_commitment_check() {
+fn a_draw_that_is_rerun_with_new_randomness_fails_the_commitment_check() {
     is_caught("draw_thrown_again", "commitment");
 }

@@ -22,7 +22,7 @@ use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
 const PATIENCE: Duration = Duration::from_secs(30);
 
 #[test]
-fn a_fault_binary_shows_fault_in_its_version_and_contains_every_marker() {
+fn the_fault_injection_binary_is_identifiable_by_its_version_and_its_marker_strings() {
     let contains = search_in(env!("CARGO_BIN_EXE_firstcome"));
     for marker in MARKERS {
         assert!(contains(marker), "{marker:?} would be looked for in vain");
@@ -33,7 +33,7 @@ fn a_fault_binary_shows_fault_in_its_version_and_contains_every_marker() {
 }
 
 #[test]
-fn a_fault_binary_does_not_serve_without_its_socket() {
+fn the_fault_injection_binary_refuses_to_serve_without_a_control_socket() {
     let here = tempfile::tempdir().expect("a directory");
     let ended = run(here.path(), &["serve", "--listen", "127.0.0.1:0"]);
     assert_eq!(code(&ended), 64, "{}", stderr(&ended));
@@ -42,7 +42,7 @@ fn a_fault_binary_does_not_serve_without_its_socket() {
 }
 
 #[test]
-fn an_unknown_bug_ends_the_program() {
+fn an_unknown_seeded_bug_name_exits_with_64_and_lists_the_valid_names() {
     let here = tempfile::tempdir().expect("a directory");
     let mut command = firstcome(here.path(), &["inspect", "check"]);
     let ended = command.env("FIRSTCOME_FAULT_BUG", "no_receipt,no_such").output();

@@ -72,7 +72,7 @@ fn a_repair_is_finished_after_a_power_cut_at_any_step() {
 
 /// This follows "Every node stops at the same entry" in docs/runbook/restart-loop.md.
 #[test]
-fn a_command_that_stops_every_node_is_skipped_and_no_order_is_lost() {
+fn a_command_that_crashes_every_node_can_be_skipped_by_a_setting_without_losing_orders() {
     let (mut cluster, sale) = shop("rule_assertion_fails");
     let buyer = cluster.customers(1).remove(0);
     let body = json!({"lines": [{"sale_id": sale, "quantity": 7}]}).to_string();

@@ -129,18 +129,18 @@ impl Shop {
 }
 
 #[test]
-fn the_version_names_the_build() {
+fn the_version_flag_prints_the_release_number_of_the_next_build() {
     assert!(version(OWN).starts_with(&format!("firstcome {RELEASE} (")), "{}", version(OWN));
 }
 
 #[test]
-fn a_new_cluster_of_the_later_release_starts_at_its_level() {
+fn a_new_cluster_of_the_next_release_supports_its_new_features_without_an_upgrade() {
     let shop = Shop::new(Cluster::start(&[]));
     assert_eq!(shop.note(1, &shop.buy_through(&[0, 1])[0]).status, 201);
 }
 
 #[test]
-fn both_releases_agree_until_the_level_is_raised() {
+fn a_mixed_release_cluster_stays_consistent_and_old_nodes_exit_when_the_feature_level_is_raised() {
     let plain = plain();
     // The later release forms the cluster and leads it first, and must leave it at level 7.
     let mut shop = Shop::new(Cluster::start_programs([OWN, &plain, &plain], &[]));

@@ -85,7 +85,7 @@ fn a_named_step_runs_with_only_the_steps_that_it_needs() {
 }
 
 #[test]
-fn wrong_arguments_run_nothing() {
+fn invalid_arguments_exit_with_64_without_running_any_step() {
     for arguments in ["unit etxra", "--quick --all", "--only"] {
         let (code, text) = gate(arguments);
         assert!(code == 64 && !text.contains("==>"), "{arguments}: {text}");

@@ -156,7 +156,7 @@ fn tokens(code: &str) -> Vec<&str> {
 }
 
 #[test]
-fn a_cycle_is_found_behind_re_exports_and_in_inline_paths() {
+fn an_import_cycle_is_detected_through_re_exports_and_inline_paths() {
     let cycles = |rules: &str| {
         let files = [
             ("lib.rs", "mod draft; mod shop; pub use draft::Draft;"),

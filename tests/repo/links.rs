@@ -50,7 +50,7 @@ fn broken_references(text: &str) -> Vec<String> {
 }
 
 #[test]
-fn every_link_of_a_page_leads_to_a_file_and_a_heading() {
+fn every_relative_link_in_the_docs_points_to_an_existing_file_and_heading() {
     let mut broken = Vec::new();
     for page in pages() {
         for link in links(&read(&page)).filter(|link| !link.contains(':')) {
@@ -76,7 +76,7 @@ fn every_reference_to_the_manual_leads_to_a_page_and_a_heading() {
 }
 
 #[test]
-fn every_page_that_has_moved_leads_to_a_page_and_a_heading() {
+fn every_redirect_for_a_moved_manual_page_points_to_an_existing_page_and_heading() {
     for moved in Moved::all() {
         assert!(File::find(moved.from).is_none(), "{} still exists", moved.from);
         let page = moved.page().and_then(File::markdown).expect(moved.to);

@@ -52,7 +52,7 @@ fn turns_faults_on(line: &str) -> bool {
 /// Cargo silently skips the unit tests of a library with `test = false`, unless a test program
 /// includes their file by its path.
 #[test]
-fn no_unit_test_is_in_a_library_whose_tests_are_off() {
+fn no_library_with_tests_disabled_contains_unit_tests_that_would_never_run() {
     let mut checked = 0;
     for manifest in files("", &["Cargo.toml"]) {
         let text = read(&manifest);

@@ -23,7 +23,7 @@ fn names(metrics: &str) -> BTreeSet<&str> {
 }
 
 #[test]
-fn monitoring_names_only_metrics_that_a_cluster_has() {
+fn dashboards_alerts_and_operator_docs_mention_only_metrics_that_nodes_export() {
     let metrics = Scrape::after_a_sale().leader;
     let known = names(&metrics);
     let mut texts = queries();

@@ -57,7 +57,7 @@ fn https_responses_have_http2_and_the_security_headers() {
 }
 
 #[test]
-fn the_scenario_from_sign_up_to_purchase_runs_as_it_is_written() {
+fn the_documented_sign_up_to_purchase_script_succeeds_against_a_cluster() {
     require("curl --version", "curl");
     let cluster = Cluster::start(&[]);
     let script =

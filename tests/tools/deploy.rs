@@ -29,7 +29,7 @@ fn files_for_kubernetes_and_compose_fit_their_schemas() {
 }
 
 #[test]
-fn systemd_accepts_the_unit_and_finds_it_confined() {
+fn the_shipped_unit_file_passes_systemd_analyze_verify_and_security() {
     let here = tempfile::tempdir().expect("a directory");
     require("systemd-analyze --offline=true --version", "systemd 250 or later");
     let unit = std::fs::read_to_string(deploy().join("firstcome@.service")).expect("the unit");
@@ -103,7 +103,7 @@ fn a_node_in_the_sandbox_of_the_unit_has_process_metrics_and_backups() {
 
 /// Copies of the unit of 0.1.0 have this line.
 #[test]
-fn a_sandbox_without_proc_stat_hides_only_the_start_time() {
+fn without_access_to_proc_stat_only_the_process_start_time_metric_is_missing() {
     let here = tempfile::tempdir().expect("a directory");
     let (_node, address) = sandboxed(here.path(), "ProcSubset=pid");
     let shown = process_metrics(&address);

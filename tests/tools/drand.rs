@@ -23,7 +23,7 @@ fn node(here: &Path, task: &str, input: &Value) -> Value {
 }
 
 #[test]
-fn drands_client_accepts_the_test_beacon_and_not_its_lying_relay() {
+fn the_drand_client_accepts_a_valid_round_from_the_test_beacon_and_rejects_a_forged_one() {
     let here = tempfile::tempdir().expect("a directory");
     from_npm(here.path(), &["drand-client@1.4.2"]);
     let beacon = Beacon::new();
@@ -40,7 +40,7 @@ fn drands_client_accepts_the_test_beacon_and_not_its_lying_relay() {
 }
 
 #[test]
-fn the_shuffle_is_ethereums_compute_shuffled_index() {
+fn the_draw_shuffle_matches_ethereums_compute_shuffled_index() {
     let here = tempfile::tempdir().expect("a directory");
     from_npm(here.path(), &["@chainsafe/swap-or-not-shuffle@1.2.1"]);
     let seed = |entries: u32| -> [u8; 32] { Sha256::digest(entries.to_be_bytes()).into() };

@@ -15,7 +15,7 @@ use crate::support::transcript::{Shell, Step, fits, steps, terminal};
 static PORTS: Mutex<()> = Mutex::new(());
 
 #[test]
-fn every_command_of_the_first_hour_prints_what_the_page_says() {
+fn every_command_in_the_first_hour_guide_prints_the_documented_output() {
     assert!(follow("docs/sell/first-hour.md") > 30);
 }
 

@@ -11,7 +11,7 @@ use crate::support::process::{code, ok, run, stderr, stdout};
 use crate::support::transcript::{Shell, Step, steps, terminal};
 
 #[test]
-fn the_commands_of_the_checklist_print_what_the_page_says() {
+fn every_command_in_the_going_live_guide_prints_the_documented_output() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let (port, ports) = ports();
@@ -63,7 +63,7 @@ fn on_a_terminal_init_asks_again_after_a_wrong_answer_and_can_be_canceled() {
 }
 
 #[test]
-fn systemd_accepts_the_unit_of_init_and_finds_it_confined() {
+fn the_unit_file_written_by_init_passes_systemd_analyze_verify_and_security() {
     require("systemd-analyze --offline=true --version", "systemd 250 or later");
     let here = tempfile::tempdir().expect("a directory");
     let written = run(here.path(), &["init", "--dir", "my shop", "--backup-dir", "my backups"]);

@@ -203,7 +203,7 @@ fn passes(here: &Path, line: &str) -> String {
 }
 
 #[test]
-fn linters_find_nothing_in_the_document() {
+fn the_openapi_document_passes_the_spec_validator_redocly_and_spectral() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     drop(documented_node(here));
@@ -232,7 +232,7 @@ fn client_buys(here: &Path, client: &str, generate: &[&str], buy: &str) {
 }
 
 #[test]
-fn a_client_generated_for_python_buys_and_mirrors_the_shop() {
+fn a_generated_python_client_completes_a_purchase_and_runs_the_manuals_mirror_script() {
     let here = tempfile::tempdir().expect("a directory");
     from_pypi(here.path(), &["openapi-python-client==0.29.1", "ruff==0.14.0"]);
     let settings = r#"{"content_type_overrides": {

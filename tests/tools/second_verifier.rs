@@ -125,7 +125,7 @@ fn intervene(shop: &DrawShop, sale: &str, receipts: &[Value]) -> Value {
 }
 
 #[test]
-fn both_verifiers_find_the_same_order_and_outcome_and_refuse_the_same_changes() {
+fn the_python_and_built_in_draw_verifiers_agree_on_valid_and_tampered_draws() {
     let shop = DrawShop::start();
     let home = shop.home();
     from_pypi(home, &["cryptography", "py_ecc>=8,<9"]);

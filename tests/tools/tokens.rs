@@ -16,7 +16,7 @@ fn output_of(dir: &Path, program: &str, arguments: &[&str]) -> String {
 }
 
 #[test]
-fn a_token_made_with_the_shell_recipe_is_accepted() {
+fn a_token_signed_by_the_documented_shell_example_is_accepted() {
     let here = tempfile::tempdir().unwrap();
     require("openssl version", "openssl");
     let script = recipes().join("shell.sh");
@@ -27,7 +27,7 @@ fn a_token_made_with_the_shell_recipe_is_accepted() {
 }
 
 #[test]
-fn a_token_made_with_the_nodejs_recipe_is_accepted() {
+fn a_token_signed_by_the_documented_nodejs_example_is_accepted() {
     let here = tempfile::tempdir().unwrap();
     from_npm(here.path(), &["jose@6"]);
     // Node looks for packages beside the script.
@@ -38,7 +38,7 @@ fn a_token_made_with_the_nodejs_recipe_is_accepted() {
 }
 
 #[test]
-fn a_token_made_with_the_python_recipe_is_accepted() {
+fn a_token_signed_by_the_documented_python_example_is_accepted() {
     let here = tempfile::tempdir().unwrap();
     from_pypi(here.path(), &["pyjwt>=2.10,<3"]);
     let script = recipes().join("python.py");

@@ -145,7 +145,7 @@ mod tests {
     use super::is_marked;
 
     #[test]
-    fn a_date_or_an_x_counts_as_marked_but_an_amount_or_a_zero_date_does_not() {
+    fn a_cell_with_a_date_or_an_x_counts_as_checked_but_an_amount_or_a_zero_date_does_not() {
         for cell in ["2027-01-05", "05.01.2027 14:00", "1/5/27", "2027-01-05T14:00:00Z", "X"] {
             assert!(is_marked(cell), "{cell}");
         }

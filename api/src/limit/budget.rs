@@ -346,7 +346,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn buy_forms_beyond_the_queue_limit_proceed_without_a_permit() {
+    async fn a_buy_form_is_not_refused_when_the_queue_of_buy_forms_is_full() {
         let budgets = Budgets::new(MANY_BUY_FORMS, Arc::default());
         let mut held = Vec::new();
         for _ in 0..MANY_BUY_FORMS {

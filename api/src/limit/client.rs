@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_possible_local_proxy_is_rate_limited_on_auth_but_not_on_purchases_or_admin() {
+    fn a_suspected_local_proxy_is_rate_limited_on_auth_but_not_on_purchase_or_admin_routes() {
         let peer = PeerAddress { bare_proxy: BareProxy::Maybe, ..direct("127.0.0.1") };
         let counted = |budget| RateLimits::default().counted(peer, &HeaderMap::new(), budget);
         assert!(counted(Budget::Purchase).is_none() && counted(Budget::Admin).is_none());

@@ -246,7 +246,7 @@ mod tests {
     }
 
     #[test]
-    fn one_local_http_1_0_request_does_not_mark_later_proxied_requests_as_suspect() {
+    fn a_local_http_1_0_request_does_not_get_a_later_proxy_with_x_forwarded_for_flagged() {
         let proxies = LocalProxies::default();
         assert_eq!(see_at(&proxies, "/", Version::HTTP_10, &[HERE]), Yes);
         assert_eq!(see_at(&proxies, "/", Version::HTTP_10, &["host: shop.example", FORGED]), No);

@@ -674,7 +674,7 @@ mod tests {
 
     /// A stranger with many addresses costs a bounded amount of memory.
     #[test]
-    fn the_oldest_client_is_forgotten_when_there_are_too_many() {
+    fn a_full_rate_limiter_evicts_its_oldest_client() {
         let limit = Limit::new("test", Rate::new(1, HOUR), 10).unwrap();
         for id in 0..100 {
             assert!(!limit.check(Client::Account(UserId::new(id))).is_over);

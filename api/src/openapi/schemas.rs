@@ -345,7 +345,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn samples_are_sorted_by_name() {
+    fn the_table_of_example_values_is_sorted_by_field_name() {
         assert!(SAMPLES.is_sorted_by_key(|(name, _)| name));
     }
 }

@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn scope_is_caller_route_and_key() {
+    fn an_idempotency_key_is_scoped_to_its_caller_and_route() {
         let create = &Spec::of(op::create_order::OPERATION);
         let cancel = &Spec::of(op::cancel_order::OPERATION);
         let one = b"one".as_slice();

@@ -213,7 +213,7 @@ mod tests {
     use crate::app::options::ApiOptions;
 
     #[tokio::test]
-    async fn a_token_from_an_unapplied_revision_waits_and_then_gets_503() {
+    async fn a_token_newer_than_the_nodes_applied_state_waits_and_then_gets_503() {
         let dir = tempfile::tempdir().unwrap();
         let mut options = Options::new("n1", dir.path().to_owned());
         options.bootstrap = true;

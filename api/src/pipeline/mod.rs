@@ -651,7 +651,7 @@ mod tests {
 
     /// Story: a write that failed after its command was decided claimed that it had not run.
     #[test]
-    fn an_internal_error_during_a_write_is_reported_as_maybe_executed() {
+    fn an_internal_error_during_a_write_tells_the_client_that_it_may_have_been_applied() {
         let executed = |code, verb| {
             let problem = in_doubt(Problem::new(code), verb);
             let document: serde_json::Value =

@@ -217,7 +217,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn language_changes_title_and_detail_only() {
+    fn only_the_title_and_detail_of_an_error_response_are_translated() {
         let read = |locale| -> Value {
             let problem = Problem::new(Code::SoldOut).member("sale_id", "sal_1");
             serde_json::from_slice(&problem.to_json("/v1/orders", "r-1", locale)).unwrap()

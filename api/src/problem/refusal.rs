@@ -562,7 +562,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_carries_a_ticket_number_unless_it_was_made_without_a_log_entry() {
+    fn a_refusal_includes_its_log_index_as_a_ticket_only_if_it_went_through_the_log() {
         let refusal = Refusal::AlreadyHolding { order: OrderId::new(7), pay_by: Millis::new(0) };
         let stamp = Stamp { revision: Revision::new(12), now: AT };
         let problem = Problem::refused(&refusal, stamp, false);
@@ -578,7 +578,7 @@ mod tests {
     }
 
     #[test]
-    fn a_request_that_may_have_run_is_always_outcome_unknown() {
+    fn a_failed_request_that_may_have_been_applied_always_gets_the_outcome_unknown_error() {
         for reason in [FailureReason::NoQuorum, FailureReason::OutcomeUnknown] {
             let failure = Failure { reason, executed: Executed::Maybe };
             let problem = Problem::from(failure);

@@ -42,7 +42,7 @@ mod tests {
 
     /// The catalogue's own tests compare the other languages with English.
     #[test]
-    fn the_catalogue_has_every_code_and_no_other() {
+    fn the_english_messages_cover_every_error_code_and_have_no_unused_entries() {
         let lines = include_str!("../../../crates/i18n/locales/en/problems.ftl").lines();
         let ids = lines.filter_map(|line| Some(line.split_once(" =")?.0.to_owned()));
         let found: BTreeSet<_> = ids.collect();

@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn every_field_has_its_limits() {
+    fn address_fields_that_are_too_long_or_malformed_are_refused() {
         type Place = fn(&mut DeliveryAddress) -> &mut Option<String>;
         let optional: [(&str, usize, Place); 5] = [
             ("label", 50, |address| &mut address.label),
@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn an_address_is_in_the_country_of_the_deployment_unless_it_says_otherwise() {
+    fn an_address_without_a_country_gets_the_shops_default_country() {
         let japan: Country = "JP".parse().unwrap();
         for (sent, kept) in [(None, "JP"), (Some("FR"), "FR")] {
             let address = DeliveryAddress { country: sent.map(str::to_owned), ..address() };
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn text_is_trimmed_and_composed() {
+    fn address_fields_are_trimmed_and_unicode_normalized() {
         let sent = DeliveryAddress {
             recipient: "  Rene\u{301}e ".to_owned(),
             line2: Some("\u{3000}B1 ".to_owned()),

@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn cursors_of_other_lists_filters_and_keys_and_changed_ones_are_refused() {
+    fn a_cursor_is_refused_if_altered_or_issued_for_another_list_filter_or_signing_key() {
         let made = keys();
         let list = ListName::new("orders").filter("status", Some("paid"));
         let cursor = list.cursor(&made, &place(SaleId::new(9))).unwrap();

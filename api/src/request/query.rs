@@ -134,7 +134,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn order_is_asc_or_desc_on_sortable_lists_only() {
+    fn the_order_parameter_accepts_only_asc_or_desc_and_only_on_sortable_lists() {
         let sortable = Spec { sortable: true, ..Spec::GET };
         let read = |text| Query::parse(Some(text), &sortable).and_then(|query| query.direction());
         assert_eq!(read("").unwrap(), Direction::Descending);

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn waiting_requests_share_the_next_round_instead_of_the_one_already_running() {
+    async fn requests_that_arrive_during_a_running_call_share_the_result_of_the_next_call() {
         let shared = SharedRound::new();
         let rounds = AtomicUsize::new(0);
         let gate = Semaphore::new(0);

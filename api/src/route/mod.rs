@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn routes_that_move_stock_or_money_require_a_key() {
+    fn routes_that_move_stock_or_money_require_an_idempotency_key() {
         for spec in specs() {
             let moves = ["orders", "cancellations", "returns", "return-receipts"]
                 .into_iter()
@@ -273,7 +273,7 @@ mod tests {
 
     /// To give a field an example, add `#[schema(example = "...")]` or a sample for its name.
     #[test]
-    fn every_parameter_and_every_text_has_an_example() {
+    fn every_openapi_parameter_request_body_and_string_field_has_an_example() {
         let (_, document) = document();
         for (path, item) in document["paths"].as_object().unwrap() {
             for operation in item.as_object().unwrap().values() {
@@ -301,7 +301,7 @@ mod tests {
 
     /// Story: generated clients had either the fields of an object or those flattened into it.
     #[test]
-    fn flattened_fields_are_fields_of_their_object() {
+    fn openapi_schemas_list_flattened_fields_directly_instead_of_using_all_of() {
         let (_, document) = document();
         assert!(!document.to_string().contains("\"allOf\""));
         let schemas = &document["components"]["schemas"];

@@ -199,7 +199,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_browser_that_is_turned_away_gets_a_page_in_its_language() {
+    async fn a_browser_gets_a_503_page_in_its_language_while_the_node_is_starting() {
         let turned_away = async |method, path, accept| {
             let request = Request::builder().method(method).uri(path).header("accept", accept);
             let request = request.header("accept-language", "ko").body(()).unwrap();

@@ -96,7 +96,7 @@ async fn codes_are_returned_on_creation_and_replay_but_never_stored_in_plain_tex
 }
 
 #[tokio::test]
-async fn a_bad_request_makes_no_codes() {
+async fn invalid_or_unauthorized_requests_to_create_access_codes_are_refused() {
     let site = start().await;
     let sale = presale(&site, json!({})).await;
     for (count, uses, pointer) in
@@ -112,7 +112,7 @@ async fn a_bad_request_makes_no_codes() {
 }
 
 #[tokio::test]
-async fn every_way_to_order_needs_a_code_of_that_sale() {
+async fn every_ordering_route_requires_an_access_code_that_belongs_to_the_sale() {
     let site = start().await;
     let sale = presale(&site, json!({})).await;
     let other = presale(&site, json!({})).await;
@@ -157,7 +157,7 @@ async fn an_access_code_can_be_used_again_after_its_order_expires_or_is_canceled
 }
 
 #[tokio::test]
-async fn a_draw_entry_keeps_its_code_use_after_leaving_and_passes_it_to_the_winning_order() {
+async fn an_access_code_stays_used_when_its_holder_leaves_the_draw_reenters_and_wins() {
     let site = start().await;
     let draw = json!({ "opening": { "mode": "draw" }, "opens_at": site.instant(3_600_000) });
     let sale = presale(&site, draw).await;
@@ -190,7 +190,7 @@ async fn guarded() -> Site {
 }
 
 #[tokio::test]
-async fn an_account_gets_few_guesses_however_it_sends_them() {
+async fn wrong_access_codes_are_rate_limited_per_account_across_all_ordering_routes() {
     let site = guarded().await;
     let sale = presale(&site, json!({ "waitlist": true })).await;
     let code = code_for(&site, &sale, 9).await;

@@ -217,7 +217,7 @@ async fn check(change: &str, expected: &[&str]) {
 }
 
 #[tokio::test]
-async fn everything_works_while_the_account_does_not_change() {
+async fn all_credentials_stay_valid_if_the_account_is_not_changed() {
     check("Nothing", &["stay"; 8]).await;
 }
 

@@ -160,7 +160,7 @@ fn long(character: &str, count: usize) -> String {
 }
 
 #[tokio::test]
-async fn values_are_taken_up_to_their_limits() {
+async fn text_fields_are_accepted_up_to_their_maximum_length_and_refused_beyond_it() {
     let site = Site::start().await;
     let token = user(&site, "ann@example.com").await;
     let home = json!({ "recipient": "Kim", "phone": "01012345678", "line1": "1" });

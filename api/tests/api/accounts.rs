@@ -85,7 +85,7 @@ async fn a_user_signs_up_logs_in_buys_and_logs_out() {
 }
 
 #[tokio::test]
-async fn a_code_is_never_in_a_response() {
+async fn an_email_verification_code_never_appears_in_the_http_response() {
     let site = Site::start().await;
     let body = json!({ "email": "a@example.com" });
     let asked = post(&site, "/v1/auth/email-verifications", &body).send().await;
@@ -189,7 +189,7 @@ async fn a_failed_login_looks_the_same_for_known_and_unknown_accounts() {
 }
 
 #[tokio::test]
-async fn wrong_passwords_are_throttled_and_a_reset_ends_that() {
+async fn wrong_passwords_throttle_logins_until_the_password_is_reset() {
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     for email in ["a@example.com", "nobody@example.com"] {
@@ -380,7 +380,7 @@ async fn bootstrap_is_refused_once_an_admin_exists() {
 }
 
 #[tokio::test]
-async fn a_shops_server_gets_tokens_for_its_customers() {
+async fn an_admin_can_issue_access_tokens_for_customers_but_not_for_staff() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let issue = |body: Value| post(&site, "/v1/admin/tokens", &body).token(access(&root)).send();
@@ -551,7 +551,7 @@ async fn key_rotation_refuses_unrotatable_keys_invalid_delays_and_non_admins() {
 
 /// Members are not rows, so their changes have an entry of their own.
 #[tokio::test]
-async fn requests_about_members_are_in_the_audit_log() {
+async fn cluster_membership_requests_are_recorded_in_the_audit_log_even_if_refused() {
     let site = Site::start().await;
     let ask = site.post("/v1/cluster/members/99/promotions").token(&site.admin());
     ask.send().await.is_problem(409, "cluster_change_rejected");
@@ -586,7 +586,7 @@ async fn in_production_a_master_key_token_can_only_create_the_first_admin() {
 
 /// Receipts last longer than an account may: they say only whom it was about.
 #[tokio::test(flavor = "multi_thread")]
-async fn nothing_of_an_erased_account_is_left_in_receipts() {
+async fn idempotency_records_keep_no_personal_data_of_an_erased_account() {
     let site = Site::start().await;
     site.product("Canary cup", 1).await;
     let token = verified(&site, "a@example.com").await;
@@ -732,7 +732,7 @@ async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn erase_makes_old_rows_unreadable() {
+async fn erasing_an_account_deletes_the_key_that_decrypts_its_personal_data() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let user = signed_up(&site, "a@example.com").await;

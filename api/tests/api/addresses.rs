@@ -123,7 +123,7 @@ async fn the_second_line_of_an_address_is_optional() {
 }
 
 #[tokio::test]
-async fn fifty_korean_letters_fit() {
+async fn address_length_limits_count_characters_rather_than_bytes() {
     let site = Site::start().await;
     let letters = |count| "\u{d55c}".repeat(count);
     let mut body = least(&letters(50));
@@ -160,7 +160,7 @@ async fn the_default_country_is_that_of_the_deployment() {
 }
 
 #[tokio::test]
-async fn bad_input_is_refused_with_its_pointer() {
+async fn an_invalid_address_field_is_refused_with_a_json_pointer_to_it() {
     let site = Site::start().await;
     let address = saved(&site, 1, "Kim").await;
     let long = "x".repeat(201);
@@ -322,7 +322,7 @@ async fn concurrent_patches_of_different_fields_are_all_applied() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn a_race_for_the_default_has_one_winner() {
+async fn concurrent_requests_to_set_the_default_address_leave_exactly_one_default() {
     let site = Site::start().await;
     let mut all = Vec::new();
     for name in ["a", "b", "c", "d"] {
@@ -376,7 +376,7 @@ async fn a_retry_with_the_same_idempotency_key_replays_the_first_response() {
 }
 
 #[tokio::test]
-async fn a_customer_has_twenty_addresses_at_most_in_pages_of_both_directions() {
+async fn a_customer_can_save_at_most_twenty_addresses_and_page_through_them_in_either_order() {
     let site = Site::start().await;
     let mut all = Vec::new();
     for at in 0..20 {

@@ -33,7 +33,7 @@ async fn change(site: &Site, read: &str, write: &str, body: Value) {
 }
 
 #[tokio::test]
-async fn each_risky_setting_causes_advice_until_it_is_changed() {
+async fn each_risky_setting_produces_a_warning_until_it_is_changed() {
     let site = Site::start().await;
     assert_eq!(named(&site).await, ["url"]);
     change(&site, "/v1/shop", "/v1/admin/shop", json!({ "url": "https://shop.example" })).await;
@@ -122,7 +122,7 @@ async fn the_checklist_names_what_is_missing_until_it_is_set() {
 }
 
 #[tokio::test]
-async fn a_test_mail_reports_what_the_relay_said_also_at_level_1() {
+async fn a_test_mail_reports_the_smtp_servers_reply_even_at_feature_level_1() {
     let (site, relay) = crate::mail::start_at(Level::FIRST, |_| ()).await;
     assert!(missing(&site).await.contains(&"mail: sender notices_per_day".to_owned()));
     let send = async |token: &str, to: &str| {

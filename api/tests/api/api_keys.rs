@@ -116,7 +116,7 @@ async fn an_api_key_is_limited_by_its_scopes_networks_expiry_and_owner() {
 }
 
 #[tokio::test]
-async fn a_key_is_made_with_the_password_and_shown_once() {
+async fn creating_an_api_key_requires_the_password_and_its_secret_is_shown_only_once() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let body = |password: Value| json!({ "name": "reports", "scopes": ["orders:read"], "current_password": password });
@@ -223,7 +223,7 @@ async fn an_issued_token_keeps_the_customer_role_after_a_promotion_and_can_be_re
 }
 
 #[tokio::test]
-async fn a_key_cannot_redirect_reset_links() {
+async fn an_api_key_cannot_change_the_shop_url_used_in_password_reset_links() {
     let site = Site::start().await;
     let body =
         json!({ "name": "setup", "scopes": ["settings:write"], "current_password": PASSWORD });

@@ -40,7 +40,7 @@ async fn negative_zero_and_huge_quantities_are_422() {
 }
 
 #[tokio::test]
-async fn no_lines_and_too_many_are_422() {
+async fn an_order_with_no_lines_or_too_many_lines_gets_422() {
     let site = Site::start().await;
     let line = json!({ "product_id": "prd_x", "quantity": 1 });
     for lines in [vec![], vec![line; 21]] {
@@ -98,7 +98,7 @@ async fn malformed_token_is_401() {
 }
 
 #[tokio::test]
-async fn sale_commands_need_operator() {
+async fn customers_and_support_staff_cannot_create_or_pause_a_sale() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let path = format!("/v1/admin/sales/{}/pauses", sale["id"].as_str().unwrap());
@@ -144,7 +144,7 @@ async fn wrong_role_is_403_on_every_staff_area() {
 }
 
 #[tokio::test]
-async fn other_users_rows_are_not_found() {
+async fn another_customers_order_returns_404() {
     let site = Site::start().await;
     let sale = site.sale(2, 1).await;
     let order = site.order(1, "k", &sale, 1).send().await.is(201);
@@ -304,7 +304,7 @@ async fn unknown_method_is_a_problem_document_with_allow() {
 }
 
 #[tokio::test]
-async fn ids_of_other_kinds_are_not_found() {
+async fn an_id_of_the_wrong_resource_type_returns_404() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let id = sale["id"].as_str().unwrap();

@@ -47,7 +47,7 @@ async fn a_refused_request_is_answered_without_waiting_for_its_body() {
 
 /// Story: the connection was reset while a client was still sending, and it never saw why.
 #[tokio::test]
-async fn a_client_that_sends_too_much_sees_the_refusal() {
+async fn a_client_sending_an_oversized_body_gets_413_instead_of_a_connection_reset() {
     let site = Site::start().await;
     for length in [1 << 17, 1 << 21, 60_000_000] {
         let mut stream = begun(&site, "/v1/orders", &site.customer(1), length).await;

@@ -191,7 +191,7 @@ async fn the_event_stream_sends_its_position_first_and_heartbeats_while_the_log_
 }
 
 #[tokio::test]
-async fn a_delivery_is_accepted_during_an_early_return_but_not_after_a_full_refund() {
+async fn a_delivery_can_be_recorded_after_a_return_request_but_not_after_a_full_refund() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

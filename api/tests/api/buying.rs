@@ -78,7 +78,7 @@ async fn buyers_who_lose_the_race_for_the_last_units_get_sold_out() {
 }
 
 #[tokio::test]
-async fn a_refusal_is_never_a_200_or_a_500() {
+async fn a_second_order_or_an_invalid_return_gets_409_with_the_details_of_the_conflict() {
     let site = Site::start().await;
     let sale = site.sale(2, 1).await;
     let order = site.order(1, "a", &sale, 1).send().await.is(201);
@@ -94,7 +94,7 @@ async fn a_refusal_is_never_a_200_or_a_500() {
 }
 
 #[tokio::test]
-async fn sold_out_names_the_sale() {
+async fn the_sold_out_error_includes_the_sale_id_and_the_waitlist_url() {
     let site = Site::start().await;
     let product = site.product("Cup", 10).await;
     let sale = site.sale_of(&product, json!({ "units": 1, "waitlist": true })).await;
@@ -111,7 +111,7 @@ async fn sold_out_names_the_sale() {
 }
 
 #[tokio::test]
-async fn a_settlement_needs_a_key() {
+async fn marking_an_order_as_paid_requires_an_idempotency_key() {
     let site = Site::start().await;
     let sale = site.sale(2, 1).await;
     let order = site.order(1, "a", &sale, 1).send().await.is(201);
@@ -141,7 +141,7 @@ async fn an_unknown_sale_or_a_lagging_node_is_not_reported_as_sold_out() {
 }
 
 #[tokio::test]
-async fn reads_show_window_and_phase() {
+async fn reading_a_scheduled_sale_returns_its_opening_and_closing_times_state_and_stock() {
     let site = Site::start().await;
     let product = site.product("T-shirt", 10).await;
     let opens_at = site.instant(3_600_000);

@@ -22,7 +22,7 @@ pub(crate) async fn hurry(site: &Site) {
 }
 
 #[tokio::test]
-async fn an_admin_moves_log_time_past_a_deadline() {
+async fn advancing_the_test_clock_past_the_payment_deadline_expires_unpaid_orders() {
     let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
     let site = Site::start_with(options).await;
     let sale = site.sale(2, 1).await;
@@ -58,7 +58,7 @@ async fn the_clock_cannot_be_advanced_when_the_test_clock_is_off() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn the_test_clock_is_reset_from_level_2_on() {
+async fn resetting_the_test_clock_requires_feature_level_2() {
     for level in [Level::FIRST, Level::SECOND] {
         let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
         let site = Site::start_at(level, options).await;

@@ -96,7 +96,7 @@ async fn changing_the_secret_key_during_checkouts_fails_no_payment() {
 }
 
 #[tokio::test]
-async fn settings_that_fail_their_test_change_nothing() {
+async fn provider_settings_that_are_invalid_or_fail_the_connection_test_are_not_saved() {
     let shop = connected().await;
     let site = &shop.site;
     let refused = set(site, "stripe", &json!({ "secret_key": "sk_test_wrong" })).await;
@@ -203,7 +203,7 @@ async fn admins_are_notified_of_a_new_relay_through_the_old_one() {
 }
 
 #[tokio::test]
-async fn a_relay_has_settings_for_mass_mail() {
+async fn the_smtp_connection_validates_and_saves_its_bulk_mail_settings() {
     let site = Site::start().await;
     let relay = Relay::start().await;
     set(&site, "smtp", &relay_at(&relay)).await.is(200);
@@ -271,14 +271,14 @@ async fn in_production_only_the_master_key_can_change_connections_or_invite_host
 }
 
 #[tokio::test]
-async fn below_level_4_connections_are_listed_and_not_stored() {
+async fn below_feature_level_4_service_connections_can_be_listed_but_not_changed() {
     let site = Site::start_at(Level::THIRD, ApiOptions::default()).await;
     set(&site, "smtp", &json!({})).await.is_problem(409, "feature_unavailable");
     assert_eq!(listed(&site).await.len(), 5);
 }
 
 #[tokio::test]
-async fn a_bucket_needs_level_5_and_complete_settings_that_pass_their_test() {
+async fn backup_bucket_settings_require_feature_level_5_and_a_passing_connection_test() {
     let old = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
     set(&old, "backup", &json!({})).await.is_problem(409, "feature_unavailable");
 

@@ -57,7 +57,7 @@ async fn mailed(site: &Site, email: &str, text: &str) -> String {
 }
 
 #[tokio::test]
-async fn the_account_moves_to_the_new_address_and_leaves_the_old_one_free() {
+async fn a_confirmed_email_change_updates_the_account_and_frees_the_old_address() {
     let site = start().await;
     let tokens = user(&site, OLD).await;
     let song = json!({ "product_id": site.product("Song", 1).await["id"], "quantity": 1 });
@@ -90,7 +90,7 @@ async fn the_account_moves_to_the_new_address_and_leaves_the_old_one_free() {
 }
 
 #[tokio::test]
-async fn a_change_takes_the_password_and_another_valid_address() {
+async fn an_email_change_requires_the_password_and_a_different_valid_address() {
     let site = start().await;
     let tokens = user(&site, OLD).await;
     request_with(&site, &tokens, NEW, "another password").await.is_problem(401, "login_refused");
@@ -153,7 +153,7 @@ async fn an_email_change_code_is_bound_to_the_account_its_current_address_and_it
 }
 
 #[tokio::test]
-async fn a_code_is_invalid_after_five_wrong_tries_a_sign_up_with_its_address_or_ten_minutes() {
+async fn a_code_expires_after_ten_minutes_five_wrong_tries_or_a_sign_up_with_the_new_address() {
     let site = start().await;
     let tokens = user(&site, OLD).await;
     let guessed = requested(&site, &tokens, NEW).await;

@@ -326,7 +326,7 @@ async fn no_text_about_a_buyer_outlives_their_erasure() {
 }
 
 #[tokio::test]
-async fn references_stored_at_level_6_still_detect_duplicates_and_are_cleared_by_an_erasure() {
+async fn bank_references_from_before_an_upgrade_still_detect_duplicates_and_can_be_erased() {
     let shop = Shop::at(Level::SIXTH).await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -72,7 +72,7 @@ async fn erasure_waits_for_money_that_goes_back_by_transfer() {
 }
 
 #[tokio::test]
-async fn erasure_waits_for_a_partial_refund_and_keeps_the_books() {
+async fn erasure_waits_for_a_partial_refund_and_keeps_the_accounting_records() {
     let shop = Shop::start().await;
     let buyer = shop.buyer().await;
     settle(&shop.site, &buyer.order).await;

@@ -58,7 +58,7 @@ pub(crate) fn whole(reply: &Reply) -> Vec<u8> {
 }
 
 #[tokio::test]
-async fn nothing_is_imported_while_a_line_is_wrong() {
+async fn one_invalid_row_makes_the_whole_product_import_fail() {
     let site = Site::start().await;
     let file = "\
 name,price,stock,no_shipping,image_url
@@ -102,7 +102,7 @@ Bowl,10000000001EUR,1,,
 }
 
 #[tokio::test]
-async fn retry_after_partial_work_is_safe() {
+async fn rerunning_a_partly_completed_import_adds_only_the_missing_products() {
     let site = Site::start().await;
     let line = |number| format!("Lamp {number},12.50EUR,{number}\r\n");
     let lines = |count| (1..=count).map(line).collect::<String>();
@@ -193,7 +193,7 @@ async fn parcels_are_marked_as_shipped_line_by_line() {
 }
 
 #[tokio::test]
-async fn products_keep_their_terms_through_import_and_export() {
+async fn returnability_and_shipping_date_of_a_product_survive_import_and_export() {
     let site = Site::start().await;
     let head = "name,price,stock,returnable,ships_from\n";
     let wrong =
@@ -217,7 +217,7 @@ async fn products_keep_their_terms_through_import_and_export() {
 }
 
 #[tokio::test]
-async fn orders_and_movements_are_exported_without_formulas() {
+async fn orders_and_stock_movements_are_exported_as_csv_with_spreadsheet_formulas_escaped() {
     let site = Site::start().await;
     let product = site.product("=1+1", 5).await;
     let lines = json!([{ "product_id": product["id"], "quantity": 2 }]);
@@ -244,7 +244,7 @@ async fn orders_and_movements_are_exported_without_formulas() {
 }
 
 #[tokio::test]
-async fn addresses_are_exported_for_a_reason_that_is_logged_once() {
+async fn exporting_addresses_requires_a_reason_and_writes_one_audit_log_entry() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let product = site.product("Lamp", 500).await;

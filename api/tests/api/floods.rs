@@ -199,7 +199,7 @@ async fn a_node_that_is_low_on_connections_disconnects_pollers_with_growing_retr
 
 /// Story: one connection that asked for `/livez` again and again got the pictures of all others refused.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_requests_of_one_client_do_not_look_like_a_crowd() {
+async fn a_flood_of_requests_from_one_client_does_not_trigger_load_shedding() {
     for (path, loopback, is_shed) in
         [("/livez", true, false), ("/v1/time", true, false), ("/livez", false, true)]
     {

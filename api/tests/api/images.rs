@@ -156,7 +156,7 @@ async fn a_picture_can_be_deleted_only_if_it_is_not_in_use() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn level_1_has_no_pictures() {
+async fn image_routes_are_unavailable_at_feature_level_1() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let id = ImageId::new(1);
     for ask in [

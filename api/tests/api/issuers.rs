@@ -51,7 +51,7 @@ fn token(user: &str) -> String {
 }
 
 #[tokio::test]
-async fn users_of_a_shop_buy_and_see_only_their_own() {
+async fn users_with_external_tokens_can_order_and_see_only_their_own_orders() {
     let site = site().await;
     let sale = site.sale(5, 1).await;
     let body = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }] });
@@ -144,7 +144,7 @@ async fn a_refused_order_creates_no_user_record_for_an_external_customer() {
 
 /// Story: the addresses of a shop's own users were sealed with a key that nobody could remove.
 #[tokio::test]
-async fn erasing_a_shops_own_user_makes_their_addresses_unreadable() {
+async fn erasing_an_external_user_deletes_the_key_that_decrypts_their_addresses() {
     let site = site().await;
     let address = json!({ "recipient": "Kim", "phone": "01012345678", "line1": "Sejong-daero" });
     let alice = token("alice");
@@ -163,7 +163,7 @@ async fn erasing_a_shops_own_user_makes_their_addresses_unreadable() {
 
 /// Two first requests at once: each node draws a key, and one of them has to seal anew.
 #[tokio::test(flavor = "multi_thread")]
-async fn many_first_requests_at_once_share_one_key() {
+async fn concurrent_first_requests_of_an_external_user_share_one_encryption_key() {
     let site = site().await;
     let address = json!({ "recipient": "Kim", "phone": "01012345678", "line1": "Sejong-daero" });
     let alice = token("alice");
@@ -178,7 +178,7 @@ async fn many_first_requests_at_once_share_one_key() {
 }
 
 #[tokio::test]
-async fn staff_and_a_shops_server_order_for_a_customer() {
+async fn staff_can_place_an_order_on_behalf_of_an_external_user() {
     let site = site().await;
     let sale = site.sale(9, 1).await;
     let lines = json!([{ "sale_id": sale["id"], "quantity": 1 }]);

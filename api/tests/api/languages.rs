@@ -24,7 +24,7 @@ fn language_of(mail: &str) -> Option<String> {
 }
 
 #[tokio::test]
-async fn accounts_and_mails_get_each_language_that_the_feature_level_can_store() {
+async fn accounts_and_mails_use_the_requested_language_if_supported_and_english_otherwise() {
     for level in [Level::FIRST, Level::SECOND] {
         for locale in Locale::all() {
             let tag = locale.tag();
@@ -58,7 +58,7 @@ async fn accounts_and_mails_get_each_language_that_the_feature_level_can_store()
 }
 
 #[test]
-fn stored_languages_keep_their_bytes() {
+fn the_binary_encoding_of_stored_languages_is_stable() {
     for (tag, bytes) in [("en", &b"\x01\x00"[..]), ("ko", b"\x01\x01"), ("fr", b"\x01\x02\x02fr")] {
         let language = Language::from_tag(tag).unwrap();
         assert_eq!(codec::encode(&language), bytes, "{tag}");

@@ -37,7 +37,7 @@ async fn a_page_is_compressed_and_can_be_revalidated() {
 }
 
 #[tokio::test]
-async fn other_spellings_are_redirected_and_unknown_paths_get_a_page() {
+async fn non_canonical_manual_urls_are_redirected_and_unknown_ones_get_a_404_page() {
     let site = Site::start().await;
     for name in ["sell/orders.md", "sell/orders/", "docs/sell/orders.md", "Sell/Orders"] {
         let reply = site.get(&format!("/manual/{name}")).send().await;

@@ -34,7 +34,7 @@ async fn archived(site: &Site, order: &Value) -> u64 {
 }
 
 #[tokio::test]
-async fn the_export_has_archived_orders_with_their_addresses_or_fails() {
+async fn a_personal_data_export_includes_archived_orders_and_fails_if_an_archive_file_is_missing() {
     let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
     let keep = site.ask("PATCH", "/v1/admin/settings").token(&site.admin());
     let keep = keep.header("if-match", "\"0\"").json(&json!({ "order_retention_seconds": MONTH }));

@@ -108,7 +108,7 @@ fn assert_refused(reply: &Reply) {
 }
 
 #[tokio::test]
-async fn four_spellings_of_a_mailbox_buy_one_unit_where_the_sale_or_the_setting_says_so() {
+async fn aliases_of_one_email_address_share_a_purchase_limit_if_the_limit_is_per_mailbox() {
     let site = start_at(Level::KNOWN).await;
     let ann = account(&site, "annlee@gmail.com").await;
     let own = limited_by(&site, "mailbox").await;
@@ -156,7 +156,7 @@ async fn a_purchase_still_counts_against_the_mailbox_limit_after_its_buyer_is_er
 }
 
 #[tokio::test]
-async fn usage_stays_with_the_original_mailbox_after_an_email_change_until_cancellation() {
+async fn an_order_counts_against_the_old_mailboxs_limit_after_an_email_change_until_canceled() {
     let site = start_at(Level::KNOWN).await;
     let sale = limited_by(&site, "mailbox").await;
     let ann = account(&site, "old@example.com").await;

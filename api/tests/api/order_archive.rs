@@ -82,7 +82,7 @@ async fn an_archived_order_returns_410_to_its_owner_and_staff_can_read_it_in_the
 }
 
 #[tokio::test]
-async fn a_day_is_reconciled_with_its_archived_orders() {
+async fn payment_reconciliation_includes_orders_that_have_been_archived() {
     let toss = Provider::toss().await;
     let (site, day) = morning(Providers::new(&toss.options()).unwrap()).await;
     toss.stop_clock(seconds(day));
@@ -111,7 +111,7 @@ async fn a_day_is_reconciled_with_its_archived_orders() {
 }
 
 #[tokio::test]
-async fn an_order_is_not_archived_before_the_one_that_reinstated_it() {
+async fn an_expired_order_is_not_archived_before_the_order_that_replaced_it() {
     let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
     let sale = site.sale(5, 1).await;
     let alone = site.order(1, "k", &sale, 1).send().await.is(201);

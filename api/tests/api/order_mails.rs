@@ -266,7 +266,7 @@ async fn mails_triggered_by_timers_do_not_claim_that_the_parcel_was_shipped_or_d
 }
 
 #[tokio::test]
-async fn the_next_in_line_gets_price_deadline_and_link_and_is_asked_for_an_address() {
+async fn the_waitlist_promotion_mail_states_the_price_and_deadline_and_asks_for_an_address() {
     let shop = Shop::start().await;
     let site = &shop.site;
     let product = site.product_of("Lamp", 1, &json!({ "no_shipping": false })).await;
@@ -286,7 +286,7 @@ async fn the_next_in_line_gets_price_deadline_and_link_and_is_asked_for_an_addre
 }
 
 #[tokio::test]
-async fn an_expired_order_is_reinstated_under_a_new_number_and_canceled_unpaid() {
+async fn the_buyer_is_mailed_when_an_unpaid_order_expires_is_reinstated_and_is_canceled() {
     let shop = Shop::start().await;
     let expired = shop.order(json!({})).await;
     advance(&shop.site, DAY).await;
@@ -314,7 +314,7 @@ async fn a_sandbox_order_is_marked_as_a_test() {
 }
 
 #[tokio::test]
-async fn at_level_1_mails_use_the_id_and_the_reset_url_and_invent_no_parcel() {
+async fn at_feature_level_1_a_no_shipping_order_gets_no_shipping_or_delivery_mails() {
     let mut options = ApiOptions { test_clock: true, ..ApiOptions::default() };
     options.mail.reset_url = format!("{URL}/password/{{token}}").parse().unwrap();
     let shop = Shop::at(Site::start_at(Level::FIRST, options).await).await;
@@ -329,7 +329,7 @@ async fn at_level_1_mails_use_the_id_and_the_reset_url_and_invent_no_parcel() {
 }
 
 #[tokio::test]
-async fn the_reset_link_follows_the_profile() {
+async fn the_password_reset_link_uses_the_url_from_the_shop_profile() {
     let shop = Shop::start().await;
     let ask = shop.site.post("/v1/auth/password-resets");
     ask.json(&json!({ "email": "kim@example.com" })).send().await.is(202);

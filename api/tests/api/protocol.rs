@@ -53,7 +53,7 @@ async fn node_name_headers_are_sent_only_to_callers_who_may_read_the_cluster() {
 }
 
 #[tokio::test]
-async fn min_revision_is_served_if_reached_and_otherwise_returns_503() {
+async fn a_read_with_a_min_revision_header_gets_503_if_the_node_has_not_reached_that_revision() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let seen = sale["revision"].to_string();
@@ -134,7 +134,7 @@ async fn metrics_show_the_stock_of_sales_to_operators_only() {
 }
 
 #[tokio::test]
-async fn documents_are_served_from_the_binary() {
+async fn the_server_itself_serves_the_openapi_document_and_the_api_docs_with_their_assets() {
     let site = Site::start().await;
     let document = site.get("/openapi.json").send().await.is(200);
     assert_eq!(document["openapi"], "3.1.0");
@@ -176,7 +176,7 @@ async fn the_type_url_of_a_problem_links_to_its_section_of_the_manual() {
 }
 
 #[tokio::test]
-async fn the_noop_route_proposes_nothing() {
+async fn the_benchmark_noop_route_creates_no_order() {
     let site = Site::start().await;
     let sale = site.sale(5, 5).await;
     let body = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }] });
@@ -374,7 +374,7 @@ async fn clients_on_this_machine_are_not_limited() {
 }
 
 #[tokio::test]
-async fn a_catalogue_page_may_be_kept_for_a_moment() {
+async fn a_public_product_response_is_cacheable_for_one_second_and_revalidated_by_etag() {
     let site = Site::start().await;
     let product = site.product("Cup", 5).await;
     let at = path(&product, "/v1/products", "");
@@ -416,7 +416,7 @@ async fn long_responses_are_compressed_if_the_client_wants() {
 }
 
 #[tokio::test]
-async fn scripts_of_listed_sites_may_use_the_api() {
+async fn cors_allows_only_the_configured_origins() {
     let cors = "https://shop.example".parse().unwrap();
     let site = Site::start_with(ApiOptions { cors, ..ApiOptions::default() }).await;
     let from = |origin: &str| site.get("/v1/time").header("origin", origin);

@@ -170,7 +170,7 @@ async fn each_day_is_reconciled_automatically_an_hour_after_it_ends() {
 }
 
 #[tokio::test]
-async fn reconciliations_of_wrong_days_and_providers_are_refused() {
+async fn a_reconciliation_request_with_an_invalid_day_or_provider_is_refused() {
     let toss = Provider::toss().await;
     let (site, day) = morning(Providers::new(&toss.options()).unwrap()).await;
     for (day, provider, pointer) in [

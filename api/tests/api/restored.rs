@@ -26,7 +26,7 @@ async fn clear(site: &Site, token: &str, force: bool) -> Reply {
 }
 
 #[tokio::test]
-async fn refunds_mail_and_webhooks_wait_until_the_alarm_is_cleared() {
+async fn after_a_restore_refunds_mails_and_webhooks_are_paused_until_an_admin_reopens_the_shop() {
     let toss = Provider::toss().await;
     let payments = Arc::new(Providers::new(&toss.options()).unwrap());
     let site = Site::start_with(ApiOptions { payments, ..webhooks::options() }).await;
@@ -64,7 +64,7 @@ async fn refunds_mail_and_webhooks_wait_until_the_alarm_is_cleared() {
 
 /// Story: the buyer got 504 after eight seconds, with a text that blamed the provider.
 #[tokio::test]
-async fn a_closed_shop_refuses_to_confirm_a_payment() {
+async fn payment_confirmations_are_refused_after_a_restore_until_the_shop_is_reopened() {
     let toss = Provider::toss().await;
     let payments = Arc::new(Providers::new(&toss.options()).unwrap());
     let site = Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await;
@@ -77,7 +77,7 @@ async fn a_closed_shop_refuses_to_confirm_a_payment() {
 }
 
 #[tokio::test]
-async fn without_reconciliation_only_force_clears_the_alarm() {
+async fn a_restored_shop_that_cannot_reconcile_its_payments_can_only_be_reopened_by_force() {
     let toss = Provider::toss().await;
     let mut unreachable = toss.options();
     unreachable.toss.url = "http://127.0.0.1:1".parse().unwrap();

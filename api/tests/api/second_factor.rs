@@ -42,7 +42,7 @@ fn with_code<'s>(site: &'s Site, password: &str, code: &str) -> Ask<'s> {
 }
 
 #[tokio::test]
-async fn a_login_needs_the_password_and_an_unused_code() {
+async fn a_login_with_a_second_factor_requires_the_password_and_an_unused_one_time_code() {
     let site = Site::start().await;
     let root = admin(&site).await;
     with_code(&site, PASSWORD, "not needed").send().await.is(200);

@@ -48,7 +48,7 @@ async fn a_purchase_shows_in_the_next_read() {
 }
 
 #[tokio::test]
-async fn each_query_has_its_own_response() {
+async fn list_requests_with_different_query_strings_do_not_share_a_cached_response() {
     let site = Site::start().await;
     site.product("Lamp", 1).await;
     site.product("Chair", 1).await;

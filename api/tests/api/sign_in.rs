@@ -296,7 +296,7 @@ async fn a_known_device_gets_five_codes_an_hour_and_five_tries_for_each() {
 
 /// A thief who has had the password also has a device token, and could use up the owner's tries with it.
 #[tokio::test]
-async fn a_password_reset_ends_the_tokens_of_known_devices() {
+async fn a_password_reset_revokes_previously_issued_device_tokens() {
     let site = Site::start_with(options()).await;
     signed_up(&site, ANN).await;
     let stolen = logged_in(&site, ANN).await["device_token"].take();

@@ -33,7 +33,7 @@ async fn staff_edits_require_if_match_with_the_current_version() {
 }
 
 #[tokio::test]
-async fn delete_discontinues_and_hides_from_lists() {
+async fn deleting_a_product_marks_it_discontinued_and_hides_it_from_public_lists() {
     let site = Site::start().await;
     let product = site.product("Cup", 1).await;
     let at = path(&product, "/v1/admin/products", "");
@@ -77,7 +77,7 @@ async fn a_stock_adjustment_cannot_remove_held_or_sold_units() {
 }
 
 #[tokio::test]
-async fn allotments_move_units_between_sale_and_product() {
+async fn staff_can_move_units_between_a_sale_and_its_products_general_stock() {
     let site = Site::start().await;
     let product = site.product("Cup", 10).await;
     let sale = site.sale_of(&product, json!({ "units": 4 })).await;
@@ -262,7 +262,7 @@ async fn a_settings_patch_is_validated_and_refused_if_its_version_is_stale() {
 }
 
 #[tokio::test]
-async fn creating_twice_with_one_key_creates_once() {
+async fn creating_a_product_twice_with_the_same_idempotency_key_creates_one_product() {
     let site = Site::start().await;
     let price = json!({ "amount": 100, "currency": "KRW" });
     let body = json!({ "name": "Cup", "price": price, "stock": 3 });

@@ -37,7 +37,7 @@ async fn waits_after_six<'s>(ask: impl Fn() -> Ask<'s>) {
 
 /// Story: one stranger could use up the mail that the shop may send in a day.
 #[tokio::test]
-async fn one_client_address_gets_twenty_mails_an_hour() {
+async fn one_ip_address_can_trigger_at_most_twenty_mails_an_hour() {
     let limits = RateLimits { loopback: true, auth_ip: None, ..RateLimits::default() };
     let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
     let ask = |path, number: u32| {

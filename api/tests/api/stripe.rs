@@ -139,7 +139,7 @@ async fn a_capture_with_a_failed_or_lost_response_is_resolved_by_a_lookup() {
 }
 
 #[tokio::test]
-async fn a_payment_that_cannot_be_prepared_is_prepared_again() {
+async fn creating_a_payment_intent_is_retried_after_a_stripe_server_error() {
     for level in LEVELS {
         let (site, stripe) = start(level).await;
         stripe.fails(Operation::Create, 0, Fault::FailAfter);

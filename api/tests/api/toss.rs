@@ -170,7 +170,7 @@ async fn a_confirmation_with_a_failed_or_lost_response_is_resolved_by_a_lookup()
 
 /// A lookup shows that nothing happened, so the same call is made again.
 #[tokio::test]
-async fn a_call_that_got_lost_is_repeated() {
+async fn a_confirmation_that_never_reached_toss_is_resent_after_a_status_lookup() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await;
@@ -216,7 +216,7 @@ async fn another_customers_payment_key_cannot_pay_for_an_order() {
 
 /// Asked to wait, the shop repeats the same call.
 #[tokio::test]
-async fn a_retried_call_keeps_its_provider_key() {
+async fn a_confirmation_retried_after_a_429_from_toss_keeps_its_idempotency_key() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await;
@@ -265,7 +265,7 @@ async fn a_capture_of_the_wrong_amount_is_refunded() {
 
 /// The provider replays a stored failure, so the refund is looked up before it is asked for again.
 #[tokio::test]
-async fn refund_survives_failures() {
+async fn a_refund_still_completes_after_a_toss_error_and_a_lost_response() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let order = order(&site).await;
@@ -346,7 +346,7 @@ async fn a_secret_key_saved_as_utf16_by_powershell_is_accepted() {
 }
 
 #[tokio::test]
-async fn a_wrong_secret_key_takes_no_money() {
+async fn a_payment_with_a_wrong_toss_secret_key_gets_a_504_and_opens_the_circuit_breaker() {
     let toss = Provider::toss().await;
     let mut options = toss.options();
     options.toss.secret_file = toss.secret_file("other.key", "test_sk_2");

@@ -114,7 +114,7 @@ async fn a_waitlist_entry_passes_its_address_on_to_its_order() {
 }
 
 #[tokio::test]
-async fn bad_input_is_refused_by_field() {
+async fn joining_a_waitlist_with_an_invalid_body_gets_a_422_that_points_to_the_field() {
     let site = Site::start().await;
     let cup = site.product_of("Cup", 0, &json!({ "waitlist": true })).await;
     for (body, pointer) in [

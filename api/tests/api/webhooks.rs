@@ -182,7 +182,7 @@ async fn order(site: &Site, user: u128, sale: &Value) -> String {
 }
 
 #[tokio::test]
-async fn events_come_in_order_signed_and_only_those_that_are_wanted() {
+async fn a_webhook_receives_only_its_subscribed_events_signed_and_in_order() {
     let site = Site::start_with(options()).await;
     let sale = site.sale(9, 1).await;
     order(&site, 1, &sale).await;
@@ -286,7 +286,7 @@ async fn a_failing_endpoint_is_retried_without_delaying_other_webhooks() {
 }
 
 #[tokio::test]
-async fn an_event_that_was_sent_and_not_recorded_comes_again_with_the_same_id() {
+async fn an_unacknowledged_event_is_redelivered_with_the_same_id_after_a_restart() {
     let dir = tempfile::tempdir().unwrap();
     let master = MasterKey::generate().unwrap();
     let start = async |dir: tempfile::TempDir| {
@@ -325,7 +325,8 @@ async fn an_event_that_was_sent_and_not_recorded_comes_again_with_the_same_id() 
 }
 
 #[tokio::test]
-async fn both_secrets_sign_during_a_rotation_and_none_is_stored_in_plain_text() {
+async fn events_are_signed_with_both_secrets_during_rotation_and_no_secret_is_stored_in_plain_text()
+{
     let site = Site::start_with(options()).await;
     let receiver = Receiver::start("200 OK").await;
     let hook = create(&site, &receiver.url(), &[]).await;
@@ -446,7 +447,7 @@ async fn private_addresses_are_refused_and_redirects_are_not_followed() {
 }
 
 #[tokio::test]
-async fn wrong_input_is_refused_field_by_field() {
+async fn a_webhook_with_an_invalid_url_or_event_name_gets_a_422_that_points_to_the_field() {
     let site = Site::start().await;
     let send =
         async |body: Value| site.post(HOOKS).token(&site.operator()).json(&body).send().await;

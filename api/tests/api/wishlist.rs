@@ -82,7 +82,7 @@ async fn an_item_has_the_documented_shape_and_the_current_price() {
 }
 
 #[tokio::test]
-async fn a_quantity_is_set_and_items_are_removed_and_cleared() {
+async fn wishlist_items_can_be_updated_deleted_one_by_one_and_cleared_all_at_once() {
     let site = Site::start().await;
     let cup = site.product("Cup", 1).await;
     let mug = site.product("Mug", 1).await;
@@ -132,7 +132,7 @@ async fn the_list_is_paged_in_both_directions() {
 }
 
 #[tokio::test]
-async fn bad_input_is_refused_with_its_pointer() {
+async fn an_invalid_wishlist_request_gets_a_422_that_points_to_the_field() {
     let site = Site::start().await;
     let cup = site.product("Cup", 1).await;
     let token = site.customer(1);
@@ -271,7 +271,7 @@ async fn a_retried_wishlist_order_creates_only_one_order() {
 }
 
 #[tokio::test]
-async fn the_list_is_ordered_whole_or_not_at_all() {
+async fn ordering_a_wishlist_fails_as_a_whole_if_one_item_is_sold_out() {
     let site = Site::start().await;
     order(&site, 1, "empty").send().await.is_problem(409, "wishlist_empty");
     let nowhere = |key| {

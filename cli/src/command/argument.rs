@@ -75,7 +75,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_name_that_is_given_twice_is_a_usage_error() {
+    fn passing_two_values_for_the_same_name_is_a_usage_error() {
         let change = |name: &str, value: u32| (name.to_owned(), Value::from(value));
         let all = each_once(vec![change("a", 1), change("b", 2)]).expect("two names");
         assert_eq!(all.len(), 2);

@@ -313,7 +313,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn clap_accepts_the_command_line() {
+    fn the_cli_definition_passes_claps_debug_assertions() {
         Cli::command().debug_assert();
     }
 

@@ -101,7 +101,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refund_is_in_the_currency_that_was_paid() {
+    fn a_refund_amount_is_parsed_in_the_payments_currency_and_other_currencies_are_refused() {
         let paid = MoneyBody { amount: 9000, currency: "EUR".into() };
         let units = |text: &str| text.parse::<Price>().ok()?.minor_units(&paid).ok();
         assert_eq!(["5", "5,00 €", "5USD"].map(units), [Some(500), Some(500), None]);

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn token_parses_when_wrapped_but_not_when_altered() {
+    fn an_invitation_token_parses_with_line_breaks_but_not_if_altered_or_truncated() {
         let peers = vec!["203.0.113.1:7410".to_owned(), "[2001:db8::2]:7410".to_owned()];
         let token =
             Token { secret: [7; 32], member: MemberKey { version: 3, public: [9; 32] }, peers };

@@ -153,7 +153,7 @@ mod tests {
 
     #[test]
     #[expect(unsafe_code, reason = "mimalloc has no other way to read an option")]
-    fn delaying_purges_raises_the_delay_from_one_second_to_ten() {
+    fn delay_purges_raises_mimallocs_purge_delay_from_one_second_to_ten() {
         // SAFETY: as above.
         let delay = || unsafe { libmimalloc_sys::mi_option_get(mi_option_purge_delay) };
         assert_eq!(delay(), 1_000);

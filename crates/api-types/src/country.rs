@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_are_read_as_people_type_them() {
+    fn country_codes_parse_in_any_case_and_with_aliases_such_as_uk() {
         for (typed, code) in
             [("kr", "KR"), (" De\n", "DE"), ("uk", "GB"), ("EL", "GR"), ("xk", "XK")]
         {

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_call_becomes_a_request_with_its_headers() {
+    fn an_api_call_is_encoded_as_an_http_request_with_its_method_url_headers_and_body() {
         let call = op::cancel_order("ord_1").key("k").if_match("\"2\"").call;
         let request = encode(&call, "http://127.0.0.1:1", Some("t")).unwrap();
         assert_eq!(request.method(), "POST");
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_cannot_add_a_header() {
+    fn an_idempotency_key_with_a_line_break_is_refused_to_prevent_header_injection() {
         assert!(encode(&op::cancel_order("ord_1").key("k\r\nx: y").call, "", None).is_err());
     }
 }

@@ -78,7 +78,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn nearest_key_is_suggested() {
+    fn a_misspelled_config_key_gets_the_closest_known_key_as_a_suggestion() {
         assert_eq!(distance("kitten", "sitting"), 3);
         assert_eq!(distance("", "abc"), 3);
         let hint = nearest("raft.hartbeat", ["raft.heartbeat", "raft.election_min"].into_iter());

@@ -121,7 +121,7 @@ mod tests {
     }
 
     #[test]
-    fn networks_are_addresses_or_ranges() {
+    fn a_network_list_parses_ip_addresses_and_cidr_ranges_and_rejects_other_text() {
         let shown = |text| -> Vec<String> {
             parse_networks(text).expect(text).iter().map(IpNet::to_string).collect()
         };

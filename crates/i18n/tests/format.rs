@@ -43,7 +43,7 @@ fn swiss_francs_have_a_decimal_point_in_german_too() {
 }
 
 #[test]
-fn a_rate_has_the_decimals_that_it_needs() {
+fn a_percentage_is_formatted_without_trailing_zeros() {
     let shown = [0, 5, 770, 1900, 2125, 10_000].map(|rate| EN.percent(rate));
     assert_eq!(shown, ["0%", "0.05%", "7.7%", "19%", "21.25%", "100%"]);
 }
@@ -70,7 +70,7 @@ fn times_are_local_and_name_their_zone() {
 }
 
 #[test]
-fn a_typed_time_is_read_in_the_zone() {
+fn a_local_time_is_parsed_in_the_given_time_zone() {
     for (typed, at) in [
         ("2026-10-23T10:00", "2026-10-23T08:00Z"),
         ("2026-10-30T10:00", "2026-10-30T09:00Z"),
@@ -118,7 +118,7 @@ fn a_time_that_daylight_saving_skips_or_repeats_has_two_readings() {
 }
 
 #[test]
-fn countries_have_names() {
+fn country_codes_are_formatted_as_localized_country_names() {
     assert_eq!(["DE", "KR", "ZZ"].map(|code| EN.country(code)), ["Germany", "South Korea", "ZZ"]);
     assert_eq!(["DE", "KR"].map(|code| korean().country(code)), ["독일", "대한민국"]);
 }

@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn codes_lose_their_blanks_and_tokens_keep_their_case() {
+    fn whitespace_is_stripped_from_pasted_codes_and_the_case_of_tokens_is_preserved() {
         assert_eq!(tidy(" aB-c_\r\n d\u{200b}"), "aB-c_d");
         assert_eq!(capitals("\u{ff4b}r "), "KR");
         assert_eq!(ungrouped("\u{ff11}23\u{2011}456\n"), "123456");

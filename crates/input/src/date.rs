@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn a_day_is_read_however_it_is_written() {
+    fn dates_parse_from_numeric_english_korean_and_japanese_formats() {
         for text in [
             "2027-03-01",
             " 2027. 3. 1. ",

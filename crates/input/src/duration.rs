@@ -107,7 +107,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_spelling_of_ninety_minutes_is_the_same() {
+    fn every_spelling_of_ninety_minutes_parses_to_the_same_duration() {
         for text in [
             "1h30m",
             "1h 30m",
@@ -125,7 +125,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_names_its_cause() {
+    fn an_invalid_duration_is_refused_with_the_reason() {
         use DurationError::{Comma, Invalid, NoUnit, Order, TooFine, TooLong, UnknownUnit};
         for (text, error) in [
             ("", Invalid),

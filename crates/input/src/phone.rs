@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn numbers_are_read_as_people_write_them() {
+    fn phone_numbers_in_common_formats_are_parsed_and_normalized() {
         for (typed, stored) in [
             ("+33 6 12 34 56 78", "+33612345678"),
             ("06.12.34.56.78", "0612345678"),

@@ -146,7 +146,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_is_found_however_its_file_was_saved() {
+    fn a_key_file_is_read_despite_a_byte_order_mark_utf16_or_surrounding_whitespace() {
         let utf16: Vec<u8> =
             "\u{feff}sk_Z1\r\n".encode_utf16().flat_map(u16::to_le_bytes).collect();
         for bytes in [
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn an_endless_source_is_refused() {
+    fn reading_a_secret_from_an_endless_stream_fails_at_the_size_limit() {
         assert_eq!(
             read(io::repeat(b'x'), 4096).unwrap_err().to_string(),
             "it is larger than 4 KiB"

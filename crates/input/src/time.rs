@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_spelling_of_an_instant_is_the_same() {
+    fn every_spelling_of_one_timestamp_parses_to_the_same_instant() {
         for text in [
             "2026-11-22T01:00:00.000Z",
             "2026-11-22t01:00z",
@@ -188,7 +188,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_names_its_cause() {
+    fn an_invalid_time_is_refused_with_the_reason() {
         for (text, error) in [
             ("04/12/2026 10:00", TimeError::Invalid),
             ("2026-12-04 10", TimeError::Invalid),
@@ -207,7 +207,7 @@ mod tests {
 
     proptest! {
         #[test]
-        fn an_instant_that_is_read_is_valid(
+        fn a_timestamp_parsed_from_random_text_is_always_within_the_valid_range(
             text in "[0-9]{4}-[01][0-9]-[0-3][0-9][T ][0-9]{1,2}:[0-9]{2}[-+:.0-9zapm]{0,8}\\PC?"
         ) {
             if let Ok(Time::Instant(at)) = read(&text) {

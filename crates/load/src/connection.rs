@@ -249,7 +249,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn length_and_replay_are_parsed() -> io::Result<()> {
+    fn status_content_length_and_idempotency_replayed_are_parsed_from_a_response_head()
+    -> io::Result<()> {
         let bytes =
             b"HTTP/1.1 201 Created\r\nContent-Length: 5\r\nIdempotency-Replayed: true\r\n\r\nhello";
         assert!(parse(bytes.get(..30).unwrap_or_default())?.is_none());
@@ -260,7 +261,7 @@ mod tests {
     }
 
     #[test]
-    fn a_post_has_token_key_and_length() {
+    fn a_post_request_has_authorization_idempotency_key_and_content_length_headers() {
         let mut buffer = b"old".to_vec();
         Post::new("h:1", "/v1/orders", "{}").write(&mut buffer, "T", "K");
         let text = String::from_utf8_lossy(&buffer);

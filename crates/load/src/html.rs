@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_form_sends_its_own_hidden_fields_and_what_was_typed() {
+    fn a_submitted_form_contains_the_given_values_and_only_its_own_hidden_fields() {
         let page = r#"<form action="/a"><input type="hidden" name="x" value="1"></form>
             <form method="post" action="/b"><input type="hidden" name="next" value="/?a=1&amp;b">
             <input name="email" value=""></form><input type="hidden" name="y" value="2">"#;

@@ -29,7 +29,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn labels_contain_the_error_code() {
+    fn a_response_is_labeled_with_its_http_status_and_error_code() {
         assert_eq!(label(201, b"{}"), "201");
         assert_eq!(label(409, br#"{"status":409,"code":"sold_out","x":1}"#), "409 sold_out");
         assert_eq!(label(500, b"oops"), "500");

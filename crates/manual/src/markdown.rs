@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn anchors_drop_punctuation_and_number_repeats() {
+    fn heading_anchors_omit_punctuation_and_duplicates_get_a_numeric_suffix() {
         let page = "# Relay, provider's `key_file`\n## Limits\n```\n# comment\n```\n## Limits";
         assert_eq!(anchors(page), ["relay-providers-key_file", "limits", "limits-1"]);
     }
@@ -140,7 +140,7 @@ mod tests {
     }
 
     #[test]
-    fn relative_links_become_urls_and_markup_stays_text() {
+    fn relative_markdown_links_become_manual_urls_and_raw_html_is_escaped() {
         let text = "[a](../runbook/README.md#x) [b](#y) [c](https://c.example/orders.md) <name>";
         assert_eq!(
             render(File::find("sell/orders").unwrap(), text),

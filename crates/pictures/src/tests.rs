@@ -93,7 +93,7 @@ fn a_photo_that_the_camera_stored_on_its_side_is_turned_upright() {
 }
 
 #[test]
-fn colours_of_a_wide_profile_are_converted() {
+fn colours_of_a_display_p3_photo_are_converted_to_srgb() {
     let profile = ColorProfile::new_display_p3().encode().unwrap();
     let file = jpeg(&halves(600, 400, RED, BLUE), |it| it.set_icc_profile(profile).unwrap());
     // Worked out with the matrices of CSS Color 4.
@@ -270,7 +270,7 @@ fn a_small_file_with_very_many_pixels_is_still_scaled_down() {
 }
 
 #[test]
-fn a_panic_becomes_an_error() {
+fn a_panic_during_picture_processing_is_returned_as_an_error() {
     let result = catching_panics::<()>(|| panic!("caught: {}", panic_is_caught()));
     assert!(matches!(result, Err(Error::Panicked)) && !panic_is_caught());
     assert!(catching_panics(|| Ok(panic_is_caught())).unwrap());

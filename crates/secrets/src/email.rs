@@ -201,7 +201,7 @@ mod tests {
     }
 
     #[test]
-    fn a_mailbox_drops_the_plus_tag_and_drops_dots_only_for_gmail() {
+    fn the_canonical_address_drops_the_plus_tag_and_for_gmail_also_the_dots() {
         for (typed, mailbox) in [
             ("Ann.Lee+a+b.c@GoogleMail.com", "annlee@gmail.com"),
             ("a.n.n.lee+@gmail.com", "annlee@gmail.com"),

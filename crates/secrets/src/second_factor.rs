@@ -203,7 +203,7 @@ mod tests {
     }
 
     #[test]
-    fn a_name_cannot_add_parameters_to_the_uri() {
+    fn special_characters_in_names_are_escaped_in_the_otpauth_uri() {
         assert_eq!(
             rfc_secret().uri("A:B &secret=\u{e9}", "a+b@example.com"),
             "otpauth://totp/A%20B%20%26secret%3D%C3%A9:a%2Bb@example.com\

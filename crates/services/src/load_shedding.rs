@@ -242,7 +242,8 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn winners_are_served_before_purchases_and_purchases_in_order_before_watchers() {
+    async fn under_load_winners_are_served_first_then_purchases_in_arrival_order_then_other_visitors()
+     {
         let shedder = Arc::new(LoadShedder::default());
         let served = Arc::new(Mutex::new(Vec::new()));
         (0..500).for_each(|_| shedder.count());
@@ -274,7 +275,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_flood_is_refused_while_the_threads_are_behind() {
+    async fn most_low_priority_requests_are_shed_during_a_flood_until_the_api_threads_catch_up() {
         let shedder = LoadShedder::default();
         assert_eq!(admitted(&shedder), 1000);
         for _ in 0..20 {
@@ -307,7 +308,7 @@ mod tests {
 
     /// Story: long lists were served too slowly to count as a flood, and each purchase took a second.
     #[test]
-    fn a_long_queue_of_expensive_reads_is_a_flood() {
+    fn a_long_queue_of_slow_reads_triggers_maximum_load_shedding() {
         let shedder = LoadShedder::default();
         shedder.give_way();
         (0..500).for_each(|_| shedder.count());
@@ -316,7 +317,7 @@ mod tests {
     }
 
     #[test]
-    fn a_slow_machine_alone_refuses_nobody() {
+    fn a_slow_machine_with_few_requests_sheds_no_load() {
         let shedder = LoadShedder::default();
         for _ in 0..100 {
             shedder.give_way();

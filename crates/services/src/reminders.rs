@@ -200,7 +200,7 @@ mod tests {
     }
 
     #[test]
-    fn mailing_starts_an_hour_ahead_or_as_early_as_a_slow_relay_needs() {
+    fn reminder_mailing_starts_an_hour_before_the_sale_or_earlier_if_the_mail_relay_is_slow() {
         let lead_minutes = |all: &[ReminderList], gap_ms| {
             (OPENING.get() - mail_from(&all[0], all, Duration::from_millis(gap_ms)).get()) / 60_000
         };
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn reminders_that_exceed_the_daily_limit_or_the_relays_speed_are_counted() {
+    fn the_forecast_counts_reminders_that_the_daily_limit_or_a_slow_relay_would_leave_unsent() {
         let now = OPENING.plus(-2 * LEAD_MS);
         let hour = |at: Millis| at.get() / LEAD_MS;
         // Mail that was queued two days before the opening no longer counts by then.

@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn writers_at_the_same_time_lose_nothing() {
+    fn concurrent_writes_to_the_session_file_lose_no_session() {
         let dir = tempfile::tempdir().unwrap();
         let file = file_in(&dir);
         std::thread::scope(|scope| {

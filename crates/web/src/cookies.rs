@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn tokens_are_out_of_reach_of_scripts_and_other_sites() {
+    fn token_cookies_are_http_only_same_site_and_secure() {
         let mut cookies = sent("shop.example", "x=y");
         let tokens = TokensBody {
             token_type: "Bearer".into(),

@@ -186,7 +186,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_range_of_a_duration_has_units() {
+    fn an_out_of_range_error_for_a_duration_states_its_limits_with_time_units() {
         let error = serde_json::json!({
             "pointer": "/pay_within_seconds", "code": "out_of_range", "detail": "", "min": 60, "max": 1_209_600,
         });

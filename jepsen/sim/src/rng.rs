@@ -73,7 +73,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn draws_stay_in_their_range_and_reach_its_ends() {
+    fn random_numbers_stay_within_their_range_and_include_both_bounds() {
         let mut rng = Rng::of(1, 1);
         let drawn: Vec<u64> = (0..20_000).map(|_| rng.magnitude(20, 200)).collect();
         assert!(drawn.iter().all(|n| (20..=200).contains(n)));

@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn both_ways_of_framing_a_body_are_read() {
+    fn content_length_and_chunked_response_bodies_are_both_read() {
         for answer in [
             &b"HTTP/1.1 200 OK\r\nX-Revision: 3\r\nContent-Length: 7\r\n\r\n{\"a\":1}"[..],
             b"HTTP/1.1 200 OK\r\nX-Revision: 3\r\nTransfer-Encoding: chunked\r\n\r\n3\r\n{\"a\r\n4\r\n\":1}\r\n0\r\n\r\n",
@@ -213,7 +213,7 @@ mod tests {
     }
 
     #[test]
-    fn a_closed_port_fails_before_the_first_byte_and_a_truncated_response_after_it() {
+    fn the_client_distinguishes_a_refused_connection_from_a_truncated_response() {
         let (address, served) = answer_once(b"HTTP/1.1 200 OK\r\nContent-Length: 50\r\n\r\n{");
         let mut client = HttpClient::new(Duration::from_secs(5));
         let request = Request::get("/v1/time", "");

@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn every_cell_is_run_as_often_as_asked_each_time_with_another_seed() {
+    fn each_matrix_cell_runs_the_requested_number_of_times_with_a_different_seed_each_time() {
         let runs = plan(&grid());
         let cells: Vec<usize> = runs.iter().map(|(cell, _)| *cell).collect();
         assert_eq!(cells, [0, 1, 2, 3, 0, 1, 2, 3]);

@@ -116,7 +116,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_segment_resumes_from_the_data_of_the_previous_one() {
+    fn each_soak_segment_resumes_from_the_data_of_the_previous_segment() {
         let soak = Soak {
             segments: 2,
             seconds: 60,

@@ -513,7 +513,7 @@ mod tests {
     }
 
     #[test]
-    fn only_rows_of_layers_l1_and_l2_are_cargo_tests() {
+    fn only_seeded_bugs_of_the_domain_and_storage_layers_are_checked_by_cargo_tests() {
         for row in ROWS {
             assert_eq!(is_test(row), matches!(row.layer, Layer::L1 | Layer::L2), "{row:?}");
         }

@@ -133,16 +133,19 @@ pub const CANARY: &str = "canary";
 /// A nemesis that claims faults and injects none.
 pub const SILENT_NEMESIS: &str = "silent_nemesis";
 
-const MODEL: &str = "properties::decide_agrees_with_a_naive_model";
-const SAME_ROWS: &str = "properties::replay_is_identical";
+const MODEL: &str = "properties::decisions_on_random_commands_agree_with_a_naive_model";
+const SAME_ROWS: &str =
+    "properties::replaying_the_same_commands_gives_the_same_decisions_and_state";
 const FIRST_OUTCOME: &str = "properties::a_repeated_command_gets_the_first_outcome";
 const ALL_INVARIANTS: &str = "properties::invariants_hold_after_every_command";
-const SELL_OUT: &str = "properties::enough_demand_sells_every_unit";
+const SELL_OUT: &str = "properties::after_any_history_enough_buyers_can_buy_every_available_unit";
 const MONEY_MODEL: &str = "properties::money_and_units_agree_with_a_naive_model";
 const TIME: &str = "properties::log_time_never_goes_back";
-const CRASH: &str = "crash::crash_leaves_all_or_nothing";
-const FAILING: &str = "crash::a_failing_call_is_an_error_never_an_acknowledgement";
-const BARRIER: &str = "crash::checkpoint_never_runs_ahead_of_the_log";
+const CRASH: &str =
+    "crash::a_crash_at_any_point_recovers_to_a_consistent_state_with_all_acknowledged_writes";
+const FAILING: &str = "crash::a_disk_error_at_any_io_call_never_loses_an_acknowledged_write";
+const BARRIER: &str =
+    "crash::a_checkpoint_never_contains_entries_that_are_not_yet_durable_in_the_log";
 const REPLAY: &str = "apply::replay_after_a_restart_reaches_the_same_hash";
 
 /// All rows.
@@ -210,20 +213,26 @@ pub const ROWS: &[Row] = &[
     live("closed_session_stays_cached", "accounts", "kill", "revocation"),
     rule("grace_forgotten", "users::concurrent_refreshes_with_one_token_get_the_same_new_token"),
     live("grace_forgotten", "accounts", "kill", "renewal"),
-    rule("tries_per_node", "users::a_code_expires_counts_its_tries_and_survives_a_restart"),
+    rule(
+        "tries_per_node",
+        "users::an_email_code_is_invalid_after_one_use_ten_minutes_or_five_wrong_tries",
+    ),
     live("tries_per_node", "accounts", "kill", "tries"),
     rule("email_checked_outside_log", "users::sign_up_needs_confirmed_code"),
     live("email_checked_outside_log", "accounts", "kill", "one_account"),
-    rule("reset_keeps_epoch", "users::a_reset_needs_the_link_and_ends_every_session"),
+    rule(
+        "reset_keeps_epoch",
+        "users::a_password_reset_requires_a_valid_link_and_ends_every_session",
+    ),
     live("reset_keeps_epoch", "accounts", "kill", "revocation"),
     live("sign_in_code_reused", "accounts", "kill", "sign_in_code"),
     secrets("seal_without_owner", "seal::tests::a_data_key_cannot_be_unwrapped_for_another_user"),
     rule(
         "backlog_decides",
-        "domain_rules::an_order_gets_overloaded_until_retries_have_expired_enough_overdue_holds",
+        "domain_rules::an_order_is_refused_as_overloaded_until_its_retries_have_expired_enough_overdue_orders",
     ),
-    rule("settle_twice", "pitfalls::repeated_report_changes_nothing"),
-    rule("fence_ignored", "payments::a_payment_cannot_begin_after_pay_by"),
+    rule("settle_twice", "pitfalls::a_repeated_payment_report_from_a_provider_changes_nothing"),
+    rule("fence_ignored", "payments::a_payment_cannot_begin_after_the_payment_deadline"),
     services(
         "new_key_on_retry",
         "payment::worker::tests::asking_the_provider_again_about_a_paid_order_does_not_charge_twice",
@@ -237,8 +246,14 @@ pub const ROWS: &[Row] = &[
         "promotion_unchecked",
         "waitlist::promotion_rechecks_the_buyer_the_purchase_limit_and_the_state_of_the_sale",
     ),
-    rule("event_before_order", "pitfalls::event_never_precedes_its_order"),
-    rule("timer_from_creation", "pitfalls::an_outage_skips_no_timer_step"),
+    rule(
+        "event_before_order",
+        "pitfalls::an_order_row_is_written_before_its_event_in_the_same_transaction",
+    ),
+    rule(
+        "timer_from_creation",
+        "pitfalls::after_a_long_outage_timers_still_move_an_order_through_each_status_in_turn",
+    ),
     rule("partial_refund_sends_rest", MONEY_MODEL),
     live("partial_refund_sends_rest", "payments", "kill", "refunds"),
     rule("refunded_units_stay_sold", MONEY_MODEL),
@@ -249,7 +264,7 @@ pub const ROWS: &[Row] = &[
     ),
     rule(
         "withdrawn_units_overlooked",
-        "draw_report_histories::the_report_equals_a_recount_and_shows_every_unit_that_bypasses_an_entrant",
+        "draw_report_histories::the_draw_report_matches_a_recount_and_shows_every_unit_diverted_from_a_waiting_entrant",
     ),
     rule(
         "item_changed_in_silence",
@@ -257,13 +272,16 @@ pub const ROWS: &[Row] = &[
     ),
     rule(
         "other_total_pays",
-        "other_shop_edits::an_order_paid_in_the_other_shop_is_sold_or_under_review",
+        "other_shop_edits::an_order_paid_in_the_external_shop_ends_up_sold_or_flagged_for_staff_review",
     ),
     rule(
         "limit_changed_in_silence",
         "properties::a_buyer_is_notified_of_every_change_that_affects_them",
     ),
-    rule("limit_per_variant", "variants::the_limit_holds_for_the_whole_sale_in_every_history"),
+    rule(
+        "limit_per_variant",
+        "variants::the_purchase_limit_holds_across_all_variants_of_a_sale_in_random_histories",
+    ),
     live("limit_per_variant", "variants", "kill", "limit"),
     live("draw_drops_entry", "draw", "kill", "draw"),
     live("draw_takes_late_entry", "draw", "kill", "draw"),
@@ -332,7 +350,10 @@ pub const ROWS: &[Row] = &[
     bucket("comparison_forgotten", Nemesis::BlindReopening, "not_lost"),
     bucket("claim_not_retracted", Nemesis::RefusedReopening, "stays_open"),
     bucket("refund_before_record", Nemesis::Interrupted, "same_ending"),
-    services("empty_page_ends_list", "backup::bucket::tests::an_empty_page_does_not_end_a_list"),
+    services(
+        "empty_page_ends_list",
+        "backup::bucket::tests::a_bucket_listing_continues_past_an_empty_page",
+    ),
     Row {
         bug: "fenced_files_read",
         layer: Layer::L2,
@@ -367,7 +388,7 @@ mod tests {
 
     /// The names are written twice because this crate must not depend on what it tests.
     #[test]
-    fn every_seeded_bug_has_a_row_and_every_row_a_bug() {
+    fn the_bug_table_lists_exactly_the_seeded_bugs_of_the_fault_crate() {
         let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/fault/src/lib.rs");
         let source = std::fs::read_to_string(source).unwrap();
         let bugs = source.split("    Bug {").nth(1).unwrap().split("\n    }").next().unwrap();

@@ -178,7 +178,7 @@ mod tests {
     }
 
     #[test]
-    fn an_answer_without_content_has_no_body() {
+    fn a_response_without_a_body_is_valid_with_status_204_but_not_with_200() {
         let answer = Response { body: None, ..response(204, &[("x-revision", "7")], json!({})) };
         let expected = Class::Ok { refused: None, rev: 7, replayed: false, early: false };
         assert_eq!(classify(true, true, Ok(&answer)), expected);

@@ -352,7 +352,7 @@ mod tests {
     }
 
     #[test]
-    fn broken_lines_are_refused_with_their_number() {
+    fn a_malformed_history_line_is_rejected_with_its_line_number() {
         refused(&["{"], "line 2: not an event");
         refused(&[r#"{"i":2,"t":1,"p":1,"type":"invoke","f":"x"}"#], "line 2: i is 2, expected 1");
         refused(&[r#"{"i":1,"t":1,"p":1,"type":"ok","f":"x","rev":1}"#], "line 2: process 1 got");

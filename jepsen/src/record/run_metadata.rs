@@ -192,7 +192,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn directories_are_named_by_utc() {
+    fn run_timestamps_are_formatted_in_utc_for_directory_names_and_for_display() {
         assert_eq!(utc(1_795_383_900), "20261122T214500Z");
         assert_eq!(utc(0), "19700101T000000Z");
         assert_eq!(utc_text(1_795_383_900), "2026-11-22 21:45:00 UTC");

@@ -39,7 +39,7 @@ fn finding(place: &Path, checker: &str) -> Finding {
 }
 
 #[test]
-fn a_broken_line_of_a_history_fails_the_harness_and_is_named() {
+fn jepsen_check_exits_with_3_and_gives_the_line_number_if_a_history_line_is_malformed() {
     let dir = copied("valid/whole_life", |history| history.replacen("\"ok\"", "\"okay\"", 1));
     let output = jepsen(&["check", "--no-write", &dir.path().to_string_lossy()]);
     assert_eq!(output.status.code(), Some(3), "{}", said(&output));
@@ -47,7 +47,7 @@ fn a_broken_line_of_a_history_fails_the_harness_and_is_named() {
 }
 
 #[test]
-fn a_history_with_a_line_missing_fails_the_harness() {
+fn jepsen_check_exits_with_3_if_a_history_line_is_missing() {
     let without_the_fifth = |history: String| {
         let kept = history.lines().enumerate().filter(|(at, _)| *at != 4).map(|(_, line)| line);
         kept.collect::<Vec<_>>().join("\n")
@@ -68,7 +68,7 @@ fn a_nemesis_that_had_no_effect_makes_the_verdict_unknown() {
 }
 
 #[test]
-fn a_write_that_took_effect_despite_executed_no_is_caught() {
+fn the_checker_reports_a_write_that_was_applied_although_the_server_said_it_was_not() {
     let place = recorded("invalid/once/fail_took_effect");
     let found = finding(&place, "once");
     assert_eq!(found.verdict, Verdict::False);
@@ -134,7 +134,7 @@ fn one_unreadable_directory_does_not_hide_the_verdict_of_another() {
 }
 
 #[test]
-fn a_missing_binary_is_named_before_anything_starts() {
+fn a_missing_server_binary_is_reported_with_a_build_hint_before_a_run_starts() {
     let store = tempfile::tempdir().unwrap();
     let store = store.path().to_string_lossy().into_owned();
     for verb in ["run", "matrix", "soak"] {

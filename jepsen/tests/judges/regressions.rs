@@ -20,7 +20,7 @@ fn places(of: &str) -> Vec<PathBuf> {
 }
 
 #[test]
-fn valid_histories_stay_valid() {
+fn no_checker_rejects_a_recorded_valid_history() {
     for place in places("valid") {
         let evidence = Evidence::read(&place).unwrap();
         for finding in judge(&evidence).findings {

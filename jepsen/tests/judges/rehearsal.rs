@@ -310,47 +310,47 @@ fn held_true(kind: Kind) {
 }
 
 #[test]
-fn flash_sale_in_a_correct_shop_is_judged_true() {
+fn the_flash_sale_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::FlashSale);
 }
 
 #[test]
-fn orders_once_in_a_correct_shop_is_judged_true() {
+fn the_orders_once_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::OrdersOnce);
 }
 
 #[test]
-fn order_set_in_a_correct_shop_is_judged_true() {
+fn the_order_set_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::OrderSet);
 }
 
 #[test]
-fn sessions_in_a_correct_shop_are_judged_true() {
+fn the_sessions_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::Sessions);
 }
 
 #[test]
-fn register_in_a_correct_shop_is_judged_true() {
+fn the_register_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::Register);
 }
 
 #[test]
-fn conservation_in_a_correct_shop_is_judged_true() {
+fn the_conservation_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::Conservation);
 }
 
 #[test]
-fn deadline_in_a_correct_shop_is_judged_true() {
+fn the_deadline_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::Deadline);
 }
 
 #[test]
-fn cold_start_in_a_correct_shop_is_judged_true() {
+fn the_cold_start_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::ColdStart);
 }
 
 #[test]
-fn accounts_in_a_correct_shop_are_judged_true() {
+fn the_accounts_workload_passes_the_checkers_against_a_correct_shop() {
     held_true(Kind::Accounts);
 }
 

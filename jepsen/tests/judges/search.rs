@@ -156,7 +156,7 @@ fn compare(agrees: impl Fn(&[Invocation], bool) -> Result<bool, TestCaseError>) 
 }
 
 #[test]
-fn search_equals_brute_force_up_to_seven_operations() {
+fn the_linearizability_search_agrees_with_brute_force_for_up_to_seven_operations() {
     compare(|spans, found| {
         prop_assert_eq!(found, any_permutation_holds(spans));
         Ok(true)
@@ -174,7 +174,7 @@ fn edges(spans: &[Invocation]) -> Vec<(u64, bool, usize)> {
 }
 
 #[test]
-fn search_equals_the_tester_of_stateright() {
+fn the_linearizability_search_agrees_with_the_stateright_crate() {
     compare(|spans, found| {
         let mut tester = LinearizabilityTester::new(Register(0_u8));
         for (_, returns, at) in edges(spans) {
@@ -216,7 +216,7 @@ impl Specification for Spec {
 }
 
 #[test]
-fn search_equals_the_checker_of_todc() {
+fn the_linearizability_search_agrees_with_the_todc_crate() {
     compare(|spans, found| {
         if spans.iter().any(|span| span.returned.is_none()) {
             return Ok(false); // It knows no lost answers.
@@ -262,7 +262,7 @@ fn a_failed_search_reports_the_longest_valid_prefix_and_the_operations_that_cann
 }
 
 #[test]
-fn a_search_without_steps_left_gives_up() {
+fn the_search_gives_up_when_it_reaches_its_step_limit() {
     let spans = [write(1, 0, 1), read(1, 2, 3)];
     assert_eq!(search(&Cell8, &spans, 1).outcome, Outcome::GaveUp);
     assert!(matches!(search(&Cell8, &spans, 2).outcome, Outcome::Linearizable(_)));

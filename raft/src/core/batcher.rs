@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_batch_waits_only_until_it_is_large_enough() {
+    async fn a_batch_stops_waiting_for_more_commands_once_it_reaches_the_target_size() {
         let (sender, mut queue) = mpsc::channel(QUEUE_MAX);
         let mut batch = Vec::new();
         (1..ENOUGH).for_each(|number| sender.try_send(number).unwrap());

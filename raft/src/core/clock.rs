@@ -197,7 +197,7 @@ mod tests {
     }
 
     #[test]
-    fn a_clock_that_disagrees_with_the_majority_is_unfit_and_a_tie_gives_no_verdict() {
+    fn a_clock_fails_the_skew_check_if_the_majority_disagrees_and_a_tie_is_undecided() {
         assert_eq!(verdict(&[], 1, 500), Some(true));
         assert_eq!(verdict(&[], 3, 500), None);
         assert_eq!(verdict(&[10, -20], 3, 500), Some(true));

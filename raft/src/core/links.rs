@@ -216,7 +216,7 @@ mod tests {
     const PATIENCE: Duration = Duration::from_secs(2);
 
     #[test]
-    fn a_majority_needs_links_both_ways() {
+    fn a_node_has_a_majority_only_if_its_links_to_the_voters_work_in_both_directions() {
         let voters = [BTreeSet::from([1, 2, 3])];
         let blocked = |links: &[(u64, u64)]| {
             Topology(links.iter().map(|link| (*link, LinkState::Blocked)).collect())
@@ -238,7 +238,7 @@ mod tests {
 
     /// Otherwise each restart and each crash would look like a fault of the network for a moment.
     #[tokio::test(start_paused = true)]
-    async fn a_member_counts_as_heard_only_during_sustained_contact() {
+    async fn a_peer_counts_as_reachable_only_after_sustained_contact_and_until_it_goes_silent() {
         let links = Links::new(PATIENCE);
         assert_eq!(links.record_blocked(2, PingChannel::Forward), Some(LinkState::Blocked));
         assert_eq!(links.record_pong(2, PingChannel::Control, Duration::ZERO), None);

@@ -93,7 +93,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn a_read_round_is_delayed_only_after_a_round_with_many_readers() {
+    async fn a_read_batch_waits_for_more_readers_only_if_the_previous_batch_was_large() {
         let (queue, mut rounds) = ReadQueue::new();
         let arrive = |readers| (0..readers).for_each(|_| drop(queue.wait().now_or_never()));
         for readers in [1, CROWD_MIN - 1, CROWD_MIN] {

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn the_leader_stays_unless_the_others_have_a_quorum_and_a_candidate() {
+    fn the_leader_keeps_leading_unless_the_other_voters_can_elect_a_successor() {
         assert_eq!(cluster(&[10]).verdict(true), None, "two voters");
         let apart = cluster(&[10, 10]).commit_stalled().cut(&[(2, 3)]);
         assert_eq!(apart.verdict(false), None);

@@ -171,7 +171,7 @@ mod tests {
 
     /// These bytes are in logs: another layout needs another format byte.
     #[test]
-    fn the_layout_of_a_command_is_fixed() {
+    fn a_command_entry_encodes_to_the_expected_bytes() {
         let expected = [
             &[1, 1][..],
             &[3, 0, 0, 0, 0, 0, 0, 0],
@@ -193,7 +193,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_is_not_copied_out_of_its_entry() {
+    fn decoding_an_entry_does_not_copy_the_command_bytes() {
         let bytes = command().bytes().clone();
         let within = bytes.as_ptr_range();
         let Payload::Normal(proposal) = Entry::decode(bytes).unwrap().payload else { panic!() };

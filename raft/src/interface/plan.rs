@@ -311,7 +311,7 @@ mod tests {
     }
 
     #[test]
-    fn a_replacement_that_was_cut_short_can_be_repeated() {
+    fn an_interrupted_member_replacement_can_be_retried() {
         check("VVLV", Replace { old: 3, new: 4 }, "3 of 3");
     }
 }

@@ -246,7 +246,7 @@ mod tests {
 
     /// Story: openraft sent what was left of a purged log as if it followed (openraft#1795).
     #[test]
-    fn an_append_with_a_gap_is_refused() {
+    fn an_append_request_with_non_consecutive_log_indexes_fails_to_decode() {
         let mut sent = append(3, &Bytes::from_static(b"order"));
         sent.entries.remove(1);
         assert!(AppendRequest::take(put(&sent).into()).is_err(), "between two entries");

@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn releases_with_a_common_protocol_understand_each_other() {
+    fn a_handshake_is_accepted_if_the_protocol_version_ranges_overlap() {
         assert_eq!(sent(&Handshake::own(Welcome::Yes)).into_payload(), Ok(Welcome::Yes));
         let mut newer = Handshake::own(Welcome::Removed);
         newer.version.newest = 9;

@@ -179,7 +179,7 @@ async fn far_away(mut listener: Listener) -> io::Result<()> {
 /// Story: an append that did not fit through a slow network in a second was sent again and again, and
 /// the follower never caught up.
 #[tokio::test]
-async fn appends_fit_through_a_narrow_link() {
+async fn many_small_log_entries_are_replicated_over_a_low_bandwidth_link() {
     send_through_narrow_link(600, 1 << 10).await;
 }
 
@@ -264,7 +264,7 @@ fn names_both_releases(why: &str) -> bool {
 }
 
 #[tokio::test]
-async fn a_peer_of_another_protocol_is_not_talked_to() {
+async fn connecting_to_a_peer_with_an_incompatible_protocol_fails_and_names_both_releases() {
     let listener = stub::listener().await;
     let address = listener.address();
     let peer = tokio::spawn(foreign_peer(listener));
@@ -284,7 +284,7 @@ async fn a_peer_of_another_protocol_is_not_talked_to() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_first_start_with_a_node_of_another_protocol_is_refused() {
+async fn cluster_bootstrap_fails_if_a_peer_has_an_incompatible_protocol() {
     let listener = stub::listener().await;
     let peer = listener.address();
     let foreign = tokio::spawn(foreign_peer(listener));
@@ -431,7 +431,7 @@ const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/le
 
 /// It can never follow this leader, so it must not ask for the same rows again and again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_snapshot_of_a_later_release_ends_the_node() {
+async fn a_node_exits_when_it_receives_a_snapshot_from_a_newer_release() {
     let folder = tempfile::tempdir().unwrap();
     let address = stub::own_address();
     let options = stub::options(&folder, &address);

@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn an_append_waits_until_the_backlog_is_small_but_never_for_long() {
+    async fn an_append_waits_for_the_apply_backlog_to_shrink_but_only_until_a_timeout() {
         let mut backlog = Backlog::default();
         let applied = AppliedIndex::default();
         for last in 1..=4 {

@@ -138,7 +138,7 @@ async fn a_disk_failure_during_startup_is_reported_as_an_io_error_not_a_bug() {
 
 /// Story: connections to members that were removed stayed for as long as the process.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_link_to_a_node_that_is_no_member_is_closed() {
+async fn a_connection_to_a_non_member_is_closed_after_its_pending_request_completes() {
     let (_folder, node) = alone().await;
     decides(&node).await;
     let mut listener = stub::listener().await;
@@ -204,7 +204,7 @@ async fn writes_resume_after_an_ignored_leadership_transfer_whose_caller_has_gon
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_leader_whose_disk_is_almost_full_hands_over() {
+async fn a_leader_whose_disk_is_almost_full_starts_a_leadership_transfer() {
     let told = Arc::<Notify>::default();
     let full = |options: &mut Options| options.disk_low_bytes = u64::MAX;
     let (_folder, node, idle) = with_idle_voter_and(Arc::clone(&told), full).await;
@@ -262,7 +262,8 @@ async fn a_slow_node_still_refuses_sold_out_orders_without_using_the_log() {
 /// Story: a buyer whose connection broke asked again with the same key, and was told "sold out"
 /// while the first copy was on its way to the last unit.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_retry_is_not_refused_early_while_the_first_attempt_is_in_flight() {
+async fn a_retry_is_not_refused_as_sold_out_from_local_state_while_the_first_attempt_is_in_flight()
+{
     let folder = tempfile::tempdir().unwrap();
     let mut options = Options::new("n1", folder.path().join("n1"));
     options.bootstrap = true;
@@ -398,7 +399,7 @@ async fn a_node_whose_hash_differs_from_the_majority_stops() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_stop_until_a_state_hash_has_a_majority() {
+async fn writes_are_refused_until_a_majority_of_voters_agrees_on_the_state_hash() {
     let folder = tempfile::tempdir().unwrap();
     let own = stub::own_address();
     let mut options = stub::options(&folder, &own);

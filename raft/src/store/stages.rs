@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn batches_that_another_leader_replaced_are_not_measured() {
+    fn batches_overwritten_by_a_new_leader_are_dropped_from_the_latency_measurement() {
         let stages = Stages::default();
         for last in [3, 5, 9, 4] {
             drop(stages.appended(last));

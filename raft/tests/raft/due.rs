@@ -42,7 +42,7 @@ impl Application for ThreeSteps {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn due_work_is_proposed_until_it_is_finished() {
+async fn the_leader_proposes_each_step_of_due_background_work_once_and_then_stops() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let mut options = Options::new("n1", folder.path().join("n1"));
     options.bootstrap = true;

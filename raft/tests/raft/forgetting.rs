@@ -198,7 +198,7 @@ async fn a_single_node_whose_data_is_older_than_its_backup_keeps_the_shop_closed
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_single_node_closes_the_shop_when_a_backup_of_lost_history_appears_while_it_runs() {
+async fn a_running_single_node_stops_sales_when_it_finds_a_backup_with_writes_that_it_lost() {
     let (mut cluster, file) = lone_node_with_a_later_backup().await;
     cluster.stop(0).await;
     let lost = fs::read(&file).unwrap();
@@ -219,7 +219,7 @@ async fn a_single_node_closes_the_shop_when_a_backup_of_lost_history_appears_whi
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_single_node_is_stale_if_it_restarts_with_a_backup_of_history_that_it_lost() {
+async fn a_single_node_marks_its_data_stale_at_startup_if_a_backup_has_writes_that_it_lost() {
     let (mut cluster, file) = lone_node_with_a_later_backup().await;
     cluster.stop(0).await;
     let lost = fs::read(&file).unwrap();
@@ -238,7 +238,7 @@ async fn a_single_node_is_stale_if_it_restarts_with_a_backup_of_history_that_it_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_write_that_finds_the_log_overwritten_is_not_confirmed() {
+async fn a_write_fails_if_the_log_file_was_overwritten_with_an_older_copy() {
     let cluster = Cluster::start(1, |_| ()).await;
     let node = cluster.node(0);
     open_sale(&node, 5).await;

@@ -27,7 +27,7 @@ fn audited(node: &Node) -> Vec<String> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_new_cluster_is_at_the_highest_level_before_its_first_command() {
+async fn a_new_cluster_raises_its_feature_level_to_the_highest_before_accepting_commands() {
     let cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(1), 10).await;
     for node in cluster.running() {
@@ -57,7 +57,7 @@ async fn stopped_before_the_raise(first_level: Option<Level>) -> Cluster {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_first_start_that_was_cut_short_is_finished_once_every_founder_answers() {
+async fn an_interrupted_bootstrap_completes_only_once_all_founding_nodes_are_reachable() {
     let mut cluster = stopped_before_the_raise(Some(Level::KNOWN)).await;
     cluster.restart(1).await;
     cluster.restart(2).await;
@@ -76,7 +76,7 @@ async fn a_first_start_that_was_cut_short_is_finished_once_every_founder_answers
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_empty_cluster_of_an_earlier_release_keeps_its_level() {
+async fn an_empty_cluster_created_by_an_older_release_keeps_its_feature_level() {
     let mut cluster = stopped_before_the_raise(None).await;
     for i in 0..3 {
         cluster.restart(i).await;

@@ -60,7 +60,7 @@ async fn a_new_node_catches_up_by_snapshot_and_becomes_a_voter() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_removed_node_stops_and_stays_out() {
+async fn a_removed_node_exits_with_77_and_refuses_to_start_again() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 5).await;
     let leader = cluster.leader().await;
@@ -86,7 +86,7 @@ async fn a_removed_node_stops_and_stays_out() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn leadership_is_handed_over_from_any_node() {
+async fn a_leadership_transfer_can_be_requested_through_a_follower() {
     let cluster = Cluster::start(3, |_| ()).await;
     let leader = cluster.leader().await;
     let target = (leader + 1) % 3;
@@ -161,7 +161,7 @@ async fn a_removal_that_would_lose_the_quorum_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_wiped_node_does_not_come_back_under_its_id() {
+async fn a_member_whose_data_directory_was_wiped_refuses_to_start_with_its_old_configuration() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     let leader = cluster.leader().await;
     let wiped = (leader + 1) % 3;
@@ -246,7 +246,7 @@ async fn the_only_voter_can_be_replaced() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_does_not_join_another_cluster_or_under_a_used_name() {
+async fn joining_is_refused_if_the_cluster_name_differs_or_the_node_name_is_taken() {
     let mut cluster = Cluster::start(1, |_| ()).await;
     for (cluster_name, why) in [("staging", "not staging"), ("firstcome", "named n1 exists")] {
         let (mut options, _) = cluster.newcomer();

@@ -86,7 +86,7 @@ async fn a_busy_leader_that_followers_cannot_connect_to_is_replaced() {
 
 /// Story: every purchase got 504, and all three were ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_leader_whose_large_packets_are_lost_gives_way_despite_its_longer_log() {
+async fn a_leader_whose_large_packets_are_dropped_is_replaced_despite_its_longer_log() {
     let (cluster, leader, others) = selling().await;
     let old = cluster.node(leader);
     let other = cluster.node(others[0]);
@@ -125,7 +125,7 @@ async fn requests_follow_the_new_leader_when_the_old_one_vanishes() {
 
 /// Story: it was ready at once, refused everybody for a minute, and `drain` counted on it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_node_that_catches_up_is_not_ready_and_is_not_counted() {
+async fn a_node_that_is_still_catching_up_is_not_ready_and_does_not_count_as_an_available_voter() {
     let (mut cluster, leader, [behind, third]) = selling().await;
     cluster.stop(behind).await;
     let node = cluster.node(leader);

@@ -66,7 +66,7 @@ async fn a_confirmed_order_survives_the_loss_of_any_minority() {
 
 /// Rule D15.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn minority_refuses_writes() {
+async fn a_leader_without_a_majority_quickly_refuses_writes_and_linearizable_reads() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 5).await;
     insist(&cluster.node(0), order(1)).await;
@@ -85,7 +85,7 @@ async fn minority_refuses_writes() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn restart_keeps_holds() {
+async fn units_held_by_an_unpaid_order_are_still_held_after_a_full_cluster_restart() {
     let mut cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 5).await;
     insist(&cluster.node(1), order(1)).await;
@@ -127,7 +127,7 @@ async fn an_early_sold_out_refusal_is_based_on_up_to_date_state() {
 
 /// Story: a backup soon after a start had nothing that was sold since the node had stopped.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_backup_soon_after_a_start_has_everything() {
+async fn a_backup_taken_right_after_a_restart_includes_the_writes_made_while_the_node_was_down() {
     let mut cluster =
         Cluster::start(3, |options| options.checkpoint_interval = Duration::from_mins(10)).await;
     open_sale(&cluster.node(0), 20).await;

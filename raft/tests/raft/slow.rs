@@ -84,7 +84,7 @@ fn slow_down(options: &mut Options, delays: &'static [AtomicU64]) {
 /// Story: followers answered heartbeats only once their disks had written what came before. A leader
 /// with slow followers lost its majority while it was busy, and no read was answered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_busy_leader_keeps_followers_with_slow_disks() {
+async fn a_busy_leader_keeps_its_quorum_when_its_followers_have_slow_disks() {
     static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
     let cluster = Cluster::start(3, |options| slow_down(options, &DELAYS)).await;
     let leader = cluster.leader().await;
@@ -128,7 +128,7 @@ async fn a_busy_leader_keeps_followers_with_slow_disks() {
 
 /// Followers whose disks hang still answer heartbeats, so only the commits show it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn nobody_is_ready_while_the_leader_cannot_commit() {
+async fn no_node_reports_ready_while_the_leader_cannot_commit() {
     static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
     let cluster = Cluster::start(3, |options| slow_down(options, &DELAYS)).await;
     let leader = cluster.leader().await;
@@ -152,7 +152,7 @@ async fn nobody_is_ready_while_the_leader_cannot_commit() {
 
 /// Story: a snapshot that took longer to check than the leader waited was thrown away, and sent again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_snapshot_that_takes_long_to_check_is_not_thrown_away() {
+async fn a_snapshot_that_the_follower_is_slow_to_verify_is_installed_without_being_resent() {
     static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
     let mut cluster = Cluster::start(3, |options| {
         slow_down(options, &DELAYS);
@@ -186,7 +186,7 @@ async fn a_snapshot_that_takes_long_to_check_is_not_thrown_away() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn a_leader_with_a_slow_disk_hands_over() {
+async fn a_leader_with_a_slow_disk_transfers_leadership_to_another_node() {
     static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
     let cluster = Cluster::start(3, |options| slow_down(options, &DELAYS)).await;
     let slow = cluster.leader().await;

@@ -33,7 +33,7 @@ async fn sells_at_the_majority_time(tune: fn(&mut firstcome_raft::Options)) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_ten_minutes_ahead_does_not_lead() {
+async fn a_node_whose_clock_is_ten_minutes_ahead_does_not_serve_as_leader() {
     let ahead = |options: &mut firstcome_raft::Options| {
         if options.name == "n1" {
             options.clock_offset_ms = 600_000;
@@ -43,7 +43,7 @@ async fn a_node_ten_minutes_ahead_does_not_lead() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_node_ten_minutes_behind_does_not_lead() {
+async fn a_node_whose_clock_is_ten_minutes_behind_does_not_serve_as_leader() {
     let behind = |options: &mut firstcome_raft::Options| {
         if options.name == "n1" {
             options.clock_offset_ms = -600_000;

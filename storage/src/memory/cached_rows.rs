@@ -153,7 +153,7 @@ mod tests {
     }
 
     #[test]
-    fn the_oldest_rows_leave_when_there_are_too_many_bytes() {
+    fn the_oldest_rows_are_evicted_when_the_cache_exceeds_its_byte_limit() {
         const ROWS: u128 = 10;
         let bytes_max = 10 * (1000 + ROW_OVERHEAD_BYTES);
         let mut kept = Entries::default();

@@ -296,7 +296,7 @@ fn record(home: &Home, node: Node, name: &str) {
 
 /// For the plain build: a node that stopped at level 1, with the way to level 8 in its log.
 #[test]
-fn the_fixture_of_a_level_1_node_with_a_level_8_log_is_recorded() {
+fn a_fixture_is_recorded_of_a_level_1_node_whose_unapplied_log_upgrades_it_to_level_8() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     let old = &further(node.applied())[..20];

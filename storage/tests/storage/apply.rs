@@ -209,7 +209,7 @@ fn replay_after_a_restart_reaches_the_same_hash() {
 
 /// With threads and a real disk: small checkpoints run while entries are applied and read.
 #[test]
-fn checkpoints_run_beside_apply_and_reads() {
+fn the_state_stays_consistent_when_checkpoints_run_concurrently_with_applies_and_reads() {
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
     let dir = DataDir::create(&path, &identity()).unwrap();

@@ -80,7 +80,7 @@ fn stored(store: &Store) -> u64 {
 }
 
 #[test]
-fn a_crash_at_any_call_leaves_whole_pictures_and_no_other_blobs() {
+fn a_crash_at_any_point_leaves_no_partial_images_and_no_orphaned_blobs() {
     let store = with_pictures(&[]);
     let first = store.disk.journal_len();
     let mut states = vec![contents(&store.state)];

@@ -69,7 +69,7 @@ fn damage_is_found_at_startup_with_verify_and_otherwise_by_the_first_checkpoint(
 
 /// The flipped bit is in an encrypted address, so the row would decode.
 #[test]
-fn a_damaged_row_is_not_served_before_the_check_gets_to_it() {
+fn reading_a_damaged_row_fails_even_before_the_background_check_reaches_it() {
     for is_closed in [true, false] {
         let state = start(&open(&damaged(is_closed), false).unwrap());
         assert!(is_damage(&state.read(|view| view.rows::<Order>(OrderId::new(0), 300))));

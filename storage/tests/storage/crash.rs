@@ -307,7 +307,7 @@ fn check(run: &Run, disk: &SimDisk, calls: usize, told: &str) {
 }
 
 #[test]
-fn crash_leaves_all_or_nothing() {
+fn a_crash_at_any_point_recovers_to_a_consistent_state_with_all_acknowledged_writes() {
     firstcome_fault::install_for_prove();
     let run = Run::new();
     run.perform().unwrap();
@@ -329,7 +329,7 @@ fn crash_leaves_all_or_nothing() {
 /// Events are part of the entry that caused them: after a crash, and what the log still has, the
 /// feed is what it would have been.
 #[test]
-fn events_survive_any_crash() {
+fn the_event_feed_is_unchanged_after_a_crash_at_any_point_and_a_replay() {
     let run = Run::new();
     run.perform().unwrap();
     let feed = |state: &State| -> Vec<_> {
@@ -398,7 +398,7 @@ fn a_second_crash_during_crash_recovery_leaves_a_consistent_state() {
 /// Every call fails once, as a bad or a full disk does: an error, never an acknowledgement, the log
 /// takes nothing more, and whatever was acknowledged before is there.
 #[test]
-fn a_failing_call_is_an_error_never_an_acknowledgement() {
+fn a_disk_error_at_any_io_call_never_loses_an_acknowledged_write() {
     firstcome_fault::install_for_prove();
     let run = Run::new();
     run.perform().unwrap();
@@ -441,7 +441,7 @@ fn a_failing_call_is_an_error_never_an_acknowledgement() {
 /// The barrier: openraft applies entries that the local disk has not synced. A checkpoint that
 /// did not wait would leave a state ahead of its log.
 #[test]
-fn checkpoint_never_runs_ahead_of_the_log() {
+fn a_checkpoint_never_contains_entries_that_are_not_yet_durable_in_the_log() {
     firstcome_fault::install_for_prove();
     let run = Run::new();
     let disk = run.disk.clone();

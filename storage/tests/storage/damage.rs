@@ -156,7 +156,7 @@ fn a_bad_block_fails_a_scrub_only_if_it_holds_rows() {
 }
 
 #[test]
-fn a_scrub_beside_checkpoints_and_purges_finds_nothing() {
+fn a_scrub_reports_no_false_damage_during_concurrent_checkpoints_and_log_purges() {
     let (_home, store) = Store::filled();
     std::thread::scope(|scope| {
         let writer = scope.spawn(|| {
@@ -278,7 +278,7 @@ fn a_start_skips_damage_in_the_log_only_below_the_checkpoint() {
 
 /// A higher incarnation would make all healthy peers exit, as if they had been left behind.
 #[test]
-fn no_flipped_bit_in_node_json_changes_the_identity() {
+fn a_bit_flip_in_node_json_is_either_rejected_or_leaves_the_node_identity_unchanged() {
     let home = tempfile::tempdir().unwrap();
     DataDir::create(home.path(), &identity()).unwrap();
     let file = home.path().join("node.json");

@@ -32,7 +32,7 @@ fn stopped() -> SimDisk {
 }
 
 #[test]
-fn a_stopped_directory_opens_again() {
+fn a_data_directory_reopens_after_a_shutdown_with_its_log_and_state_intact() {
     let disk = stopped();
     let store = Store::on(disk);
     assert_eq!(store.log.last_index(), Some(49));
@@ -40,7 +40,7 @@ fn a_stopped_directory_opens_again() {
 }
 
 #[test]
-fn a_vacant_directory_holds_no_node() {
+fn an_empty_or_missing_directory_cannot_be_opened_but_a_node_can_be_created_in_it() {
     let home = tempfile::tempdir().unwrap();
     for path in [home.path().to_owned(), home.path().join("missing")] {
         assert!(DataDir::is_vacant(&path).unwrap());
@@ -113,7 +113,7 @@ fn the_reserve_file_is_deleted_only_at_startup_on_a_nearly_full_disk() {
 }
 
 #[test]
-fn an_identity_changes_whole_or_not_at_all() {
+fn a_crash_while_updating_the_node_identity_leaves_either_the_old_or_the_new_identity() {
     let disk = stopped();
     let mut dir = open(&disk).unwrap();
     let removed = Identity { state: IdentityState::Removed, incarnation: 2, ..identity() };
@@ -171,7 +171,7 @@ pub(crate) fn policies(seed: usize) -> Vec<Policy> {
 }
 
 #[test]
-fn a_crash_while_creating_leaves_a_vacant_or_a_whole_directory() {
+fn a_crash_while_creating_a_data_directory_leaves_it_either_unused_or_complete() {
     let disk = SimDisk::new();
     drop(DataDir::create_on(Arc::new(disk.clone()), &sim_path(), &identity()).unwrap());
     let mut point = disk.crash_points();

@@ -35,7 +35,7 @@ pub(crate) fn inspect(disk: &firstcome_sim_disk::SimDisk) -> Result<Inspection, 
 }
 
 #[test]
-fn a_sound_directory_has_no_findings_and_stays_as_it_is() {
+fn inspecting_a_healthy_directory_reports_no_problems_and_writes_nothing() {
     let store = filled();
     let applied = store.state.applied();
     let counts = store.state.row_counts();
@@ -163,7 +163,7 @@ fn an_undecodable_row_is_an_error_that_names_its_table() {
 }
 
 #[test]
-fn a_missing_directory_is_empty() {
+fn inspection_reports_a_missing_directory_as_empty_and_a_missing_log_as_an_error() {
     refused(inspect(&firstcome_sim_disk::SimDisk::new()).map(drop), "Empty");
     let disk = killed(filled());
     disk.remove(&file("log.00000001")).unwrap();

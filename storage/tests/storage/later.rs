@@ -444,7 +444,7 @@ fn a_snapshot_with_a_row_that_cannot_be_read_is_refused_and_changes_nothing() {
 }
 
 #[test]
-fn a_snapshot_with_other_indexes_installs_and_the_missing_ones_are_made() {
+fn installing_a_snapshot_with_a_different_set_of_indexes_builds_the_missing_ones() {
     let lacking =
         [ProductsByName::TABLE, ProductsOffered::TABLE, OrdersByPool::TABLE, OrdersByTicket::TABLE];
     let (sender, chunk) = sent(|parts| {

@@ -175,7 +175,7 @@ fn a_ledger_page_scans_a_bounded_number_of_entries_without_movements() {
 }
 
 #[test]
-fn catalogue_pages_may_be_short_but_reach_every_row() {
+fn filtered_catalogue_pages_scan_a_bounded_number_of_rows_and_together_return_every_match() {
     let store = Store::new();
     for n in 0..2500_u64 {
         store.apply(&committed(n + 1, 0, Some(create_product(u128::from(n), 1))));
@@ -297,7 +297,7 @@ pub(crate) fn by_pages<T, I: Copy>(
 }
 
 #[test]
-fn catalogue_lists_equal_a_filtered_full_scan_by_ticket() {
+fn product_and_sale_lists_equal_a_filtered_full_scan_in_creation_order() {
     for checkpoint_every in [1000, 60, 7] {
         let store = filled(checkpoint_every);
         store.apply(&committed(501, 0, Some(discontinue(product(0)))));
@@ -339,7 +339,7 @@ fn catalogue_lists_equal_a_filtered_full_scan_by_ticket() {
 }
 
 #[test]
-fn open_sales_of_a_product_leave_out_the_closed() {
+fn listing_the_open_sales_of_a_product_excludes_closed_sales() {
     for checkpoint_every in [1000, 60] {
         let store = filled(checkpoint_every);
         let all = |view: &ReadView| view.sales(None, Direction::Descending, None, 100, |_| true);
@@ -458,7 +458,7 @@ fn paging_through_a_wishlist_returns_exactly_its_owners_items() {
 
 /// A full list is one page; its end is known without another request.
 #[test]
-fn a_full_wishlist_is_one_page() {
+fn a_wishlist_of_100_items_fits_in_one_page_without_a_next_cursor() {
     let store = Store::new();
     store.apply(&committed(1, 0, Some(create_product(0, 200))));
     for n in 0..100 {

@@ -41,7 +41,7 @@ fn a_new_log_is_empty() {
 }
 
 #[test]
-fn what_was_acknowledged_is_there_after_a_restart() {
+fn acknowledged_entries_the_vote_and_the_commit_position_survive_a_restart() {
     let home = tempfile::tempdir().unwrap();
     let dir = DataDir::create(&home.path().join("n7"), &identity()).unwrap();
     let log = Log::open(&dir, LOG).unwrap();
@@ -67,7 +67,7 @@ fn what_was_acknowledged_is_there_after_a_restart() {
 }
 
 #[test]
-fn reads_stop_at_their_byte_limit_but_give_at_least_one() {
+fn a_read_stops_at_its_byte_limit_but_returns_at_least_one_entry() {
     let (_disk, dir) = directory();
     let log = Log::open_inline(&dir, LOG).unwrap();
     log.append(entries(0..50, 1), done().0);
@@ -121,7 +121,7 @@ fn truncated_entries_are_unreadable_even_before_the_truncation_is_durable() {
 }
 
 #[test]
-fn purging_keeps_what_follows_and_may_run_ahead_of_the_log() {
+fn a_purge_keeps_later_entries_and_accepts_an_index_beyond_the_end_of_the_log() {
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, LOG).unwrap();
     for start in (0..100).step_by(10) {
@@ -147,7 +147,7 @@ fn purging_keeps_what_follows_and_may_run_ahead_of_the_log() {
 }
 
 #[test]
-fn a_purge_of_many_rows_goes_on_between_appends() {
+fn purges_interleaved_with_thousands_of_appends_leave_only_the_unpurged_entries() {
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, LogOptions { cache_bytes: 0, ..LOG }).unwrap();
     // One row each, because one commit each.
@@ -167,7 +167,7 @@ fn a_purge_of_many_rows_goes_on_between_appends() {
 }
 
 #[test]
-fn a_gap_or_an_overlap_is_refused_and_changes_nothing() {
+fn an_append_that_leaves_a_gap_or_overlaps_the_log_is_refused_and_changes_nothing() {
     let (_disk, dir) = directory();
     let log = Log::open_inline(&dir, LOG).unwrap();
     log.append(entries(0..5, 1), done().0);
@@ -450,7 +450,7 @@ fn a_file_of_the_log_that_was_cut_between_frames_is_noticed() {
 
 /// Only the last write can be incomplete, and then whole sectors of it are.
 #[test]
-fn a_torn_frame_is_dropped_and_a_damaged_one_is_not() {
+fn a_torn_last_write_is_discarded_but_a_bit_flip_in_it_is_reported_as_corruption() {
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, LOG).unwrap();
     log.append(entries(0..10, 1), done().0);
@@ -486,7 +486,7 @@ fn a_torn_frame_is_dropped_and_a_damaged_one_is_not() {
 
 /// A frame begins anywhere in a sector, also so that the sector holds nothing of it but its header.
 #[test]
-fn a_torn_frame_is_dropped_wherever_it_begins() {
+fn the_log_opens_after_a_torn_last_write_at_any_offset_within_a_sector() {
     for len in (0..512).step_by(32) {
         let (disk, dir) = directory();
         let log = Log::open_inline(&dir, LOG).unwrap();

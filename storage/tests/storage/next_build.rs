@@ -21,7 +21,7 @@ fn foreign<T>(result: Result<T, Error>) {
 }
 
 #[test]
-fn a_directory_at_level_8_is_refused_and_stays_as_it_is() {
+fn a_directory_at_a_newer_feature_level_is_refused_and_its_state_is_not_modified() {
     let home = Home::copy_of("next/level-8");
     let before = FILES.map(|file| std::fs::read(home.path().join(file)).unwrap());
     foreign(Inspection::open(&home.path()));
@@ -53,7 +53,7 @@ fn a_level_1_directory_of_the_next_release_opens_and_produces_the_recorded_resul
 
 /// The entries of a leader at level 8: the one that raises the level to it is the last that is read.
 #[test]
-fn entries_above_the_level_stop_the_node_and_leave_its_files_alone() {
+fn log_entries_of_an_unsupported_feature_level_stop_the_node_without_changing_its_data() {
     let home = Home::copy_of("next/level-1");
     let disk = || {
         let look = Inspection::open(&home.path()).unwrap();

@@ -38,7 +38,7 @@ fn power_loss_drops_unsynced_writes_and_invalidates_open_files() {
 }
 
 #[test]
-fn a_killed_process_loses_nothing_and_makes_nothing_durable() {
+fn unsynced_writes_survive_a_process_kill_but_not_a_later_power_loss() {
     let disk = half_synced();
     let next = disk.after_kill();
     assert_eq!(next.read(Path::new(FILE)).unwrap(), b"keptlost");

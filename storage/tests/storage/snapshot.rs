@@ -94,7 +94,7 @@ fn idempotency_keys_are_still_recognized_after_a_snapshot_install() {
 }
 
 #[test]
-fn a_snapshot_stays_as_it_was_while_the_sender_goes_on() {
+fn an_open_snapshot_is_unaffected_by_later_writes_and_checkpoints_on_the_sender() {
     let sender = filled(3, 200);
     let expected = contents(&sender.state);
     let reader = sender.state.snapshot().unwrap();
@@ -109,7 +109,7 @@ fn a_snapshot_stays_as_it_was_while_the_sender_goes_on() {
 }
 
 #[test]
-fn large_states_come_in_many_chunks() {
+fn a_large_snapshot_is_split_into_several_chunks_and_installs_correctly() {
     let sender = Store::new();
     let note = "n".repeat(5000);
     for n in 0..600 {
@@ -154,7 +154,7 @@ fn a_changed_missing_or_repeated_chunk_is_refused() {
 }
 
 #[test]
-fn a_snapshot_behind_the_state_is_refused() {
+fn a_snapshot_older_than_the_receivers_state_is_refused() {
     let sender = filled(3, 20);
     let receiver = filled(4, 30);
     let writer = received(&receiver.state, &chunks(sender.state.snapshot().unwrap()));

@@ -89,7 +89,7 @@ struct Open {
 /// ahead of the first one now and then, and sends it a snapshot. What a new view shows are the rows
 /// that the rules have in memory; what an open view shows never changes.
 #[test]
-fn an_open_view_stays_as_it_was() {
+fn an_open_view_is_unaffected_by_later_applies_checkpoints_and_snapshot_installs() {
     let mut checked = 0;
     let mut installs = 0;
     let mut entries = 0;
@@ -329,7 +329,7 @@ fn every_index_matches_its_rows_after_a_restart_and_a_snapshot() {
 }
 
 #[test]
-fn the_extension_of_a_large_sale_goes_on_after_a_restart_and_a_snapshot() {
+fn extending_payment_deadlines_for_a_large_sale_resumes_after_a_restart_or_snapshot_install() {
     let target = ExtensionTarget::Sale(sale(1));
     let more = ExtensionLength::Add(60_000);
     let commands = fixture::raises(Level::SIXTH)

@@ -45,7 +45,7 @@ fn of_two_clones_sharing_a_bucket_the_second_to_upload_closes_before_taking_mone
 }
 
 #[test]
-fn a_shop_that_is_moved_to_another_machine_carries_on() {
+fn a_shop_moved_to_another_machine_keeps_selling_and_uploading_to_its_bucket() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(2, "");
     let buyers = world.buyers(2);
@@ -165,7 +165,7 @@ fn switching_to_a_bucket_claimed_by_a_copy_is_refused_but_switching_back_is_allo
 
 /// Story: the bucket was ignored, and a unit that was paid by transfer sold again.
 #[test]
-fn a_backup_from_before_the_upgrade_is_compared_with_the_bucket() {
+fn a_shop_restored_from_a_pre_upgrade_backup_cannot_reopen_if_the_bucket_has_newer_orders() {
     let old = Shop::unpack(5);
     let bucket = S3::start().expect("a port");
     let world = World::new(&bucket.url);

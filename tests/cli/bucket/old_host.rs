@@ -94,7 +94,7 @@ fn an_old_host_that_returns_after_the_reopening_refunds_nothing_even_if_the_buck
 }
 
 #[test]
-fn a_host_with_older_data_than_its_bucket_stays_closed_until_the_loss_is_accepted() {
+fn a_host_whose_data_is_older_than_its_bucket_refuses_orders_until_the_loss_is_accepted() {
     let (world, bucket, mut host) = shop();
     let here = world.here();
     let sale = host.sale(1, "");
@@ -151,7 +151,7 @@ fn a_shop_restored_from_its_former_bucket_refuses_to_reopen_and_names_the_new_on
 }
 
 #[test]
-fn an_old_host_closes_although_the_restored_shop_has_another_bucket() {
+fn the_old_host_marks_its_data_stale_even_if_the_restored_shop_switched_to_another_bucket() {
     let (world, bucket, mut old) = shop();
     until_uploaded(&bucket, &old);
     old.kill();

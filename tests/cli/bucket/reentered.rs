@@ -99,7 +99,7 @@ fn refunding_an_unknown_payment_needs_force_if_an_order_has_its_order_number() {
 }
 
 #[test]
-fn a_reference_that_is_used_twice_or_mistyped_keeps_the_shop_closed() {
+fn a_duplicate_or_mistyped_payment_reference_on_a_reentered_order_blocks_reopening() {
     let loss = Loss::new();
     let numbers = [
         loss.enter_paid("bob", 25, &loss.payments[0]),
@@ -116,7 +116,7 @@ fn a_reference_that_is_used_twice_or_mistyped_keeps_the_shop_closed() {
 
 /// Story: a transfer of 8 instead of 80 hid the payment, and the shop kept the difference.
 #[test]
-fn too_small_a_transfer_and_a_lost_dispute_keep_the_shop_closed() {
+fn a_reentered_order_with_too_small_an_amount_or_a_lost_dispute_is_reported_as_a_mismatch() {
     let loss = Loss::new();
     loss.world.stripe.account().books().dispute(&loss.payments[1], "lost");
     let short = loss.enter_paid("bob", 2, &loss.payments[0]);
@@ -138,7 +138,7 @@ fn a_refund_lost_in_a_restore_is_a_mismatch_until_it_is_recorded_again() {
 
 /// Story: the report advised refunding the payment of an order that staff had entered again.
 #[test]
-fn reconciliation_compares_a_payment_with_the_order_that_was_entered_for_it() {
+fn reconciliation_matches_a_payment_to_the_order_that_staff_reentered_after_a_restore() {
     let loss = Loss::new();
     loss.enter_paid("bob", 25, &loss.payments[0]);
     loss.host.ok("reopen --yes --force");

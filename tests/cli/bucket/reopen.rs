@@ -105,7 +105,7 @@ fn reopening_is_refused_if_the_bucket_has_later_orders_that_were_not_skipped_on_
 }
 
 #[test]
-fn the_checklist_asks_for_a_copy_of_the_master_key_until_one_is_checked() {
+fn doctor_asks_for_a_copy_of_the_master_key_until_keys_check_has_verified_one() {
     let world = World::new("none");
     let host = world.found("");
     let here = world.here();
@@ -177,7 +177,7 @@ fn name_buyers(world: &World) -> Vec<String> {
 }
 
 #[test]
-fn a_payment_that_is_only_authorised_is_shown_blocks_nothing_and_is_canceled_on_request() {
+fn an_uncaptured_payment_does_not_block_reopening_and_is_canceled_on_request() {
     let world = World::new("none");
     let mut old = world.found("");
     let sale = old.sale(2, "");
@@ -206,7 +206,7 @@ fn restore_backup_beside(world: &World) -> Host {
 }
 
 #[test]
-fn only_the_named_payments_are_refunded_and_two_runs_at_once_refund_and_mail_once() {
+fn concurrent_reopen_commands_refund_each_unknown_payment_once_and_mail_its_buyer_once() {
     let world = World::new("none");
     let mut old = world.found("");
     let sale = old.sale(2, "");
@@ -239,7 +239,7 @@ fn only_the_named_payments_are_refunded_and_two_runs_at_once_refund_and_mail_onc
 
 /// Story: a staging copy with the real Stripe key refunded the orders that the real shop had sold since.
 #[test]
-fn a_copy_for_a_rehearsal_refuses_to_refund_the_payments_of_the_real_shop() {
+fn a_staging_copy_refuses_to_refund_the_payments_of_the_production_shop() {
     let (world, bucket, real) = shop();
     let sale = real.sale(2, "");
     until_uploaded(&bucket, &real);
@@ -255,7 +255,7 @@ fn a_copy_for_a_rehearsal_refuses_to_refund_the_payments_of_the_real_shop() {
 
 /// Story: the advice was to wait for a host that was gone.
 #[test]
-fn a_restore_to_a_time_between_two_histories_is_refused_and_suggests_a_revision() {
+fn restoring_to_a_time_between_a_crash_and_its_restore_is_refused_and_suggests_a_revision() {
     let (world, bucket, mut old) = shop();
     old.sale(2, "");
     until_uploaded(&bucket, &old);

@@ -72,7 +72,7 @@ fn a_restore_with_missing_or_damaged_files_says_why_and_changes_nothing() {
 }
 
 #[test]
-fn a_clean_stop_uploads_the_rest_and_a_restore_reads_only_what_it_needs() {
+fn a_clean_shutdown_uploads_the_remaining_log_and_a_restore_skips_older_log_files() {
     let (world, bucket, mut first) = shop();
     until_uploaded(&bucket, &first);
     first.kill();
@@ -116,7 +116,7 @@ fn a_trial_restore_never_writes_to_the_bucket_or_closes_the_real_shop() {
 
 /// Story: a fresh `init` accepted the lost shop's bucket, and deleted its backups on schedule.
 #[test]
-fn a_new_shop_is_warned_of_the_files_of_another_and_leaves_them_alone() {
+fn a_new_shop_warns_that_its_bucket_holds_another_shops_backups_and_never_deletes_them() {
     let (lost, bucket, mut host) = shop();
     let sale = host.sale(5, "");
     until_uploaded(&bucket, &host);
@@ -138,7 +138,7 @@ fn a_new_shop_is_warned_of_the_files_of_another_and_leaves_them_alone() {
 }
 
 #[test]
-fn a_bucket_that_release_0_5_0_has_filled_is_restored_and_finalized() {
+fn a_shop_restored_from_a_bucket_of_release_0_5_0_starts_at_the_newest_feature_level() {
     let old = Shop::unpack(5);
     let bucket = S3::start().expect("a port");
     let world = World::new(&bucket.url);
@@ -164,7 +164,7 @@ fn a_bucket_that_release_0_5_0_has_filled_is_restored_and_finalized() {
 }
 
 #[test]
-fn a_shop_that_was_upgraded_while_it_used_its_bucket_is_restored_whole() {
+fn a_restore_from_the_bucket_has_the_orders_from_before_and_after_an_upgrade() {
     let old = Shop::unpack(6);
     let bucket = S3::start().expect("a port");
     let world = World::new(&bucket.url);
@@ -208,7 +208,7 @@ fn a_shop_that_was_upgraded_while_it_used_its_bucket_is_restored_whole() {
 
 /// This is how a shop gets from its bucket into containers.
 #[test]
-fn a_backup_of_a_shop_that_was_restored_and_not_reopened_is_reopened_without_force() {
+fn a_backup_taken_between_restore_and_reopening_can_be_restored_and_reopened_without_force() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(2, "");
     let buyer = world.buyers(1).remove(0);

@@ -68,7 +68,7 @@ fn uploads_continue_without_read_permission_and_a_log_gap_triggers_a_backup() {
 }
 
 #[test]
-fn with_log_upload_off_the_bucket_is_claimed_but_gets_no_log_files() {
+fn with_log_upload_disabled_the_bucket_gets_an_ownership_marker_but_no_log_files() {
     let bucket = firstcome_testing::s3::S3::start().expect("a port");
     let world = World::new(&bucket.url);
     let host = world.found(" --set backup.upload_log=false");

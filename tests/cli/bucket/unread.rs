@@ -36,7 +36,7 @@ fn refunds_nothing(world: &World, host: &Host, words: &str) {
 }
 
 #[test]
-fn changing_or_removing_a_failing_bucket_does_not_allow_refunds() {
+fn replacing_or_disconnecting_an_unreadable_bucket_does_not_unblock_refunds_after_a_restore() {
     let (world, bucket) = lose_after_a_backup();
     let next = S3::start().expect("a port");
     bucket.state().lasting_fault = |_| Some(Fault::Dropped);
@@ -110,7 +110,7 @@ fn old_log_files_are_deleted_even_if_every_bucket_listing_starts_with_an_empty_p
 }
 
 #[test]
-fn a_call_that_bypasses_an_unreachable_bucket_shows_in_metrics_and_doctor() {
+fn a_payment_taken_while_the_bucket_is_unreachable_is_reported_in_metrics_and_by_doctor() {
     let (world, bucket, host) = shop();
     let sale = host.sale(2, "");
     let buyers = world.buyers(2);

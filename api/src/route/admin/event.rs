@@ -259,7 +259,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn event_positions_are_revision_and_offset() {
+    fn an_event_position_parses_as_a_revision_with_an_optional_offset() {
         let read = |text| place(text).map(|place| (place.revision.get(), place.offset)).ok();
         assert_eq!(read("7:3"), Some((7, 3)));
         assert_eq!(read("7"), Some((7, u32::MAX)));

@@ -711,7 +711,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn an_old_connection_closes_after_a_response() {
+    async fn a_connection_past_its_maximum_lifetime_is_closed_between_requests() {
         let (mut client, _stop) = connect(1 << 20);
         let began = Instant::now();
         let mut part = [0; 4096];

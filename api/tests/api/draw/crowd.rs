@@ -44,7 +44,7 @@ impl Pages {
 }
 
 #[tokio::test]
-async fn typed_responses_match_their_json_and_are_never_stale() {
+async fn in_process_typed_responses_match_their_json_and_reflect_the_latest_write() {
     for disclosure in ["exact", "bucketed", "hidden"] {
         let site = start().await;
         let sale = draw_sale(&site, 3, json!({ "disclosure": disclosure })).await;
@@ -68,7 +68,7 @@ async fn typed_responses_match_their_json_and_are_never_stale() {
 }
 
 #[tokio::test]
-async fn a_typed_order_matches_the_json_of_its_replay() {
+async fn an_order_returned_as_a_typed_value_matches_the_json_response_to_its_retry() {
     let site = start().await;
     let lines = json!([{ "sale_id": site.sale(2, 2).await["id"], "quantity": 2 }]);
     let order = op::create_order(&from_value(json!({ "lines": lines })).unwrap());
@@ -76,7 +76,7 @@ async fn a_typed_order_matches_the_json_of_its_replay() {
 }
 
 #[tokio::test]
-async fn the_cached_line_response_tracks_the_draw_and_shows_hidden_stock_only_to_staff() {
+async fn the_cached_waitlist_status_updates_after_the_draw_and_shows_hidden_stock_only_to_staff() {
     let site = start().await;
     let sale = draw_sale(&site, 3, json!({ "disclosure": "hidden" })).await;
     enter(&site, 1, &sale).send().await.is(201);
@@ -94,7 +94,7 @@ async fn the_cached_line_response_tracks_the_draw_and_shows_hidden_stock_only_to
 
 /// The cache can check the size of JSON only.
 #[tokio::test]
-async fn a_product_with_many_variants_on_sale_falls_back_to_json() {
+async fn a_product_response_with_too_many_variants_is_sent_as_json_instead_of_a_typed_value() {
     let site = start().await;
     let pages = Pages::of(&site);
     let product = site.product("Runner", 0).await;

@@ -136,7 +136,7 @@ async fn anyone_can_recompute_the_result_of_a_draw_from_its_public_data() {
 }
 
 #[tokio::test]
-async fn reentering_a_draw_keeps_the_same_leaf_and_entries_after_the_freeze_are_not_drawn() {
+async fn reentering_a_draw_keeps_the_entry_hash_and_entries_after_the_opening_are_not_drawn() {
     let site = start().await;
     let opening = json!({ "opening": { "mode": "draw", "randomness": "beacon" } });
     let sale = draw_sale(&site, 5, opening).await;
@@ -171,7 +171,7 @@ async fn reentering_a_draw_keeps_the_same_leaf_and_entries_after_the_freeze_are_
 }
 
 #[tokio::test]
-async fn a_long_line_has_all_its_leaves_and_positions_above_a_thousand() {
+async fn a_draw_with_over_a_thousand_entries_lists_every_entry_hash_and_gives_exact_positions() {
     let site = start().await;
     let sale = draw_sale(&site, 1, json!({})).await;
     let entries = stream::iter(1..=1_003).map(|user| enter(&site, user, &sale).send());
@@ -228,7 +228,7 @@ async fn each_variant_has_its_own_draw_and_a_buyer_can_enter_only_one() {
 }
 
 #[tokio::test]
-async fn a_paced_line_is_served_in_order_and_no_faster() {
+async fn a_rate_limited_waitlist_is_served_in_draw_order_and_no_faster_than_its_rate() {
     let site = start().await;
     let sale = draw_sale(&site, 3, json!({ "admit_per_second": 1 })).await;
     let mut entries = Vec::new();

@@ -96,7 +96,7 @@ async fn the_outcome_of_a_draw_with_hidden_stock_is_withheld_until_the_sale_clos
 }
 
 #[tokio::test]
-async fn an_intervention_refused_by_the_opt_in_header_can_be_retried_with_the_same_key() {
+async fn a_header_makes_staff_actions_that_affect_a_draw_fail_and_a_retry_without_it_succeeds() {
     let shop = Shop::start().await;
     let sale = entered(&shop, 1, 2).await;
     let order = json!({ "id": open(&shop, &sale).await[0]["order_id"] });

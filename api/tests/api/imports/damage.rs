@@ -21,7 +21,7 @@ async fn the_currency_of_a_price_is_read_from_its_symbol_or_its_column_header() 
 }
 
 #[tokio::test]
-async fn an_export_that_lost_its_leading_zeros_changes_nothing() {
+async fn reimporting_an_export_whose_skus_lost_their_leading_zeros_changes_nothing() {
     let site = shop_in("EUR").await;
     imported(&site, "products", "name,price,stock,sku\nMug,12,5,00123\n").await;
     let file = export(&site, "products", &site.operator()).await.join("\n");

@@ -51,7 +51,7 @@ async fn an_unmapped_column_that_may_affect_visibility_price_or_variants_creates
 }
 
 #[tokio::test]
-async fn repeating_an_import_keeps_drafts_and_an_update_gets_no_warning() {
+async fn a_draft_stays_a_draft_if_reimported_unchanged_and_updating_it_gives_no_warning() {
     let site = shop_in("EUR").await;
     let file = "Name,SKU,Price,Stock,Published,Versteckt\nLamp,L-1,20,3,yes,ja";
     assert_eq!(offers(&imported(&site, "products", file).await), ["Lamp 2000 3 draft"]);
@@ -122,7 +122,7 @@ async fn variant_rows_inherit_the_name_above_and_errors_use_spreadsheet_row_numb
 }
 
 #[tokio::test]
-async fn a_time_is_read_in_the_shops_zone() {
+async fn an_imported_time_without_an_offset_is_read_in_the_shops_time_zone() {
     let site = shop_in("EUR").await;
     let file = "name,price,stock,cancel_until\nLamp,20,3,2037-03-01 10:00";
     assert!(errors(&import(&site, "products", file).await)[0].1.contains("no time zone"));

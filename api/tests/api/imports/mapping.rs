@@ -45,7 +45,7 @@ async fn unrecognized_columns_are_listed_in_the_refusal_and_can_be_mapped_to_fie
 }
 
 #[tokio::test]
-async fn an_unknown_shops_export_needs_no_stock_and_may_have_html() {
+async fn a_file_in_an_unknown_format_is_imported_without_a_stock_column_and_with_html_stripped() {
     let site = shop_in("KRW").await;
     let file = "상품코드,진열상태,판매상태,상품명,본문,판매가\nP1,Y,Y,수건,<p>면 100%</p>,5000.00\nP2,Y,N,컵,,3000.00\n";
     assert!(errors(&import(&site, "products", file).await)[0].1.contains("--column"));
@@ -57,7 +57,7 @@ async fn an_unknown_shops_export_needs_no_stock_and_may_have_html() {
 
 /// The workbook was written by openpyxl.
 #[tokio::test]
-async fn sheets_are_named_and_chosen_and_merged_cells_count_for_each_row() {
+async fn a_workbook_import_reads_the_chosen_sheet_and_applies_merged_cells_to_each_row() {
     let site = shop_in("EUR").await;
     let send = async |query: &str| {
         let ask = site.post(&format!("/v1/admin/imports/products?{query}")).token(&site.operator());

@@ -10,7 +10,7 @@ use crate::site::Site;
 
 /// Story: a file with a typo mended was sent again, and the shop had each unit twice.
 #[tokio::test]
-async fn a_changed_line_with_an_existing_product_name_requires_the_same_name_option() {
+async fn a_changed_row_with_an_existing_product_name_is_refused_unless_same_name_is_set() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let first = "name,price,stock,description\nVase,9EUR,4,bleu\nJug,5EUR,2,\n";
     let mended = first.replace("4,bleu", "6,blue");

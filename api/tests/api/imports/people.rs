@@ -68,7 +68,7 @@ async fn column_headers_padded_with_spaces_are_recognized() {
 }
 
 #[tokio::test]
-async fn a_layout_that_does_not_say_whether_prices_include_tax_gets_a_note() {
+async fn an_import_warns_if_the_file_does_not_say_whether_prices_include_tax() {
     let site = shop_in("EUR").await;
     let woo = |price: &str| {
         format!(
@@ -93,7 +93,7 @@ async fn a_layout_that_does_not_say_whether_prices_include_tax_gets_a_note() {
 }
 
 #[tokio::test]
-async fn a_dry_run_shows_the_few_values_of_an_unread_column_but_not_free_text() {
+async fn a_dry_run_lists_the_distinct_values_of_an_ignored_column_unless_it_is_free_text() {
     let site = shop_in("EUR").await;
     let lines =
         (0..8).map(|at| format!("Item {at},10,1,{},Note {at}\n", ["Shelf", "Rental"][at % 2]));

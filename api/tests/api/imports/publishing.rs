@@ -15,7 +15,7 @@ async fn a_file_with_native_column_names_creates_no_drafts() {
 }
 
 #[tokio::test]
-async fn a_sale_price_with_unread_dates_makes_a_draft_that_one_step_publishes() {
+async fn a_sale_price_with_unmapped_date_columns_creates_a_draft_until_imported_with_publish() {
     let site = shop_in("EUR").await;
     let file = "Name,Regular price,Sale price,Stock,Offer until,Published\nLamp,20,15,3,2020-01-31,1\nMug,8,,4,,1\nVase,9,,1,,0";
     let done = imported(&site, "products", file).await;
@@ -29,7 +29,7 @@ async fn a_sale_price_with_unread_dates_makes_a_draft_that_one_step_publishes() 
 }
 
 #[tokio::test]
-async fn publishing_keeps_what_staff_have_corrected_or_hidden() {
+async fn reimporting_with_publish_keeps_prices_corrected_and_products_hidden_by_staff() {
     let site = shop_in("EUR").await;
     let file = "Name,Price,Stock,SKU,Colour\nCap,2,100,C,red\nMug,5,1,M,";
     assert_eq!(
@@ -49,7 +49,7 @@ async fn publishing_keeps_what_staff_have_corrected_or_hidden() {
 }
 
 #[tokio::test]
-async fn a_sale_price_with_unread_dates_leaves_an_existing_price_alone() {
+async fn a_sale_price_with_unmapped_date_columns_does_not_overwrite_an_existing_price() {
     let site = shop_in("EUR").await;
     imported(&site, "products", "name,price,stock,sku\nTeapot,28,3,T").await;
     let file = "SKU,Regular price,Sale price,Sale ends\nT,28,5,2020-01-01";

@@ -8,7 +8,7 @@ use crate::files::{errors, export, import};
 use crate::site::Site;
 
 #[tokio::test]
-async fn a_couriers_sheet_ships_the_lines_that_have_a_number() {
+async fn importing_a_couriers_file_marks_only_orders_with_a_tracking_number_as_shipped() {
     let site = Site::start().await;
     let sale = sale_at(&site, "Lamp", 1000).await;
     let mut orders = Vec::new();

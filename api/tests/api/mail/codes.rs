@@ -37,7 +37,7 @@ async fn next_code(site: &Site, relay: &Relay, email: &str) -> String {
 }
 
 #[tokio::test]
-async fn a_code_lasts_ten_minutes_from_its_mail_and_two_hours_at_most() {
+async fn a_code_expires_ten_minutes_after_it_is_mailed_or_two_hours_after_it_is_requested() {
     for (waits, then, status) in
         [(1800, 590, 200), (1800, 601, 400), (7000, 150, 200), (7000, 201, 400)]
     {

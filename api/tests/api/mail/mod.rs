@@ -139,7 +139,7 @@ async fn an_email_code_is_sent_even_while_stalled_notices_occupy_the_other_conne
 }
 
 #[tokio::test]
-async fn the_alarm_about_held_mail_names_the_network_that_asked_for_the_codes() {
+async fn the_alarm_about_undeliverable_mail_names_the_ip_address_that_requested_many_codes() {
     let behind_proxy =
         |it: &mut ApiOptions| it.limits.trusted_proxies = vec!["127.0.0.1/32".parse().unwrap()];
     let (site, relay) = start_at(Level::KNOWN, behind_proxy).await;
@@ -159,7 +159,7 @@ async fn the_alarm_about_held_mail_names_the_network_that_asked_for_the_codes() 
 }
 
 #[tokio::test]
-async fn the_diagnosis_names_the_limit_that_lets_one_network_use_up_a_small_relay() {
+async fn the_diagnosis_warns_if_the_sign_in_rate_limit_lets_one_ip_use_up_the_daily_mail_quota() {
     let daily = |count| Some(firstcome_api::Rate::new(count, Duration::from_hours(24)));
     let default = firstcome_api::RateLimits::default().sign_in_ip;
     for (cap, limit, is_named) in
@@ -284,7 +284,7 @@ async fn a_rejected_recipient_fails_only_its_own_mail() {
 
 /// Story: a server that took 12 s to answer the final dot got four copies in 50 s.
 #[tokio::test]
-async fn a_slow_reply_to_the_content_sends_no_second_copy() {
+async fn a_mail_is_not_sent_twice_if_the_smtp_server_is_slow_to_acknowledge_it() {
     let timeout = Duration::from_secs(1);
     let (site, relay) = start_at(Level::KNOWN, |it| it.mail.smtp.timeout = timeout).await;
     relay.stalls.send_replace(true);
@@ -298,7 +298,7 @@ async fn a_slow_reply_to_the_content_sends_no_second_copy() {
 }
 
 #[tokio::test]
-async fn a_code_that_waits_for_a_minute_raises_an_alarm() {
+async fn an_email_code_that_is_still_unsent_after_a_minute_raises_an_alarm() {
     let (site, relay) = start().await;
     relay.stalls.send_replace(true);
     cause_notices(&site, 1).await;

@@ -161,7 +161,7 @@ async fn a_batch_extends_the_payment_deadline_of_unpaid_orders_only() {
 }
 
 #[tokio::test]
-async fn the_orders_of_one_domain_are_found_and_canceled_and_their_buyers_blocked() {
+async fn staff_can_find_orders_by_email_domain_cancel_them_and_block_their_buyers() {
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({})).await;
     let honest = shop.person("ann").await.order(&[line_of(&lamp, 1)]).await;
@@ -212,7 +212,7 @@ async fn a_batch_dry_run_reports_draw_interventions_without_making_them() {
 }
 
 #[tokio::test]
-async fn a_wrong_batch_is_refused_whole() {
+async fn an_invalid_batch_request_is_refused_without_changing_any_order() {
     let shop = Shop::start().await;
     let orders = paid_orders(&shop, &shop.lamp(json!({})).await, 1).await;
     let twice = [orders[0].clone(), orders[0].clone()];
@@ -229,7 +229,7 @@ async fn a_wrong_batch_is_refused_whole() {
 }
 
 #[tokio::test]
-async fn an_order_that_is_postponed_while_it_is_packed_is_flagged_until_staff_have_seen_it() {
+async fn postponing_the_shipping_date_flags_packed_orders_until_staff_acknowledge_them() {
     let shop = Shop::start().await;
     let jacket = shop.lamp(json!({ "ships_from": shop.site.instant(0)[..10] })).await;
     let orders = paid_orders(&shop, &jacket, 2).await;

@@ -139,7 +139,7 @@ async fn a_non_returnable_order_cannot_be_returned_but_staff_can_refund_it() {
 }
 
 #[tokio::test]
-async fn a_late_transfer_gets_a_new_order_even_after_the_sale() {
+async fn staff_can_reinstate_an_expired_order_as_a_new_one_even_after_the_sale_has_closed() {
     let shop = Lamps::start().await;
     let expired = shop.unpaid(2).await;
     let reinstate = async || shop.staff(&expired, "/reinstatements", json!({})).await;

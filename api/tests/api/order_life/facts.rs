@@ -14,7 +14,7 @@ async fn as_staff(shop: &Shop, order: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn an_order_lists_its_actions_and_keeps_its_times() {
+async fn an_order_lists_its_available_actions_and_records_the_time_of_each_step() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -105,7 +105,7 @@ async fn the_confirmation_mail_states_the_terms_at_commitment_and_partial_paymen
 }
 
 #[tokio::test]
-async fn a_free_reservation_cannot_be_marked_as_paid_at_any_level() {
+async fn staff_cannot_mark_a_zero_price_reservation_as_paid() {
     for level in [Level::FIFTH, Level::NEWEST] {
         let shop = Shop::at(level).await;
         let ann = shop.person("ann").await;
@@ -121,7 +121,7 @@ async fn a_free_reservation_cannot_be_marked_as_paid_at_any_level() {
 }
 
 #[tokio::test]
-async fn the_new_commands_need_level_6() {
+async fn short_holds_cancellation_requests_and_marking_as_packed_require_feature_level_6() {
     let shop = Shop::at(Level::FIFTH).await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -191,7 +191,7 @@ async fn a_search_finds_a_mistyped_number_but_not_the_reference_of_an_erased_buy
 }
 
 #[tokio::test]
-async fn a_deposit_is_rebooked_for_at_most_three_country_changes_and_again_on_full_payment() {
+async fn a_partial_payment_moves_to_a_new_tax_country_at_most_three_times_until_fully_paid() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -229,7 +229,7 @@ async fn an_extension_reports_how_many_orders_already_have_a_later_deadline() {
 }
 
 #[tokio::test]
-async fn the_daily_mail_lists_awaited_transfers_even_if_nothing_else_waits() {
+async fn the_daily_admin_mail_lists_expected_bank_transfers_even_if_nothing_else_is_pending() {
     let shop = bank_shop().await;
     crate::accounts::admin(&shop.site).await;
     let ann = shop.person("ann").await;

@@ -10,7 +10,7 @@ pub(crate) async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn a_call_off_refunds_a_ticket_in_a_shipped_order_and_flags_a_handed_over_ticket() {
+async fn canceling_a_sale_refunds_its_tickets_in_shipped_orders_and_flags_those_picked_up() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;
@@ -114,7 +114,7 @@ async fn an_order_that_changes_after_its_label_was_exported_needs_attention() {
 }
 
 #[tokio::test]
-async fn a_ticket_blocks_an_erasure_only_for_the_return_window_after_its_sale() {
+async fn a_ticket_order_blocks_account_erasure_until_the_return_window_after_its_sale_ends() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;

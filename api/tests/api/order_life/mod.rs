@@ -174,7 +174,7 @@ async fn level_2_order_features_are_unavailable_at_level_1() {
 }
 
 #[tokio::test]
-async fn staff_name_an_order_by_its_number() {
+async fn staff_routes_accept_an_order_number_in_place_of_the_order_id() {
     let shop = Lamps::start().await;
     let order = shop.unpaid(1).await;
     let number = order["number"].as_str().unwrap();

@@ -13,7 +13,7 @@ fn amounts(order: &Value) -> Vec<i64> {
 }
 
 #[tokio::test]
-async fn a_whole_refund_works_in_every_status() {
+async fn a_paid_order_can_be_fully_refunded_at_every_stage_of_shipping_and_return() {
     let shop = Lamps::start().await;
     for (status, restock, ends, stock) in [
         ("paid", None, "canceled", [5, 0, 0]),

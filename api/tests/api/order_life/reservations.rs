@@ -108,7 +108,7 @@ async fn a_reinstated_order_whose_money_has_arrived_is_paid_once_it_has_an_addre
 }
 
 #[tokio::test]
-async fn a_free_order_waits_for_its_buyer_only_if_it_is_a_reservation() {
+async fn a_zero_price_order_is_paid_immediately_unless_it_is_a_reservation_awaiting_confirmation() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;

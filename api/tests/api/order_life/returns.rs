@@ -7,7 +7,7 @@ async fn refund(shop: &Shop, order: &Value, body: Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_parcel_that_nobody_reported_as_delivered_is_not_sold_again() {
+async fn refunding_a_shipped_order_restocks_its_units_only_if_its_delivery_was_confirmed() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -59,7 +59,7 @@ async fn refunding_the_last_shippable_unit_refunds_the_shipping_fee_and_keeps_fr
 }
 
 #[tokio::test]
-async fn a_buyer_cannot_cancel_a_final_ticket_or_after_the_last_day() {
+async fn a_buyer_cannot_cancel_a_paid_order_that_is_non_returnable_or_past_its_cancel_deadline() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let ticket = shop.site.product_of("Ticket", 5, &json!({ "returnable": false })).await;
@@ -113,7 +113,7 @@ async fn a_buyer_returns_some_units_and_later_the_rest() {
 }
 
 #[tokio::test]
-async fn a_shipment_without_a_parcel_reaches_a_final_status() {
+async fn a_no_shipping_order_marked_as_shipped_still_advances_to_delivered_and_confirmed() {
     let shop = Shop::start().await;
     let ticket = shop.site.product("Ticket", 1).await;
     let order = shop.person("ann").await.buy(&[line_of(&ticket, 1)]).await;
@@ -125,7 +125,7 @@ async fn a_shipment_without_a_parcel_reaches_a_final_status() {
 }
 
 #[tokio::test]
-async fn an_exchange_takes_only_units_that_nobody_waits_for() {
+async fn a_size_exchange_cannot_take_units_that_waitlisted_buyers_are_waiting_for() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;

@@ -24,7 +24,7 @@ async fn by_default_no_timer_ships_an_order_or_receives_a_return() {
 }
 
 #[tokio::test]
-async fn a_timer_that_is_switched_off_stops_for_orders_that_wait_on_it() {
+async fn disabling_automatic_returns_also_applies_to_returns_that_were_already_requested() {
     let shop = Lamps::start().await;
     shop.set(json!({ "ship_after_seconds": DAY, "return_after_seconds": DAY })).await.is(200);
     let paid = shop.order_in("paid", 1).await;
@@ -52,7 +52,7 @@ async fn no_timer_ships_a_pre_order_early() {
 }
 
 #[tokio::test]
-async fn an_order_without_a_parcel_is_handed_over_by_staff() {
+async fn a_no_shipping_order_is_not_shipped_automatically_and_staff_mark_it_as_delivered() {
     let shop = Lamps::start_with(Level::KNOWN, json!({ "no_shipping": true })).await;
     shop.set(json!({ "ship_after_seconds": DAY })).await.is(200);
     let order = shop.order_in("paid", 1).await;

@@ -66,7 +66,7 @@ async fn a_withdrawal_takes_effect_immediately_if_it_needs_no_staff_decision() {
 }
 
 #[tokio::test]
-async fn a_doubtful_withdrawal_holds_the_order_until_staff_decide() {
+async fn withdrawing_from_a_packed_old_or_non_returnable_order_needs_a_staff_decision() {
     let shop = offering().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -115,7 +115,7 @@ async fn a_doubtful_withdrawal_holds_the_order_until_staff_decide() {
 }
 
 #[tokio::test]
-async fn an_order_keeps_its_withdrawal_option_and_an_invalid_statement_changes_nothing() {
+async fn an_order_keeps_its_right_of_withdrawal_after_the_shop_turns_the_setting_off() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;
@@ -274,7 +274,7 @@ async fn a_blocked_buyer_withdraws_with_a_mailed_code_that_works_once_and_for_th
 }
 
 #[tokio::test]
-async fn a_buyer_who_withdrew_hears_that_the_parcel_had_left_and_gets_its_number() {
+async fn a_buyer_who_withdraws_after_the_parcel_has_left_is_told_so_and_gets_the_tracking_number() {
     let shop = offering().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -300,7 +300,7 @@ async fn a_buyer_who_withdraws_from_part_of_an_unpaid_order_is_told_that_all_of_
 }
 
 #[tokio::test]
-async fn a_shipment_file_names_an_order_that_was_canceled_after_its_label_was_made() {
+async fn a_shipment_import_warns_about_an_order_that_was_canceled_after_it_was_packed() {
     let shop = offering().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -328,7 +328,7 @@ async fn the_mail_for_a_second_pending_withdrawal_says_that_the_highest_quantity
 }
 
 #[tokio::test]
-async fn a_shipment_file_names_an_order_whose_buyer_has_asked_to_cancel() {
+async fn a_shipment_import_warns_about_an_order_whose_buyer_has_asked_to_cancel() {
     let shop = offering().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -42,7 +42,7 @@ async fn all_buyers_get_their_links_although_the_bucket_is_slow() {
 
 /// Story: nothing opened the gate, so each call waited seven seconds, and no alarm rose.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_stored_connection_that_cannot_be_used_counts_as_a_failing_bucket() {
+async fn unusable_stored_bucket_settings_raise_an_alarm_but_do_not_block_checkout() {
     let pair = Pair::start().await;
     let unusable = ConnectionSet {
         service: Service::Backup,
@@ -70,7 +70,7 @@ async fn expire_with(pair: &Pair, count: usize, fault: Fault) -> Vec<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn links_that_wait_behind_a_slow_one_keep_their_units_and_raise_an_alarm() {
+async fn orders_keep_their_units_and_an_alarm_is_raised_while_closing_payment_links_is_slow() {
     let pair = Pair::start().await;
     let orders = expire_with(&pair, 4, Fault::Late(20_000)).await;
     pair.until(&orders[3], json!({ "external": { "closing": true } })).await;

@@ -100,7 +100,8 @@ async fn a_card_authorisation_holds_the_unit_for_seven_days_and_is_not_treated_a
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_hold_is_labeled_transfer_for_a_bank_transfer_and_other_for_a_cheque() {
+async fn a_pending_external_payment_is_labeled_transfer_for_a_bank_transfer_and_other_for_a_cheque()
+{
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     for (gateway, hold) in [(Gateway::Transfer, "transfer"), (Gateway::Cheque, "other")] {
@@ -128,7 +129,8 @@ async fn a_gateway_fee_added_during_payment_opens_a_review_instead_of_canceling_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn level_5_cancels_at_the_deadline_and_stores_no_attempt() {
+async fn at_feature_level_5_a_payment_link_closes_at_the_deadline_despite_a_pending_bank_approval()
+{
     let pair = Pair::start_at(Level::FIFTH, None).await;
     let (order, id) = pair.at_the_form(&pair.shop.person("ann").await).await;
     pair.woo.books().finish(id, Gateway::AtBank);

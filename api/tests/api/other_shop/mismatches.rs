@@ -3,7 +3,7 @@
 use super::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_status_of_a_plugin_counts_as_paid_if_it_has_a_payment_date() {
+async fn a_custom_woocommerce_order_status_counts_as_paid_if_the_order_has_a_payment_date() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;
@@ -109,7 +109,7 @@ async fn a_payment_link_is_closed_when_its_order_is_edited_in_the_other_shop() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_closed_review_reopens_until_the_refunded_order_is_canceled() {
+async fn an_order_refunded_in_the_other_shop_keeps_returning_to_review_until_it_is_canceled() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -178,7 +178,7 @@ async fn an_order_canceled_in_the_other_shop_keeps_its_unit_during_the_grace_per
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_late_order_that_was_shipped_anyway_is_neither_shipped_nor_sold_again() {
+async fn a_unit_shipped_by_the_other_shop_after_its_order_expired_is_not_reshipped_or_resold() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

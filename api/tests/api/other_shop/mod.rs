@@ -355,7 +355,7 @@ async fn a_link_with_a_wrong_total_is_not_offered_and_the_units_stay_held() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn external_cancellations_show_in_the_draw_outcome_and_a_call_off_lists_paid_orders() {
+async fn cancellations_in_the_other_shop_are_counted_in_the_draw_report() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let mut people = Vec::new();
@@ -427,7 +427,7 @@ async fn the_checkout_setting_needs_level_4_and_a_valid_value() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn level_4_has_no_transfer_holds_but_recognizes_a_plugins_custom_status() {
+async fn feature_level_4_holds_no_units_for_bank_transfers_but_recognizes_custom_paid_statuses() {
     let pair = Pair::start_at(Level::FOURTH, None).await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

@@ -45,7 +45,7 @@ async fn creating_a_link_takes_one_request_and_payments_are_detected_from_the_or
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn waiting_for_a_busy_shop_keeps_the_unit_and_extends_the_payment_deadline() {
+async fn an_order_keeps_its_unit_and_gets_more_time_to_pay_while_the_other_shop_is_overloaded() {
     let all = [429, 503].map(async |status| {
         let pair = Pair::start().await;
         let shop = &pair.shop;

@@ -193,7 +193,7 @@ async fn tax_rounding_state_names_and_non_ascii_email_addresses_do_not_prevent_p
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_free_order_needs_no_link() {
+async fn a_zero_price_order_is_paid_without_creating_an_order_in_the_other_shop() {
     let pair = Pair::start().await;
     let place = pair.shop.lamp(json!({ "price": euros(0), "no_shipping": true })).await;
     let ann = pair.shop.person("ann").await;
@@ -230,7 +230,7 @@ async fn a_persistent_fault_raises_an_alarm_and_creates_at_most_two_external_ord
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_shipping_fee_follows_the_reduced_rate_of_the_goods() {
+async fn the_shipping_fee_is_taxed_at_the_same_reduced_rate_as_the_goods() {
     let pair = Pair::start().await;
     let book =
         pair.shop.lamp(json!({ "sku": "B-1", "price": euros(600), "tax_basis_points": 700 })).await;
@@ -242,7 +242,7 @@ async fn the_shipping_fee_follows_the_reduced_rate_of_the_goods() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_checkout_test_warns_about_a_draft() {
+async fn the_checkout_test_passes_with_a_warning_if_the_sale_is_a_draft() {
     let pair = Pair::start().await;
     let sale = pair.shop.site.sale_of(&pair.lamp, json!({ "units": 5, "draft": true })).await;
     let test = pair.shop.act(SALES, &sale, "/checkout-tests", json!({})).await.is(200);

@@ -32,7 +32,7 @@ async fn changing_the_email_address_requires_the_password_and_a_mailed_code() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn erasure_says_what_is_kept_and_why_it_waits() {
+async fn the_account_erasure_page_explains_what_is_kept_and_what_blocks_the_erasure() {
     let site = shop().await;
     let mut browser = Browser::new(&site);
     browser.sign_up("kim@example.com").await;

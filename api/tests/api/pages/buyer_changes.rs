@@ -52,7 +52,7 @@ async fn an_entrant_can_lower_the_quantity_in_the_waiting_room_and_on_the_accoun
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn entrants_keep_their_places_and_pages_when_the_product_is_withdrawn() {
+async fn draw_entrants_keep_their_entries_and_pages_when_the_product_is_discontinued_or_hidden() {
     let site = shop().await;
     for (user, withdrawn) in
         [(1, json!({ "status": "discontinued" })), (2, json!({ "draft": true }))]
@@ -84,7 +84,7 @@ async fn entrants_keep_their_places_and_pages_when_the_product_is_withdrawn() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_draw_that_took_place_can_be_checked_when_its_product_is_a_draft() {
+async fn a_completed_draw_can_still_be_verified_after_its_product_becomes_a_draft() {
     let site = shop().await;
     let lamp = product(&site, "Lamp", 5, json!({})).await;
     let draw = draw_of(&site, &lamp).await;
@@ -129,7 +129,7 @@ async fn entrants_see_the_current_terms_with_a_note_that_they_have_changed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cancellation_terms_are_shown_before_buying_and_then_hide_the_button() {
+async fn cancellation_limits_are_shown_before_buying_and_hide_the_cancel_button_once_they_apply() {
     let site = shop().await;
     let ticket = json!({ "no_shipping": true, "returnable": false });
     let timed = json!({ "cancel_until": site.instant(HOUR_MS / 6) });

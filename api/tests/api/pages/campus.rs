@@ -176,7 +176,7 @@ async fn a_script_that_repeats_one_request_does_not_block_sign_in_codes_for_othe
 }
 
 #[tokio::test]
-async fn doctor_names_a_limit_that_is_set_to_its_old_default() {
+async fn the_diagnosis_warns_about_a_rate_limit_that_is_still_set_to_its_old_default() {
     let named = async |limits| {
         let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
         let found = site.get("/v1/cluster/diagnosis").token(&site.admin()).send().await.is(200);

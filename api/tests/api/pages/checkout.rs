@@ -130,7 +130,8 @@ async fn staff_decide_about_a_dispute_and_a_failed_refund_in_the_console() {
 
 /// Story: a bank's app opened the return address in another browser, and the login lost the payment.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_return_into_a_logged_out_browser_keeps_its_query() {
+async fn a_buyer_returning_from_the_provider_in_a_logged_out_browser_can_log_in_and_finish_paying()
+{
     let toss = Provider::toss().await;
     let site = shop_with(&toss.options()).await;
     let mut first = Browser::new(&site);

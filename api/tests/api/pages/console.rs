@@ -48,7 +48,7 @@ async fn admins_see_a_raised_alarm_on_every_page_and_nobody_else_does() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn staff_run_a_drop_in_the_console() {
+async fn staff_can_create_a_product_and_a_sale_and_fulfill_an_order_in_the_console() {
     let site = shop().await;
     let mut browser = staff(&site, Role::Admin);
     browser.open("/console/products").await;
@@ -133,7 +133,7 @@ async fn an_edit_is_previewed_and_a_conflicting_edit_is_refused() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_setting_has_its_field() {
+async fn every_setting_has_a_form_field_on_exactly_one_of_the_two_settings_pages() {
     let site = shop().await;
     let mut browser = staff(&site, Role::Admin);
     browser.open("/console/settings").await;
@@ -153,7 +153,7 @@ async fn every_setting_has_its_field() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn timers_and_the_terms_of_a_product_are_edited() {
+async fn staff_can_edit_order_timers_and_a_products_return_and_shipping_terms() {
     let site = shop().await;
     let mut browser = staff(&site, Role::Admin);
     browser.open("/console/settings").await;
@@ -187,7 +187,7 @@ async fn timers_and_the_terms_of_a_product_are_edited() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_ledger_and_the_audit_chain_go_on_across_pages() {
+async fn stock_ledger_balances_and_audit_log_verification_continue_across_pages() {
     let site = shop().await;
     let product = site.product("Lamp", 5).await;
     let restock = path(&product, "/v1/admin/products", "/stock-adjustments");
@@ -232,7 +232,7 @@ async fn the_order_history_shows_only_events_of_that_order() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_change_of_members_that_would_be_refused_has_no_button() {
+async fn the_console_offers_no_button_to_remove_a_cluster_member_that_cannot_be_removed() {
     let site = shop().await;
     let mut browser = staff(&site, Role::Admin);
     browser.open("/console/cluster/members/1/remove").await;
@@ -270,7 +270,7 @@ fn the_audit_log_says_in_words_what_each_command_of_staff_did() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn no_link_of_the_console_leads_a_role_to_a_refusal() {
+async fn no_console_link_shown_to_support_or_operator_staff_leads_to_a_403() {
     let site = shop().await;
     let sale = site.sale_of(&site.product("Lamp", 5).await, json!({ "waitlist": true })).await;
     site.order(7, "k", &sale, 1).send().await.is(201);

@@ -24,7 +24,7 @@ async fn edit(browser: &mut Browser<'_>, page: &str, fields: &[(&str, &str)]) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_drop_with_a_draw_is_checked_first_and_then_watched() {
+async fn the_console_validates_the_settings_of_a_new_draw_and_then_shows_its_progress() {
     let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
     let mut browser = staff(&site, Role::Admin);
     let opens_at = site.instant(300_000);

@@ -107,7 +107,7 @@ async fn slips_can_be_reprinted_and_exporting_an_order_to_the_courier_again_need
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_typed_order_number_is_shown_with_its_line_before_the_money_is_recorded() {
+async fn a_bank_statement_row_matched_by_hand_is_previewed_before_its_transfer_is_recorded() {
     const IMPORT: &str = "/console/imports/statements";
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;

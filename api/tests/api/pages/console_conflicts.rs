@@ -96,7 +96,7 @@ async fn every_form_of_an_order_is_refused_from_a_stale_page() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_that_a_colleague_has_reinstated_sends_staff_to_the_new_one() {
+async fn the_page_of_a_reinstated_order_tells_staff_to_record_transfers_on_the_new_order() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     let order = order_after(&site, 1, &sale, "expiry").await;

@@ -80,7 +80,7 @@ async fn the_dashboard_shows_pending_work_upcoming_drops_and_revenue() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_of_orders_shows_its_customers_for_one_audit_entry() {
+async fn showing_customer_data_on_a_page_of_orders_writes_one_audit_log_entry() {
     let site = shop().await;
     show_customers(&site, "true").await;
     let sale = sale_at(&site, "Lamp", 1250).await;
@@ -203,7 +203,7 @@ async fn staff_can_reorder_the_variants_of_a_drop_that_needs_no_shipping() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_level_2_the_console_offers_only_what_works() {
+async fn at_feature_level_2_the_console_hides_features_of_later_levels() {
     let site = Site::start_at(Level::SECOND, ApiOptions::default()).await;
     let mut browser: Browser<'_> = in_berlin(&site).await;
     let order = paid(&site, 1, &sale_at(&site, "Lamp", 1250).await).await;

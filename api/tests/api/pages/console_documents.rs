@@ -38,7 +38,7 @@ async fn a_receipt_does_not_list_a_surplus_as_a_refund() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn staff_find_pack_and_sum_up_their_orders() {
+async fn staff_can_search_orders_print_packing_slips_and_see_monthly_totals() {
     let site = shop().await;
     let lamp = product(&site, "Lamp <b>", 5, json!({ "tax_basis_points": 2_500 })).await;
     let sale = sale_of(&site, &lamp, json!({})).await;

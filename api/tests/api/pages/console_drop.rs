@@ -156,7 +156,7 @@ async fn an_interrupted_or_resubmitted_drop_form_creates_the_drop_only_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_drop_that_fails_halfway_cannot_be_bought() {
+async fn a_product_cannot_be_bought_if_the_drop_form_created_it_but_failed_to_create_its_sale() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     let form = drop_form(&mut browser, &[]).await;
@@ -219,7 +219,7 @@ async fn variants_are_added_changed_and_put_on_sale() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_level_1_the_console_offers_only_what_works() {
+async fn at_feature_level_1_the_console_hides_the_drop_form_but_can_still_create_a_sale() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let mut browser = staff(&site, Role::Admin);
     browser.open("/console/products").await;

@@ -53,7 +53,7 @@ async fn support_finds_a_test_order_by_number_or_email() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn money_goes_back_only_after_a_confirmation_and_only_once() {
+async fn a_console_refund_requires_confirmation_and_is_made_only_once() {
     let site = shop().await;
     let (order, sale, page) = paid_lamps(&site, 3).await;
     let refunds = format!("{page}/refunds");
@@ -198,7 +198,8 @@ async fn an_expired_order_is_reinstated_paid_and_handed_over() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_waitlist_order_is_not_credited_to_the_buyer_who_cancelled() {
+async fn the_history_of_a_waitlist_order_does_not_name_the_buyer_whose_cancellation_freed_the_unit()
+{
     let site = shop().await;
     let sale = site.sale_of(&site.product("Lamp", 1).await, json!({ "waitlist": true })).await;
     let first = site.order(1, "k", &sale, 1).send().await.is(201);

@@ -28,7 +28,7 @@ async fn latest_order(site: &Site) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cancellation_that_was_confirmed_after_the_slip_was_printed_waits_for_staff() {
+async fn a_buyers_cancellation_needs_staff_approval_once_the_packing_slip_is_printed() {
     let (site, lamp) = bank_shop(json!({})).await;
     let order = paid(&site, 1, &[(&on_sale(&site, &lamp).await, 1)]).await;
     let mut ann = Browser::of_customer(&site, 1);
@@ -63,7 +63,7 @@ async fn a_cancellation_that_was_confirmed_after_the_slip_was_printed_waits_for_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_withdrawal_from_a_packed_order_refunds_nothing() {
+async fn a_withdrawal_from_a_packed_order_is_flagged_for_staff_instead_of_being_refunded() {
     let (site, lamp) = bank_shop(json!({ "withdrawal": true })).await;
     let order = paid(&site, 1, &[(&on_sale(&site, &lamp).await, 1)]).await;
     let mut ann = Browser::of_customer(&site, 1);
@@ -77,7 +77,7 @@ async fn a_withdrawal_from_a_packed_order_refunds_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_withdrawal_form_says_that_a_second_statement_includes_the_first() {
+async fn the_form_for_a_second_withdrawal_asks_for_the_total_quantity_including_the_first() {
     let (site, lamp) = bank_shop(json!({ "withdrawal": true })).await;
     let sale = on_sale(&site, &lamp).await;
     let order = paid(&site, 1, &[(&sale, 3)]).await;
@@ -146,7 +146,7 @@ async fn a_saved_address_without_a_required_phone_number_still_allows_a_reservat
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_console_asks_before_an_odd_amount_an_odd_date_or_a_higher_total() {
+async fn an_unusual_transfer_amount_or_date_or_a_higher_order_total_needs_confirmation() {
     let rule = |country: &str, fee| json!({ "countries": [country], "fee": eur(fee) });
     let (site, lamp) = bank_shop(json!({ "shipping": [rule("KR", 0), rule("JP", 900)] })).await;
     let order = place(&site, &site.customer(1), &[(&on_sale(&site, &lamp).await, 1)]).await;

@@ -13,7 +13,7 @@ use crate::site::path;
 use crate::support::days::advance;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_size_is_exchanged_if_it_is_free_and_has_the_same_price() {
+async fn a_size_can_be_exchanged_only_for_one_that_is_in_stock_and_has_the_same_price() {
     let site = shop().await;
     let mut operator = staff(&site, Role::Operator);
     let shoe = product(&site, "Shoe", 0, json!({})).await;
@@ -117,7 +117,8 @@ async fn a_refund_scraps_shipped_units_unless_their_delivery_was_confirmed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn refunding_the_last_shippable_unit_includes_the_fee_and_a_ticket_keeps_the_order_paid() {
+async fn refunding_the_last_shippable_unit_refunds_shipping_but_an_order_with_a_ticket_stays_paid()
+{
     let site = shop().await;
     let mut support = staff(&site, Role::Support);
     edit(&site, "/v1/admin/shop", json!({ "shipping": [{ "countries": ["*"], "fee": eur(490) }] }))

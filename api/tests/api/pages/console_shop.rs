@@ -28,7 +28,7 @@ pub(super) fn clock_changes(site: &Site, month: u8) -> Date {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_profile_is_saved_whole_or_shown_again_as_typed() {
+async fn an_invalid_shop_profile_form_saves_nothing_and_is_shown_again_as_typed() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     let mut other = staff(&site, Role::Admin);
@@ -135,7 +135,7 @@ async fn times_are_typed_and_read_in_the_shops_zone() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn languages_are_chosen_from_a_list_and_other_pages_of_the_profile_keep_them() {
+async fn the_shops_languages_are_kept_when_another_profile_form_is_saved() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     browser.submit(SHOP, &[("main_language", "de"), ("language_en", "true")]).await;

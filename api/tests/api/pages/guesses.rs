@@ -9,7 +9,7 @@ use super::Browser;
 use crate::site::{Site, path};
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn wrong_codes_in_a_form_count_for_the_address_of_the_browser() {
+async fn wrong_access_codes_in_the_buy_form_are_rate_limited_by_the_browsers_ip_address() {
     let access_code_ip = Some(Rate::new(2, Duration::from_hours(24)));
     let limits = RateLimits { access_code_ip, loopback: true, ..RateLimits::default() };
     let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;

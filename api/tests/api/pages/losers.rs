@@ -54,7 +54,7 @@ impl Browser<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_winner_who_clicks_again_is_not_told_sold_out() {
+async fn a_buyer_who_got_the_last_unit_and_clicks_buy_again_does_not_see_sold_out() {
     for limit in [1, 2] {
         let site = shop().await;
         let sale = last_unit(&site, limit).await;
@@ -79,7 +79,7 @@ async fn a_winner_who_clicks_again_is_not_told_sold_out() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_unit_that_comes_back_is_sold_at_once() {
+async fn a_buyer_who_saw_sold_out_can_buy_as_soon_as_another_order_is_canceled() {
     let site = shop().await;
     let sale = last_unit(&site, 1).await;
     let mut ann = signed_in(&site, "ann").await;
@@ -94,7 +94,7 @@ async fn a_unit_that_comes_back_is_sold_at_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_ended_session_and_another_language_get_their_own_pages() {
+async fn a_buy_click_on_a_sold_out_sale_still_respects_the_buyers_language_and_logout() {
     let site = shop().await;
     let sale = last_unit(&site, 1).await;
     let mut ann = signed_in(&site, "ann").await;

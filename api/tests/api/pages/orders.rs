@@ -139,7 +139,7 @@ async fn at_level_1_the_address_is_required_before_ordering() {
 
 /// Story: a page at 15,000 made an order of 150,000.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_changed_price_is_shown_and_asked_for_again() {
+async fn a_price_change_after_the_page_was_loaded_must_be_confirmed_before_ordering() {
     let site = shop().await;
     let lamp = lamp(&site).await;
     let mut browser = Browser::of_customer(&site, 1);
@@ -205,7 +205,7 @@ async fn canceling_needs_a_new_confirmation_if_the_order_was_paid_after_the_page
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_address_changes_until_the_order_is_shipped() {
+async fn a_buyer_can_change_the_delivery_address_until_the_order_is_shipped() {
     let site = shop().await;
     let abroad = json!({
         "recipient": "Ann", "phone": "01012345678", "line1": "Ringstrasse 1", "country": "AT",
@@ -292,7 +292,7 @@ async fn the_order_page_follows_a_return_through_request_withdrawal_rejection_an
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_status_set_by_a_timer_is_shown_as_unconfirmed() {
+async fn an_order_marked_shipped_or_delivered_automatically_is_shown_as_unconfirmed() {
     let site = shop().await;
     edit(&site, "/v1/admin/settings", json!({ "ship_after_seconds": DAY })).await;
     let mut browser = Browser::of_customer(&site, 1);

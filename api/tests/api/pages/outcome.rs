@@ -133,7 +133,7 @@ async fn advance(site: &Site, seconds: i64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_honest_draw_has_no_intervention_and_no_warning() {
+async fn the_draw_report_shows_no_warning_if_staff_did_nothing_to_influence_the_winners() {
     let site = shop().await;
     let more = json!({ "units": 1, "pay_within_seconds": 300 });
     let mut draw = Draw::entered(&site, &site.product("Lamp", 5).await, more).await;
@@ -288,7 +288,7 @@ async fn calling_off_the_sale_is_reported_as_an_intervention() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_size_exchange_is_reported_as_an_intervention_on_the_parent_sales_outcome_page() {
+async fn exchanging_a_winners_size_shows_in_the_draw_report_as_staff_removing_an_entrant() {
     let site = shop().await;
     let parent = site.product("Runner", 0).await;
     let mut sizes = Vec::new();
@@ -321,7 +321,7 @@ async fn a_size_exchange_is_reported_as_an_intervention_on_the_parent_sales_outc
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn staff_find_export_and_remove_an_entry_and_its_owner_reads_why() {
+async fn staff_can_search_export_and_remove_draw_entries_and_the_entrant_sees_the_reason() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     let list = format!("{}/entries", draw.console);
@@ -365,7 +365,7 @@ async fn staff_find_export_and_remove_an_entry_and_its_owner_reads_why() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_long_line_has_pages_and_is_searched_by_e_mail_address() {
+async fn the_staff_list_of_draw_entries_is_paginated_and_searchable_by_email_address() {
     let site = shop().await;
     let product = site.product("Lamp", 1).await;
     let mut draw = Draw::entered(&site, &product, json!({ "units": 1 })).await;
@@ -390,7 +390,7 @@ async fn a_long_line_has_pages_and_is_searched_by_e_mail_address() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_draw_without_an_outcome_says_why() {
+async fn the_draw_page_explains_why_no_report_is_available() {
     let site = shop().await;
     let product = site.product("Lamp", 5).await;
     let mut closed = Draw::entered(&site, &product, json!({ "units": 1 })).await;
@@ -414,7 +414,7 @@ async fn a_draw_without_an_outcome_says_why() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_page_of_a_hundred_sizes_stays_within_the_rate_limit() {
+async fn the_draw_page_of_a_sale_with_a_hundred_sizes_loads_without_hitting_the_rate_limit() {
     let limits = RateLimits { loopback: true, ..RateLimits::default() };
     let options = ApiOptions { limits, test_clock: true, ..ApiOptions::default() };
     let site = Site::start_with(options).await;

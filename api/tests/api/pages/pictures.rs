@@ -38,7 +38,7 @@ fn ids(page: &str) -> Vec<&str> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn files_are_added_moved_and_removed_and_a_refused_one_loses_nothing() {
+async fn pictures_can_be_uploaded_reordered_and_removed_and_a_bad_file_does_not_discard_the_rest() {
     let site = shop().await;
     let files = [
         ("a.png", png(1, 100)),

@@ -118,7 +118,7 @@ async fn load_shedding_never_refuses_a_page_of_a_winners_checkout() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_entrant_sees_the_entry_and_later_the_turn() {
+async fn load_shedding_never_refuses_a_draw_entrants_pages_before_or_after_they_win() {
     let (site, shedder) = shop().await;
     let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
     let page = path(&site.sale_of(&lamp_with_picture(&site).await, draw).await, "/sales", "");
@@ -154,7 +154,7 @@ async fn load_shedding_never_refuses_console_pages_for_staff() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cookie_alone_gives_no_priority_and_a_refused_page_retries_by_itself() {
+async fn a_session_cookie_alone_does_not_bypass_load_shedding_and_the_503_page_reloads_itself() {
     let (site, shedder) = shop().await;
     let mut ann = Browser::new(&site);
     ann.sign_up("ann@example.com").await;
@@ -172,7 +172,7 @@ async fn a_cookie_alone_gives_no_priority_and_a_refused_page_retries_by_itself()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_shared_page_and_its_polls_are_never_refused_and_follow_the_sale() {
+async fn under_overload_the_public_sale_page_and_its_polls_are_served_and_stay_up_to_date() {
     let (site, shedder) = shop().await;
     let sale = site.sale(2, 1).await;
     let page = path(&sale, "/sales", "");

@@ -41,7 +41,7 @@ impl Browser<'_> {
 
 /// Story: five tries at a busy node locked the buyer out for a minute.
 #[tokio::test]
-async fn a_busy_node_counts_neither_a_request_nor_a_wrong_password() {
+async fn logins_refused_by_a_busy_node_count_towards_neither_the_rate_limit_nor_the_lockout() {
     // Three for signing up; the other eight are more than the six wrong passwords that are free.
     let (site, passwords) = shop(allowing(11)).await;
     signed_up(&site, EMAIL).await;
@@ -57,7 +57,7 @@ async fn a_busy_node_counts_neither_a_request_nor_a_wrong_password() {
 }
 
 #[tokio::test]
-async fn the_login_page_keeps_the_password_sealed_until_the_node_has_time() {
+async fn a_login_on_a_busy_node_keeps_the_password_encrypted_in_the_form_for_the_retry() {
     let (site, passwords) = shop(RateLimits::default()).await;
     signed_up(&site, EMAIL).await;
     let mut browser = Browser::new(&site);

@@ -11,7 +11,7 @@ use crate::second_factor::{ROOT, app_code, patch, set_up};
 const PAGE: &str = "/console/second-factor";
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn staff_are_led_through_the_setup_and_then_asked_for_a_code() {
+async fn staff_must_set_up_a_required_second_factor_and_then_enter_a_code_at_login() {
     let site = shop().await;
     admin(&site).await;
     patch(&site, "settings", &json!({ "require_second_factor": true })).await;
@@ -53,7 +53,7 @@ async fn staff_are_led_through_the_setup_and_then_asked_for_a_code() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_admin_resets_a_factor_on_the_page_of_its_user() {
+async fn an_admin_can_reset_a_users_second_factor_from_the_users_console_page() {
     let site = shop().await;
     let root = admin(&site).await;
     set_up(&site, access(&root)).await;
@@ -70,7 +70,7 @@ async fn an_admin_resets_a_factor_on_the_page_of_its_user() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_sign_up_accepts_the_terms_that_its_form_showed() {
+async fn a_sign_up_records_the_terms_version_that_its_form_showed_even_if_the_terms_changed() {
     let site = shop().await;
     patch(&site, "shop", &json!({ "pages": { "terms": "First.", "privacy": "Private." } })).await;
     let mut browser = Browser::new(&site);

@@ -21,7 +21,7 @@ async fn create(site: &Site, token: &str, email: &str) -> Reply {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_link_creates_the_admin_once_and_leads_to_the_checklist() {
+async fn the_setup_link_creates_only_one_admin_and_redirects_to_the_checklist() {
     let url = |options: &mut ApiOptions| options.setup_url = Some("https://shop.example".into());
     let (site, relay) = crate::mail::start_at(Level::KNOWN, url).await;
     let link = format!("/setup?token={}", token(&site));

@@ -156,7 +156,7 @@ async fn the_waiting_room_of_a_draw_shows_the_colour_that_was_entered() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_refused_grid_creates_nothing_and_keeps_its_cells_and_pictures() {
+async fn an_invalid_variant_grid_creates_nothing_and_the_form_keeps_its_values_and_pictures() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let picture = upload(&site, 1).await;
@@ -245,7 +245,7 @@ async fn only_staff_see_a_draft_and_they_see_it_as_buyers_will() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_existing_product_gets_the_same_form_and_defaults() {
+async fn a_drop_for_an_existing_product_uses_the_same_form_and_defaults_as_for_a_new_product() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let opens_at = site.instant(3_600_000);
@@ -281,7 +281,7 @@ async fn an_existing_product_gets_the_same_form_and_defaults() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_next_drop_copies_the_terms_of_the_last_and_takes_new_units() {
+async fn the_new_drop_form_is_prefilled_with_the_terms_of_the_products_previous_drop() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let opens_at = site.instant(3_600_000);
@@ -351,7 +351,7 @@ async fn the_next_drop_copies_the_terms_of_the_last_and_takes_new_units() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_next_drop_adds_a_colour_once_even_if_it_is_sent_twice() {
+async fn submitting_the_new_drop_form_twice_adds_its_new_colour_only_once() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let (first, _) = hoodie(&mut admin, &[]).await;
@@ -370,7 +370,7 @@ async fn the_next_drop_adds_a_colour_once_even_if_it_is_sent_twice() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_level_5_the_form_asks_for_stock_first_and_offers_no_draft_of_a_public_product() {
+async fn at_feature_level_5_the_sale_form_requires_existing_stock_and_has_no_draft_option() {
     let site = Site::start_at(Level::FIFTH, ApiOptions::default()).await;
     let mut admin = staff(&site, Role::Operator);
     let hoodie = site.product("Hoodie", 2).await;
@@ -383,7 +383,7 @@ async fn at_level_5_the_form_asks_for_stock_first_and_offers_no_draft_of_a_publi
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_form_with_only_the_fields_of_a_sale_leaves_its_product_as_it_is() {
+async fn creating_a_sale_from_a_form_without_product_fields_does_not_change_the_product() {
     let site = shop().await;
     let lamp = site.product_of("Lamp", 5, &json!({ "draft": true })).await;
     let mut admin = staff(&site, Role::Operator);
@@ -434,7 +434,7 @@ async fn at_level_4_the_variant_grid_has_no_pictures_and_accepts_colours_without
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_preview_of_a_draft_counts_the_units_that_it_will_take_from_the_stock() {
+async fn the_preview_of_a_draft_sale_shows_its_planned_units_as_available() {
     let site = shop().await;
     let sale =
         site.sale_of(&site.product("Lamp", 9).await, json!({ "units": 7, "draft": true })).await;

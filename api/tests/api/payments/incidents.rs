@@ -77,7 +77,7 @@ async fn events_that_cannot_be_verified_or_read_raise_the_alarm() {
 }
 
 #[tokio::test]
-async fn an_unknown_status_raises_the_alarm_and_is_no_success() {
+async fn an_unknown_refund_status_from_stripe_raises_an_alarm_and_the_refund_stays_pending() {
     let shop = Shop::start().await;
     let buyer = shop.paid("stripe").await;
     shop.stripe.books(|books| books.refund_status = "parked");
@@ -87,7 +87,7 @@ async fn an_unknown_status_raises_the_alarm_and_is_no_success() {
 }
 
 #[tokio::test]
-async fn a_prevented_dispute_holds_back_shipping_unless_its_case_type_is_block() {
+async fn a_dispute_that_stripe_reports_as_prevented_stops_shipping_unless_stripe_blocked_it() {
     let shop = Shop::start().await;
     for (case, status, shipping) in
         [("block", "won", 201), ("resolution", "lost", 409), ("new", "open", 409)]
@@ -121,7 +121,7 @@ async fn stripe_thin_events_mark_an_order_as_paid_and_report_a_dispute() {
 }
 
 #[tokio::test]
-async fn a_canceled_intent_is_replaced_with_or_without_its_event() {
+async fn a_payment_intent_canceled_at_stripe_is_replaced_whether_or_not_its_webhook_arrives() {
     let shop = Shop::start().await;
     for has_webhook in [true, false] {
         let mut buyer = shop.buyer().await;
@@ -141,12 +141,12 @@ async fn a_canceled_intent_is_replaced_with_or_without_its_event() {
 }
 
 #[tokio::test]
-async fn stripe_is_asked_for_an_amount_of_nine_digits() {
+async fn a_stripe_payment_can_be_started_for_a_nine_digit_amount() {
     Shop::start().await.buyer_at(100_000_000, "KRW").await.choose("stripe").await.is(201);
 }
 
 #[tokio::test]
-async fn toss_learns_the_tax_free_part_of_a_payment_and_of_a_refund() {
+async fn the_tax_free_amount_is_sent_to_toss_with_payments_and_refunds() {
     let shop = Shop::start().await;
     assert_eq!(
         shop.authorized("toss").await.checkout["tax_free_amount"],

@@ -67,7 +67,7 @@ async fn an_order_is_paid_with_the_sandbox() {
 }
 
 #[tokio::test]
-async fn a_declined_buyer_may_try_again_with_something_else() {
+async fn a_buyer_whose_payment_was_declined_can_retry_with_another_payment_method() {
     let site = Site::start().await;
     let (order, total) = ordered(&site).await;
     let payment = choose(&site, 1, &order, "declined").await.is(201);
@@ -96,7 +96,7 @@ async fn three_declines_end_the_order() {
 
 /// The call timed out, but the money was taken: the buyer hears about it from the look-up.
 #[tokio::test]
-async fn an_answer_that_got_lost_is_looked_up() {
+async fn a_payment_whose_provider_call_timed_out_is_confirmed_by_a_status_lookup() {
     let site = Site::start().await;
     let (order, total) = ordered(&site).await;
     let payment = choose(&site, 1, &order, "timeout_then_ok").await.is(201);
@@ -200,7 +200,7 @@ async fn an_order_canceled_by_staff_is_refunded_once() {
 }
 
 #[tokio::test]
-async fn wrong_payments_are_refused_before_money_moves() {
+async fn a_payment_with_an_invalid_provider_amount_or_buyer_is_refused_before_any_charge() {
     let site = Site::start().await;
     let (order, total) = ordered(&site).await;
     let at = path(&order, "/v1/orders", "/payments");

@@ -122,7 +122,7 @@ async fn an_order_expires_without_a_decline_if_the_provider_never_answers() {
 
 /// Story: a sale was called off during a confirmation, and the buyer was told of a decline.
 #[tokio::test]
-async fn a_call_off_during_a_confirmation_is_not_a_decline() {
+async fn canceling_a_sale_during_a_payment_confirmation_is_not_reported_as_a_declined_payment() {
     let shop = Shop::start().await;
     let (sale, mut buyer) = shop.sale_and_buyer().await;
     buyer.choose("toss").await.is(201);
@@ -152,7 +152,7 @@ async fn a_call_off_during_a_confirmation_is_not_a_decline() {
 
 /// Both providers replay a 500 for the same key, so that one needs a new key.
 #[tokio::test]
-async fn a_call_that_was_not_executed_is_repeated() {
+async fn a_confirmation_that_the_provider_did_not_process_is_retried_as_the_same_attempt() {
     let toss_error = |status, code| ("toss", Fault::Refuse(status, code));
     let cases = [
         ("toss", Fault::DropBefore),
@@ -210,7 +210,7 @@ async fn a_card_that_was_declined_in_stripes_form_has_the_code_that_stripe_gave(
 
 /// Staff close an attempt that Toss is still working on, and the buyer pays with Stripe.
 #[tokio::test]
-async fn an_open_attempt_is_followed_up_at_its_own_provider_after_a_switch() {
+async fn a_late_toss_capture_is_refunded_if_the_buyer_has_meanwhile_paid_with_stripe() {
     let shop = impatient().await;
     let mut buyer = shop.authorized("toss").await;
     let at_toss = buyer.reference.clone();

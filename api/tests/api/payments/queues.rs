@@ -21,7 +21,7 @@ async fn all_pay(buyers: &[Buyer<'_>]) {
 
 /// With 32 calls at a time, a provider that took 1 s took 30 payments a second.
 #[tokio::test]
-async fn a_slow_provider_gets_many_calls_at_once() {
+async fn over_a_hundred_confirmations_can_be_in_flight_at_a_slow_provider() {
     let shop = Shop::start().await;
     let buyers = authorized(&shop, "toss", 110).await;
     shop.toss.hold(Operation::Confirm);
@@ -51,7 +51,7 @@ async fn no_order_expires_while_its_confirmation_waits_in_our_provider_queue() {
 }
 
 #[tokio::test]
-async fn a_stripe_that_is_down_does_not_stop_toss() {
+async fn a_stripe_outage_does_not_block_toss_payments() {
     let shop = Shop::start_with(|_| {}, |it| it.pausing(Duration::from_hours(1))).await;
     let stuck = authorized(&shop, "stripe", 70).await;
     shop.stripe.always_fails(Fault::Refuse(503, "lock_timeout"));
@@ -63,7 +63,7 @@ async fn a_stripe_that_is_down_does_not_stop_toss() {
 }
 
 #[tokio::test]
-async fn a_stripe_that_hangs_does_not_stop_toss() {
+async fn hanging_stripe_calls_do_not_block_toss_payments() {
     let shop = Shop::start().await;
     let stuck = authorized(&shop, "stripe", 40).await;
     shop.stripe.hold(Operation::Confirm);
@@ -100,7 +100,7 @@ async fn a_payment_confirmation_has_priority_over_queued_refunds() {
 }
 
 #[tokio::test]
-async fn calls_stay_below_the_rate_of_the_settings() {
+async fn provider_calls_stay_within_the_configured_rate_limit() {
     let shop = Shop::start_with(|options| options.toss.limits.rate = 5, |it| it).await;
     let buyers = authorized(&shop, "toss", 16).await;
     let start = Instant::now();
@@ -125,7 +125,7 @@ async fn calls_slow_down_after_429_and_nobody_is_declined() {
 
 /// 400 buyers caused 2 847 responses of 429, because every event was looked up.
 #[tokio::test]
-async fn webhooks_that_tell_nothing_new_cause_no_call() {
+async fn provider_webhooks_with_no_new_information_trigger_no_provider_call() {
     let shop = Shop::start().await;
     let mut undecided = shop.buyer().await;
     undecided.choose("stripe").await.is(201);

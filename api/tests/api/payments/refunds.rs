@@ -83,7 +83,7 @@ async fn is_held_until_reviewed(shop: &Shop, buyer: &Buyer<'_>) {
 }
 
 #[tokio::test]
-async fn a_pending_refund_is_not_refunded() {
+async fn a_refund_pending_at_stripe_counts_as_owed_until_stripe_reports_success() {
     for (channel, status) in CHANNELS.into_iter().zip(["requires_action", "pending"]) {
         let shop = start().await;
         shop.stripe.books(|books| books.refund_status = status);
@@ -206,7 +206,7 @@ async fn a_dispute_inquiry_has_a_due_date_and_revenue_deducts_every_lost_dispute
 }
 
 #[tokio::test]
-async fn a_buyer_who_returns_from_a_wallet_before_it_has_decided_has_used_no_attempt() {
+async fn confirming_while_a_wallet_payment_is_still_pending_does_not_use_up_a_payment_attempt() {
     let shop = start().await;
     let mut buyer = shop.buyer().await;
     buyer.choose("stripe").await.is(201);
@@ -428,7 +428,7 @@ async fn an_already_processing_error_from_toss_does_not_fail_a_refund() {
 }
 
 #[tokio::test]
-async fn a_refund_that_was_pending_at_level_1_is_not_made_again_after_finalize() {
+async fn a_refund_pending_at_feature_level_1_is_not_repeated_after_the_upgrade() {
     let shop = Shop::at_level_1().await;
     shop.stripe.books(|books| books.refund_status = "pending");
     let buyer = shop.paid("stripe").await;

@@ -10,7 +10,7 @@ use crate::provider::{Fault, Operation};
 use crate::support::shop::{PRICE, Shop, eventually, reaches};
 
 #[tokio::test]
-async fn stripe_takes_payments_whatever_the_default_version_of_the_account() {
+async fn stripe_requests_pin_the_api_version_regardless_of_the_accounts_default() {
     for default in [VERSION, "2026-08-26.dahlia"] {
         let shop = Shop::start().await;
         shop.stripe.books(|books| books.default_version = default);
@@ -49,7 +49,7 @@ async fn providers_get_the_email_address_and_what_was_ordered() {
 }
 
 #[tokio::test]
-async fn a_permanent_refusal_names_its_cause() {
+async fn an_amount_or_currency_that_stripe_cannot_accept_is_refused_with_a_specific_error_code() {
     let shop = Shop::start().await;
     for (amount, currency, code) in [
         (49, "USD", "amount_too_small"),
@@ -127,7 +127,7 @@ async fn a_buyer_who_closed_the_tab_is_charged_after_the_webhook() {
 }
 
 #[tokio::test]
-async fn a_confirmation_joins_the_capture_that_a_webhook_started() {
+async fn a_confirmation_waits_for_a_capture_started_by_a_webhook_instead_of_capturing_again() {
     let shop = Shop::start().await;
     let buyer = shop.authorized("stripe").await;
     shop.stripe.hold(Operation::Confirm);
@@ -178,7 +178,7 @@ async fn a_late_webhook_does_not_charge_a_buyer_who_has_switched_or_canceled() {
 
 /// Events come in any order, and more than once.
 #[tokio::test]
-async fn the_webhook_of_an_earlier_intent_does_not_use_up_an_attempt() {
+async fn a_webhook_for_a_replaced_payment_intent_does_not_use_up_a_payment_attempt() {
     let shop = Shop::start().await;
     let mut buyer = shop.authorized("stripe").await;
     buyer.choose("toss").await.is(201);

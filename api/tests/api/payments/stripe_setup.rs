@@ -91,7 +91,7 @@ async fn keys_that_work_only_in_part_are_saved_with_a_warning() {
 }
 
 #[tokio::test]
-async fn a_webhook_that_does_not_arrive_is_a_warning_until_an_event_comes() {
+async fn saving_stripe_settings_warns_about_a_missing_webhook_until_the_first_event_arrives() {
     let shop = without_stripe().await;
     let saved = set(&shop.site, "stripe", &stripe_at(&shop.stripe.url)).await.is(200);
     assert!(
@@ -180,7 +180,7 @@ async fn the_payment_methods_setting_needs_a_known_value_the_stripe_provider_and
 }
 
 #[tokio::test]
-async fn stripes_own_words_about_a_refusal_reach_the_alarm() {
+async fn the_provider_alarm_quotes_the_error_message_from_stripe() {
     let shop = Shop::start().await;
     shop.stripe.books(|books| books.is_inactive = true);
     shop.buyer().await.choose("stripe").await.is_problem(503, "provider_unavailable");
@@ -220,7 +220,7 @@ async fn a_test_payment_that_cannot_be_canceled_causes_a_warning_with_its_id() {
 }
 
 #[tokio::test]
-async fn a_pre_order_is_offered_only_the_methods_that_allow_it_and_can_still_be_refunded() {
+async fn a_pre_order_excludes_payment_methods_that_do_not_support_its_shipping_delay() {
     let shop = without_stripe().await;
     set(&shop.site, "stripe", &settings(&shop, &json!({ "methods": "automatic" }))).await.is(200);
     shop.stripe.books(|books| books.methods.extend(["affirm", "afterpay_clearpay", "amazon_pay"]));

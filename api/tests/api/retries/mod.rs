@@ -133,7 +133,7 @@ async fn send_twice(method: &'static str, template: &str, operation: &Value) -> 
 }
 
 #[tokio::test]
-async fn every_change_that_is_sent_twice_with_one_key_has_one_effect() {
+async fn every_write_sent_twice_with_the_same_idempotency_key_takes_effect_once() {
     let document = Site::start().await.get("/openapi.json").send().await.is(200);
     let mut faults = Vec::new();
     for (path, item) in document["paths"].as_object().unwrap() {

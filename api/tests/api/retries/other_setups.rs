@@ -35,7 +35,7 @@ async fn replayed(site: &Site, method: &'static str, path: &str, body: Value) ->
 }
 
 #[tokio::test]
-async fn creating_the_first_admin_is_replayed() {
+async fn a_retried_request_to_create_the_first_admin_gets_the_first_response() {
     let mut admin = json!({ "email": "ann@example.com", "password": PASSWORD, "name": "Ann", "phone": "01012345678" });
     replayed(&Site::start().await, "POST", "/v1/admin/bootstrap", admin.clone()).await;
 
@@ -45,7 +45,7 @@ async fn creating_the_first_admin_is_replayed() {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn activating_and_retiring_a_master_key_version_are_replayed() {
+async fn a_retried_master_key_activation_or_retirement_gets_the_first_response() {
     let site = started(&[ONE, TWO]).await;
     known(&site, 2).await;
     replayed(&site, "POST", "/v1/admin/keys/2/activations", json!({})).await;
@@ -57,7 +57,7 @@ async fn activating_and_retiring_a_master_key_version_are_replayed() {
 }
 
 #[tokio::test]
-async fn setting_and_removing_a_connection_are_replayed() {
+async fn a_retried_request_to_set_or_remove_the_smtp_connection_gets_the_first_response() {
     let site = Site::start().await;
     let relay = Relay::start().await;
     replayed(&site, "PATCH", "/v1/cluster/connections/smtp", relay_at(&relay)).await;
@@ -65,7 +65,7 @@ async fn setting_and_removing_a_connection_are_replayed() {
 }
 
 #[tokio::test]
-async fn creating_and_revoking_an_invitation_are_replayed() {
+async fn a_retried_request_to_create_or_revoke_a_cluster_invitation_gets_the_first_response() {
     let site = Site::start_with(ApiOptions { admits_hosts: true, ..ApiOptions::default() }).await;
     let list = "/v1/cluster/invitations";
     let invitation = replayed(&site, "POST", list, json!({ "public_key": "3d".repeat(32) })).await;
@@ -73,7 +73,7 @@ async fn creating_and_revoking_an_invitation_are_replayed() {
 }
 
 #[tokio::test]
-async fn asking_for_a_reconciliation_is_replayed() {
+async fn a_reconciliation_request_retried_with_the_same_idempotency_key_gets_the_first_response() {
     let toss = Provider::toss().await;
     let (site, day) = morning(Providers::new(&toss.options()).unwrap()).await;
     let body = json!({ "day": reconciliation::text(day), "provider": "toss" });
@@ -81,7 +81,7 @@ async fn asking_for_a_reconciliation_is_replayed() {
 }
 
 #[tokio::test]
-async fn a_test_of_the_other_shops_checkout_is_replayed() {
+async fn a_retried_request_to_test_the_external_checkout_gets_the_first_response() {
     let pair = Pair::start().await;
     let sale = pair.shop.site.sale_of(&pair.lamp, json!({ "units": 5 })).await;
     replayed(

@@ -28,7 +28,7 @@ async fn only_staff_can_cancel_a_packed_order() {
 }
 
 #[tokio::test]
-async fn exactly_the_orders_in_a_file_are_marked_as_packed() {
+async fn a_parcel_export_marks_exactly_the_exported_orders_as_packed() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let admin = shop.site.admin();
@@ -78,7 +78,8 @@ async fn a_blocked_buyer_cannot_return_with_another_account_of_the_same_mailbox(
 }
 
 #[tokio::test]
-async fn after_three_unpaid_promotions_the_next_has_a_short_deadline_and_no_mail() {
+async fn a_buyer_who_left_three_waitlist_offers_unpaid_gets_a_short_deadline_and_no_mail_next_time()
+{
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({})).await;
     let terms = json!({ "waitlist": true, "pay_within_seconds": DAY });

@@ -149,7 +149,7 @@ async fn a_buyer_can_lower_the_quantity_of_a_waitlist_entry_but_not_raise_it() {
 }
 
 #[tokio::test]
-async fn withdrawn_codes_let_nobody_in_and_one_unknown_code_withdraws_none() {
+async fn revoked_access_codes_are_refused_and_a_revocation_with_an_unknown_code_revokes_none() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -101,7 +101,7 @@ async fn postponing_the_shipping_date_is_listed_as_an_item_change_in_the_draw_ou
 }
 
 #[tokio::test]
-async fn restock_adds_only_the_units_that_are_missing_and_adds_them_once() {
+async fn creating_a_sale_with_restock_adds_only_the_missing_units_and_a_retry_adds_none() {
     let shop = Shop::start().await;
     let (parent, sizes) = shop.runner().await;
     let variants = [(0, 3), (1, 8)]
@@ -211,7 +211,7 @@ async fn creating_a_sale_returns_a_warning_for_each_likely_mistake() {
 }
 
 #[tokio::test]
-async fn the_fields_of_the_next_drop_need_level_6() {
+async fn a_sales_shipping_date_draft_and_restock_fields_require_feature_level_6() {
     let shop = Shop::at(Level::FIFTH).await;
     let lamp = shop.lamp(json!({})).await;
     for (field, value) in
@@ -243,7 +243,7 @@ async fn the_mails_of_an_order_say_where_to_pick_up_what_is_not_shipped() {
 }
 
 #[tokio::test]
-async fn a_draft_that_is_never_published_leaves_no_units_and_no_terms_behind() {
+async fn a_draft_sale_that_is_never_published_leaves_its_products_stock_and_last_sale_unchanged() {
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({})).await;
     let real = shop.site.sale_of(&lamp, json!({ "units": 0 })).await;

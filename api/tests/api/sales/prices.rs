@@ -3,7 +3,7 @@
 use crate::scenario::*;
 
 #[tokio::test]
-async fn a_sale_without_a_price_follows_its_product_until_it_opens() {
+async fn a_sale_without_its_own_price_tracks_the_product_price_until_the_sale_opens() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -49,7 +49,7 @@ async fn a_variant_follows_its_product_price_until_it_or_the_sale_gets_its_own()
 }
 
 #[tokio::test]
-async fn an_open_sale_gets_a_new_price_while_it_is_paused_and_orders_keep_theirs() {
+async fn an_open_sale_can_be_repriced_only_while_paused_and_existing_orders_keep_their_price() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;
@@ -74,7 +74,7 @@ async fn an_open_sale_gets_a_new_price_while_it_is_paused_and_orders_keep_theirs
 }
 
 #[tokio::test]
-async fn a_later_variant_joins_a_sale_unless_its_draw_has_opened() {
+async fn a_variant_can_be_added_to_an_existing_sale_unless_its_draw_has_started() {
     let shop = Shop::start().await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes[..1], -1_000).await;

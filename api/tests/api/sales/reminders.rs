@@ -30,7 +30,7 @@ async fn sale_in(shop: &Shop, ms: i64, mut more: Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_reminder_comes_an_hour_ahead_with_the_chosen_variant_and_follows_a_postponement() {
+async fn a_sale_reminder_is_mailed_an_hour_before_the_opening_even_after_a_postponement() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "url": "https://shop.example" })).await;
     let ann = shop.person("ann").await;
@@ -142,7 +142,7 @@ async fn staff_are_warned_of_reminders_beyond_the_daily_limit_and_see_how_many_w
 }
 
 #[tokio::test]
-async fn a_reminder_needs_a_buyer_a_published_sale_and_level_5() {
+async fn setting_a_reminder_requires_a_login_a_published_sale_and_feature_level_5() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let draft = shop.lamp(json!({ "draft": true })).await;

@@ -73,7 +73,7 @@ async fn a_next_drop_request_becomes_a_reminder_when_a_public_drop_is_published(
 }
 
 #[tokio::test]
-async fn a_next_drop_request_is_used_up_by_one_mail_when_a_drop_opens_immediately() {
+async fn a_buyer_subscribed_to_the_next_sale_is_mailed_only_once_if_it_opens_immediately() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
@@ -107,7 +107,7 @@ async fn a_sale_after_a_pre_order_gets_a_warning_unless_it_sets_its_own_shipping
 }
 
 #[tokio::test]
-async fn a_variant_can_have_its_own_price_and_one_without_units_is_marked() {
+async fn a_sale_variant_can_have_its_own_price_and_is_flagged_if_it_never_had_stock() {
     let shop = Shop::start().await;
     let (parent, sizes) = shop.runner().await;
     let variants = |price: Value| json!([{ "product_id": sizes[0]["id"], "units": 0 }, { "product_id": sizes[1]["id"], "units": 1, "price": price }]);
@@ -131,7 +131,7 @@ async fn a_variant_can_have_its_own_price_and_one_without_units_is_marked() {
 }
 
 #[tokio::test]
-async fn a_discarded_draft_also_takes_back_the_units_that_it_got_later() {
+async fn discarding_a_draft_sale_also_removes_the_units_added_to_it_after_its_creation() {
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({ "sale_only": true })).await;
     let draft =
@@ -144,7 +144,7 @@ async fn a_discarded_draft_also_takes_back_the_units_that_it_got_later() {
 }
 
 #[tokio::test]
-async fn a_late_transfer_takes_a_unit_from_another_sale_only_if_it_is_open_and_nobody_waits() {
+async fn an_expired_order_paid_late_can_take_a_unit_only_from_an_open_sale_with_nobody_waiting() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
@@ -187,7 +187,7 @@ async fn a_late_transfer_takes_a_unit_from_another_sale_only_if_it_is_open_and_n
 }
 
 #[tokio::test]
-async fn an_exchange_can_take_its_size_from_the_next_drop_and_keeps_its_sale_and_price() {
+async fn a_size_exchange_can_use_stock_from_a_later_sale_and_keeps_the_original_sale_and_price() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let (parent, sizes) = shop.runner().await;
@@ -295,7 +295,7 @@ async fn one_edit_of_a_sale_sends_its_entrants_one_mail() {
 }
 
 #[tokio::test]
-async fn only_the_first_refund_counts_as_repaying_an_overpayment_from_level_5() {
+async fn an_overpayment_made_before_the_upgrade_is_offset_only_against_the_first_refund() {
     let shop = Shop::at(Level::FIFTH).await;
     let ann = shop.person("ann").await;
     let order = ann.order(&[line_of(&shop.lamp(json!({})).await, 1)]).await;

@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use super::{ANN, Sneakers, address, eur, has, invalid};
 
 #[tokio::test]
-async fn a_change_is_merged_and_every_version_of_the_terms_is_kept() {
+async fn a_shop_profile_patch_keeps_other_fields_and_earlier_versions_of_the_terms() {
     let shop = Sneakers::start().await;
     let profile = json!({
         "name": "Nordkick", "url": "https://shop.example", "time_zone": "Europe/Berlin",
@@ -36,7 +36,7 @@ async fn a_change_is_merged_and_every_version_of_the_terms_is_kept() {
 }
 
 #[tokio::test]
-async fn a_wrong_profile_is_refused_by_field() {
+async fn an_invalid_shop_profile_is_refused_with_an_error_that_names_the_field() {
     let shop = Sneakers::start().await;
     shop.patch("shop", json!({ "currency": "EUR" })).await.is(200);
     let rule = |countries: Value, fee: Value| json!({ "countries": countries, "fee": fee });

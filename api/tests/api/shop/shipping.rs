@@ -109,7 +109,7 @@ async fn a_new_address_changes_the_fee_only_before_the_payment() {
 }
 
 #[tokio::test]
-async fn a_changed_total_voids_the_payment_and_refunding_the_last_unit_includes_shipping() {
+async fn an_address_change_that_alters_the_total_voids_the_authorized_payment() {
     let shop = Shop::start().await;
     let rules = [("KR", 3_000), ("JP", 9_000)]
         .map(|(it, fee)| json!({ "countries": [it], "fee": won(fee) }));
@@ -134,7 +134,7 @@ async fn a_changed_total_voids_the_payment_and_refunding_the_last_unit_includes_
 }
 
 #[tokio::test]
-async fn addresses_of_level_1_get_their_country_and_keep_their_version() {
+async fn an_upgrade_backfills_the_country_of_saved_addresses_without_changing_their_version() {
     let shop = Sneakers::start_at(Level::FIRST).await;
     let runner = shop.shoe(5).await;
     let last = shop.shoe(1).await;

@@ -77,7 +77,7 @@ async fn a_variant_keeps_its_own_pictures_and_otherwise_follows_its_parent() {
 }
 
 #[tokio::test]
-async fn a_sale_an_order_and_an_import_keep_the_picture_of_the_variant() {
+async fn a_variants_own_picture_appears_in_its_sale_and_orders_and_survives_a_reimport() {
     let shop = Sneakers::start().await;
     let green = shop.picture(1).await;
     let own = shop.picture(2).await;
@@ -109,7 +109,7 @@ async fn a_sale_an_order_and_an_import_keep_the_picture_of_the_variant() {
 }
 
 #[tokio::test]
-async fn below_level_5_only_a_parent_has_pictures() {
+async fn variants_cannot_have_their_own_pictures_below_feature_level_5() {
     let shop = Sneakers::start_at(Level::FOURTH).await;
     let images = shop.picture(1).await;
     let hoodie = shop.site.product("Hoodie", 0).await;

@@ -65,7 +65,7 @@ fn sale_path(variant: &Value, prefix: &str, rest: &str) -> String {
 }
 
 #[tokio::test]
-async fn variants_follow_their_parent_and_stay_out_of_lists() {
+async fn variants_inherit_their_products_name_and_price_and_are_not_listed_separately() {
     let shop = Sneakers::start().await;
     let (parent, sizes) = shop.runner().await;
     has(&sizes[0], &json!({ "name": "Runner", "parent_id": parent["id"], "price": eur(12_900) }));
@@ -93,7 +93,7 @@ async fn variants_follow_their_parent_and_stay_out_of_lists() {
 }
 
 #[tokio::test]
-async fn wrong_variants_are_refused_by_field() {
+async fn an_invalid_variant_is_refused_with_an_error_that_names_the_field() {
     let shop = Sneakers::start().await;
     let (parent, sizes) = shop.runner().await;
     let stocked = shop.site.product("Lamp", 1).await;

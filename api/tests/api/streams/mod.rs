@@ -39,7 +39,7 @@ async fn buyers_hear_when_a_sale_sells_out_and_has_units_again() {
 }
 
 #[tokio::test]
-async fn the_brief_stream_sends_state_and_offer_version_and_respects_stock_disclosure() {
+async fn the_compact_sale_stream_reports_state_and_offer_changes_without_revealing_hidden_stock() {
     let site = Site::start().await;
     let lamp = site.product("Lamp", 1).await;
     let sale = site.sale_of(&lamp, json!({ "units": 1, "disclosure": "bucketed" })).await;

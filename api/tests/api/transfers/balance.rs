@@ -9,7 +9,7 @@ pub(crate) async fn transfer(shop: &Shop, order: &Value, body: Value) -> Reply {
 }
 
 #[tokio::test]
-async fn a_part_payment_mails_the_missing_amount_and_a_surplus_is_not_revenue() {
+async fn a_partial_transfer_mails_the_buyer_the_amount_due_and_an_overpayment_is_not_revenue() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -52,7 +52,7 @@ async fn a_part_payment_mails_the_missing_amount_and_a_surplus_is_not_revenue() 
 }
 
 #[tokio::test]
-async fn a_late_transfer_reinstates_its_order_with_one_mail_that_asks_for_no_money() {
+async fn reinstating_an_expired_order_with_a_full_transfer_sends_one_mail_without_bank_details() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -69,7 +69,7 @@ async fn a_late_transfer_reinstates_its_order_with_one_mail_that_asks_for_no_mon
 }
 
 #[tokio::test]
-async fn a_reinstated_order_asks_once_for_what_is_still_missing() {
+async fn reinstating_a_partly_paid_order_sends_one_mail_that_asks_for_the_remaining_amount() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -132,7 +132,7 @@ async fn a_part_payment_is_rebooked_when_the_orders_tax_country_changes() {
 }
 
 #[tokio::test]
-async fn a_reversed_transfer_is_removed_from_its_month_and_its_repayment_is_retracted() {
+async fn undoing_a_mistaken_transfer_removes_it_from_the_monthly_summary_and_cancels_its_refund() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -194,7 +194,7 @@ async fn every_request_that_changes_an_order_accepts_its_etag() {
 }
 
 #[tokio::test]
-async fn the_summary_of_a_month_equals_its_transactions_also_across_an_upgrade() {
+async fn the_monthly_summary_matches_the_transactions_from_before_and_after_an_upgrade() {
     let shop = Shop::at(Level::FOURTH).await;
     shop.set_profile(json!({ "country": "KR" })).await;
     // The test starts on the first day of a month, so that it cannot run into the next.

@@ -25,7 +25,7 @@ pub(crate) fn tokyo() -> Value {
 }
 
 #[tokio::test]
-async fn a_buyer_paying_by_transfer_is_mailed_the_total_one_reminder_and_the_expiry() {
+async fn a_bank_transfer_buyer_is_mailed_the_total_then_one_reminder_then_an_expiry_notice() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -61,7 +61,7 @@ async fn a_buyer_paying_by_transfer_is_mailed_the_total_one_reminder_and_the_exp
 }
 
 #[tokio::test]
-async fn the_call_off_mail_promises_to_refund_a_transfer_that_was_already_sent() {
+async fn the_mail_about_a_canceled_sale_promises_to_refund_a_bank_transfer_already_sent() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let gig = shop.site.sale(5, 1).await;
@@ -72,7 +72,7 @@ async fn the_call_off_mail_promises_to_refund_a_transfer_that_was_already_sent()
 }
 
 #[tokio::test]
-async fn a_differing_amount_is_recorded_only_if_staff_accept_it() {
+async fn a_transfer_below_the_order_total_is_recorded_only_if_staff_accept_the_difference() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -158,7 +158,7 @@ async fn each_exported_payment_and_refund_has_its_date_and_tax_country() {
 }
 
 #[tokio::test]
-async fn transactions_from_before_level_4_are_rebuilt() {
+async fn the_transaction_export_includes_payments_and_refunds_from_before_feature_level_4() {
     let shop = Shop::at(Level::THIRD).await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -47,7 +47,8 @@ async fn settle(shop: &Shop, order: &Value, amount: i64) -> Value {
 }
 
 #[tokio::test]
-async fn settlements_emit_one_event_for_the_full_amount_while_transfers_report_a_surplus_apart() {
+async fn the_paid_event_includes_an_overpayment_via_the_settlements_endpoint_but_not_via_transfers()
+{
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -84,7 +85,8 @@ async fn settlements_emit_one_event_for_the_full_amount_while_transfers_report_a
 }
 
 #[tokio::test]
-async fn only_the_first_refund_equal_to_a_settlement_surplus_is_counted_as_repaying_it() {
+async fn only_the_first_refund_of_exactly_the_overpaid_amount_counts_as_returning_the_overpayment()
+{
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

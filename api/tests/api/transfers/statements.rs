@@ -50,7 +50,7 @@ fn outcomes(report: &Value) -> Vec<&str> {
 }
 
 #[tokio::test]
-async fn a_german_bank_statement_records_exact_matches_once_and_no_other_lines() {
+async fn importing_a_german_bank_statement_records_only_exact_order_matches_and_only_once() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "currency": "EUR", "payment_instructions": "IBAN" })).await;
     let hoodie = shop.lamp(json!({ "price": { "amount": 2490, "currency": "EUR" } })).await;
@@ -96,7 +96,8 @@ async fn a_german_bank_statement_records_exact_matches_once_and_no_other_lines()
 }
 
 #[tokio::test]
-async fn each_doubtful_line_stays_unrecorded_and_reports_its_reason() {
+async fn a_statement_line_that_matches_no_order_safely_is_not_recorded_and_the_reason_is_reported()
+{
     let shop = bank_shop().await;
     let lamp = shop.lamp(json!({})).await;
     let orders = unpaid_orders(&shop, &lamp, 6).await;
@@ -127,7 +128,7 @@ async fn each_doubtful_line_stays_unrecorded_and_reports_its_reason() {
 }
 
 #[tokio::test]
-async fn staff_assign_lines_and_choose_between_reinstating_and_paying_back() {
+async fn staff_can_assign_statement_lines_to_orders_and_reinstate_or_refund_canceled_orders() {
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 4).await;
     let [parts, late, unwanted, spared] = [0, 1, 2, 3].map(|at| number(&orders[at]));
@@ -182,7 +183,7 @@ async fn two_people_who_import_one_file_at_once_record_it_once() {
 }
 
 #[tokio::test]
-async fn a_wrong_request_or_file_records_nothing_and_names_the_cause() {
+async fn an_invalid_statement_import_is_refused_with_the_reason_and_records_no_transfer() {
     let shop = bank_shop().await;
     let order = unpaid_orders(&shop, &shop.lamp(json!({})).await, 1).await.remove(0);
     let good = statement(&shop, &[(number(&order), 18_000), ("Rent", -5)]);
@@ -205,7 +206,7 @@ async fn a_wrong_request_or_file_records_nothing_and_names_the_cause() {
 }
 
 #[tokio::test]
-async fn fifty_thousand_lines_are_checked_and_one_more_is_refused() {
+async fn a_bank_statement_of_50000_lines_is_accepted_and_one_of_50001_is_refused() {
     let shop = bank_shop().await;
     let order = unpaid_orders(&shop, &shop.lamp(json!({})).await, 1).await.remove(0);
     let mut lines = vec![("Invoice 4711", 5_000); 50_000];
@@ -218,7 +219,7 @@ async fn fifty_thousand_lines_are_checked_and_one_more_is_refused() {
 }
 
 #[tokio::test]
-async fn awaited_transfers_come_in_pages() {
+async fn the_list_of_orders_awaiting_a_bank_transfer_is_paginated() {
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 3).await;
     let first = shop.get("/v1/admin/awaited-transfers?limit=2").await;
@@ -263,7 +264,8 @@ async fn a_statement_import_flags_possible_reversals_and_transfers_dated_long_be
 }
 
 #[tokio::test]
-async fn assigning_a_line_is_refused_if_its_money_is_already_recorded_or_too_little() {
+async fn assigning_a_statement_line_to_an_order_is_refused_if_it_is_a_duplicate_or_pays_too_little()
+{
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 5).await;
     let [first, second, one, other, ended] = [0, 1, 2, 3, 4].map(|at| number(&orders[at]));

@@ -389,13 +389,13 @@ mod tests {
     use super::*;
 
     #[test]
-    fn releases_are_compared_by_number() {
+    fn release_versions_are_ordered_numerically_not_alphabetically() {
         let releases = ["", "0.4.0", "0.5.0", "0.5.0-next", "0.5.1", "0.10.0", "1.0.0"];
         assert!(releases.map(release_order).is_sorted_by(|a, b| a < b));
     }
 
     #[test]
-    fn an_older_program_is_refused() {
+    fn upgrading_to_a_binary_older_than_the_installed_one_is_refused() {
         use std::os::unix::fs::PermissionsExt as _;
 
         let dir = tempfile::tempdir().unwrap();

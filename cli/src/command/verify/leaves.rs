@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_list_that_never_ends_is_refused() {
+    fn a_leaf_list_longer_than_its_expected_entry_count_allows_is_refused() {
         let two = format!("{0}\n{0}\n", "00".repeat(32));
         for text in [two, "\n".repeat(200)] {
             let refusal = read(&[text.as_bytes()], 1).unwrap_err();

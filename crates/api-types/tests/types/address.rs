@@ -19,7 +19,7 @@ fn lines(country: &str, [postcode, region, city]: [&str; 3], name: Option<&str>)
 }
 
 #[test]
-fn lines_are_in_the_order_of_the_country() {
+fn address_lines_are_ordered_by_the_postal_convention_of_the_country() {
     for (country, place, expected) in [
         ("DE", ["10119", "", "Berlin"], "Kim|Street 1|Flat 2|10119 Berlin|Land"),
         ("US", ["10001", "NY", "New York"], "Kim|Street 1|Flat 2|New York, NY 10001|Land"),

@@ -20,7 +20,7 @@ fn unknown_fields_are_ignored_in_responses_and_refused_in_requests() {
 }
 
 #[test]
-fn a_payment_of_release_0_1_0_is_read() {
+fn payment_json_from_release_0_1_0_still_deserializes() {
     let payment = json!({
         "object": "payment", "id": "pay_1", "order_id": "ord_1", "status": "pending",
         "amount": {"amount": 5, "currency": "EUR"}, "provider": "toss", "attempts": 0,

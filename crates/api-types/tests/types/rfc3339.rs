@@ -23,7 +23,7 @@ fn a_time_beyond_the_year_9999_is_shown_as_a_number() {
 }
 
 #[test]
-fn any_offset_is_read() {
+fn a_timestamp_parses_to_the_same_instant_with_any_utc_offset() {
     let utc = parse("2026-11-22T01:00:00Z").unwrap();
     assert_eq!(parse("2026-11-22T10:00:00+09:00"), Some(utc));
     assert_eq!(parse("2026-11-21T20:30:00.000-04:30"), Some(utc));

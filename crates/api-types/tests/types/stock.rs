@@ -12,7 +12,7 @@ fn pool(available: u64, sold: u64) -> Pool {
 }
 
 #[test]
-fn bucketed_and_hidden_disclosure_omit_the_stock_counts() {
+fn stock_counts_are_omitted_if_a_sale_hides_its_stock_or_shows_only_a_rough_level() {
     let shown = |disclosure, pool: &Pool| {
         serde_json::to_value(StockBody::sale(pool, disclosure, Some(Phase::Open))).unwrap()
     };

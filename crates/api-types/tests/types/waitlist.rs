@@ -8,7 +8,7 @@ use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::{SaleId, UserId, WaitlistEntryId};
 
 #[test]
-fn positions_are_exact_up_to_a_thousand() {
+fn a_waitlist_position_above_1000_is_shown_as_1000_and_marked_as_inexact() {
     let entry = WaitlistEntry {
         id: WaitlistEntryId::new(1),
         pool: PoolId::Sale(SaleId::new(1)),

@@ -137,7 +137,7 @@ fn an_order_keeps_the_address_as_it_was() {
 
 /// The address is a named row: checked after the targets, before what depends on stock and time.
 #[test]
-fn an_unknown_address_is_refused_after_the_target_check_and_before_the_stock_check() {
+fn an_order_reports_an_unknown_address_after_an_unknown_product_but_before_sold_out() {
     let mut shop = Shop::with_sale(0);
     let nobodys = |lines: &[_]| to_saved(order_of(1, lines), 9);
     let absent = Refusal::NotFound(Kind::Address);

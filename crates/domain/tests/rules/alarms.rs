@@ -51,7 +51,7 @@ fn every_admin_is_mailed_once_a_day_for_each_alarm_and_node() {
 }
 
 #[test]
-fn a_mailed_alarm_gets_one_all_clear_and_is_not_mailed_again_on_the_same_day() {
+fn an_alarm_that_ends_sends_one_resolved_mail_and_is_not_mailed_again_that_day() {
     let mut shop = shop();
     assert_eq!(report(&mut shop, AlarmReport::Ended(1)), 0);
     report(&mut shop, raised("disk_low", "n1"));

@@ -77,7 +77,7 @@ fn an_api_key_loses_the_scopes_that_its_owner_loses() {
 }
 
 #[test]
-fn a_key_cancels_the_orders_of_others_only_with_the_scope_for_it() {
+fn an_api_key_needs_the_orders_act_scope_to_cancel_a_customers_order() {
     let mut shop = shop_of(Role::Support);
     shop.done(ADMIN, Action::ApiKeyCreate(create(1, &[Permission::OrdersRead])));
     shop.done(ADMIN, Action::ApiKeyCreate(create(2, &[Permission::OrdersAct])));

@@ -229,7 +229,7 @@ fn tags_and_names_of_commands_are_unique() {
 }
 
 #[test]
-fn every_command_survives_being_encoded() {
+fn every_command_round_trips_through_encoding_and_decoding() {
     let actions = of_each_kind();
     let of_level_3 = samples::level_3_actions();
     let of_level_4 = samples::level_4_actions();

@@ -22,7 +22,7 @@ use crate::shop::*;
 
 /// Rule D1.
 #[test]
-fn an_order_its_stock_usage_and_receipt_are_written_by_one_log_entry() {
+fn one_log_entry_writes_an_order_its_stock_change_its_limit_usage_and_its_receipt() {
     let mut shop = Shop::with_sale(1);
     let decision = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     let changes = &decision.changes;
@@ -57,7 +57,7 @@ fn lines_for_the_same_item_are_summed_before_limits_and_stock_are_checked() {
 
 /// Rule D3.
 #[test]
-fn repeat_clicks_never_touch_stock() {
+fn repeated_order_requests_from_one_buyer_take_no_additional_stock() {
     let mut shop = Shop::with_sale(1);
     let first = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     let again = shop.ask_with_key(customer(1), key(1, 1), order_of(2, &[(S, 1)]));
@@ -71,7 +71,7 @@ fn repeat_clicks_never_touch_stock() {
 
 /// Rule D4.
 #[test]
-fn every_refusal_has_code_and_ticket() {
+fn a_refused_command_gets_an_error_code_and_a_log_position_and_stores_only_its_receipt() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let asked = [
@@ -164,7 +164,7 @@ fn an_order_that_staff_place_for_a_customer_is_subject_to_that_customers_limits(
 
 /// Rule D8.
 #[test]
-fn a_second_order_of_a_sale_is_refused_while_the_buyers_own_hold_lasts() {
+fn a_buyer_with_an_unpaid_order_in_a_sale_cannot_place_a_second_one_until_it_expires() {
     let mut shop = Shop::with_sale(1);
     let order = shop.order(1, S, 1);
     let refusal = shop.refused(customer(1), order_of(2, &[(P, 1), (S, 1)]));
@@ -245,7 +245,7 @@ fn an_order_expires_overdue_holds_in_every_pool_that_it_draws_from() {
 }
 
 #[test]
-fn an_order_gets_overloaded_until_retries_have_expired_enough_overdue_holds() {
+fn an_order_is_refused_as_overloaded_until_its_retries_have_expired_enough_overdue_orders() {
     let (mut shop, pools) = with_overdue(20);
     let lines: Vec<_> = pools.into_iter().map(|pool| (pool, 60)).collect();
     let mut ask = || code(&shop.ask_with_key(customer(1), key(1, 1), order_of(1, &lines)));
@@ -447,7 +447,7 @@ fn a_backlog_of_expiries_is_split_over_ticks_with_a_bounded_number_of_changes() 
 /// The largest steps of level 2: a return of 20 lines on closed sales, or of all but one, with a mail
 /// and a refund.
 #[test]
-fn the_largest_timer_driven_return_stays_within_the_change_limit_of_a_step() {
+fn completing_a_20_line_return_by_timer_stays_within_the_limit_on_row_changes_per_step() {
     for final_lines in [0, 1] {
         let mut shop = Shop::at(Level::SECOND);
         let user = UserId::new(1);
@@ -563,7 +563,7 @@ fn early_refusal_matches_the_refusal_that_the_full_rules_would_give() {
 
 /// Units of a product come back when holds end, and when a sale that is over hands back its rest.
 #[test]
-fn general_stock_is_not_refused_early_once_a_hold_is_due_to_expire() {
+fn early_refusal_stops_reporting_a_product_as_sold_out_once_an_unpaid_order_is_due_to_expire() {
     let mut shop = Shop::with_product();
     shop.order(1, P, 10);
     let ask = Command::new(customer(2), order_of(2, &[(P, 1)]));
@@ -599,7 +599,7 @@ fn early_refusal_applies_only_if_the_quantity_exceeds_the_available_stock() {
 /// Story: an order that a customer sent back gives its units to the pool of its sale when it is
 /// due, and the early check looked only at orders that were not paid for.
 #[test]
-fn a_sale_is_not_refused_early_once_a_return_is_due_to_restock_it() {
+fn early_refusal_stops_reporting_a_sale_as_sold_out_once_a_return_is_due_to_restock_it() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.deliver(1);
@@ -708,7 +708,7 @@ fn the_actor_of_an_event_is_the_user_whose_command_succeeded_and_otherwise_the_n
 
 /// What ended in the same log entry does not count any more, and others' orders never do.
 #[test]
-fn orders_that_end_in_the_same_entry_do_not_count_as_pending() {
+fn an_order_expired_by_the_same_log_entry_does_not_count_towards_the_pending_order_limit() {
     for (earlier, outcome) in [(1, "too_many_pending_orders"), (2, "done")] {
         let mut shop = Shop::with_product();
         let settings = Settings { max_pending_orders: 1, ..Settings::default() };
@@ -725,7 +725,7 @@ fn orders_that_end_in_the_same_entry_do_not_count_as_pending() {
 }
 
 #[test]
-fn an_order_reads_each_row_once() {
+fn placing_an_order_reads_no_row_twice() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     let command = Command {

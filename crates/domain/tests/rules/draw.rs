@@ -119,7 +119,7 @@ fn a_draw_uses_the_first_beacon_round_at_least_six_seconds_after_the_opening() {
 }
 
 #[test]
-fn entering_again_gives_the_same_leaf_until_the_freeze() {
+fn a_buyer_who_leaves_and_rejoins_a_draw_before_it_opens_keeps_the_same_lot() {
     let mut shop = shop_with(1, fixture::local_draw());
     let settings = Settings { waitlist_cap: 2, ..Settings::default() };
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
@@ -207,7 +207,7 @@ fn promotions_never_exceed_the_pace_and_leave_the_sales_version_unchanged() {
 }
 
 #[test]
-fn the_variants_of_a_paced_sale_take_turns() {
+fn a_rate_limited_draw_alternates_between_variants_when_it_serves_winners() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
     let variants = [41, 42].map(|size| {

@@ -345,7 +345,7 @@ impl Tried {
 const ELSEWHERE: &str = "OrderCreateFor OrderReenter OrderExchange PaymentResolve";
 
 #[test]
-fn every_command_of_staff_is_classified() {
+fn every_staff_command_is_classified_by_whether_it_can_affect_a_draw() {
     let mut tried = Tried::default();
     tried.before_the_opening();
     tried.while_winners_pay();
@@ -418,7 +418,7 @@ fn every_command_of_staff_is_classified() {
 }
 
 #[test]
-fn pausing_over_the_opening_and_adding_units_only_after_the_shuffle_are_interventions() {
+fn a_pause_at_the_opening_or_units_held_back_until_after_a_draw_are_logged_as_interventions() {
     let mut drop = collecting();
     drop.shop.done(STAFF, pause(SALE));
     assert_eq!(drop.throw().shop.memory.get::<DrawActs>(SALE).unwrap().total(), 1);
@@ -429,7 +429,7 @@ fn pausing_over_the_opening_and_adding_units_only_after_the_shuffle_are_interven
 }
 
 #[test]
-fn shipping_changes_are_no_intervention_for_tickets_and_at_most_100_interventions_are_kept() {
+fn a_draw_ignores_shipping_edits_for_unshipped_items_and_keeps_at_most_100_interventions() {
     let mut drop = collecting();
     let mut tried = Tried::default();
     tried.with(&mut drop, |it| product(it, |it| it.no_shipping = Some(true)), "item");

@@ -426,7 +426,7 @@ impl Witness {
 }
 
 #[test]
-fn the_report_equals_a_recount_and_shows_every_unit_that_bypasses_an_entrant() {
+fn the_draw_report_matches_a_recount_and_shows_every_unit_diverted_from_a_waiting_entrant() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     let count = |what, times| *met.borrow_mut().entry(what).or_default() += times;
     let property = |(is_honest, early, late): (bool, Vec<Step>, Vec<Step>)| {

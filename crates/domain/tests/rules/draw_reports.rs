@@ -155,7 +155,7 @@ impl Drop {
 }
 
 #[test]
-fn an_honest_draw_has_no_intervention() {
+fn ordinary_payments_refunds_and_returns_are_not_reported_as_staff_interference_in_a_draw() {
     let mut drop = Drop::drawn(4, 12);
     let [first, lost, canceled] = [0, 1, 2].map(|place| drop.won(place).id);
     drop.shop.done(customer(drop.order[4]), leave(drop.order[4]));
@@ -243,7 +243,7 @@ fn canceling_refunding_or_failing_a_winners_order_is_reported_as_a_removal() {
 }
 
 #[test]
-fn units_withdrawn_while_entrants_wait_are_reported_and_later_reports_link_to_the_draw() {
+fn units_taken_out_of_a_draw_while_entrants_wait_are_reported_and_linked_from_later_draws() {
     let mut drop = Drop::paused(3, 4);
     let before = SaleId::new(2);
     let after = SaleId::new(3);
@@ -281,7 +281,7 @@ fn erasing_or_removing_all_entrants_is_reported_even_though_nobody_is_left_waiti
 }
 
 #[test]
-fn each_change_of_terms_is_listed_while_entrants_wait() {
+fn the_draw_report_lists_price_limit_deadline_and_shipping_changes_made_while_entrants_wait() {
     let mut drop = Drop::paused(1, 2);
     drop.update(|it| it.price = Some(won(9 * PRICE)));
     drop.update(|it| it.per_customer_limit = Some(1));
@@ -304,7 +304,7 @@ fn each_change_of_terms_is_listed_while_entrants_wait() {
 }
 
 #[test]
-fn a_removed_entrant_cannot_enter_again_and_the_outcome_outlasts_the_entries() {
+fn an_entrant_removed_by_staff_cannot_reenter_and_the_draw_report_outlives_deleted_entries() {
     let mut drop = Drop::collecting(Shop::empty(), 2, 2);
     assert_eq!(drop.shop.code(customer(1), remove(2)), "permission_denied");
     drop.shop.done(SUPPORT, remove(1));
@@ -341,7 +341,7 @@ fn only_a_draw_frozen_at_level_3_or_later_has_an_outcome_report() {
 }
 
 #[test]
-fn buying_another_size_is_reported_as_over_the_limit_or_as_a_removal_if_staff_ordered_it() {
+fn an_entrant_who_buys_another_size_is_reported_as_over_limit_or_as_removed_if_staff_ordered() {
     for (is_by_staff, is_paid, fate) in [
         (false, false, Waiting),
         (false, true, OverLimit),

@@ -34,7 +34,7 @@ fn pay_by(shop: &Shop, id: u128) -> i64 {
 }
 
 #[test]
-fn an_order_gets_more_time_within_fourteen_days_from_now() {
+fn staff_can_extend_a_payment_deadline_to_at_most_fourteen_days_from_now() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     let target = ExtensionTarget::Order(oid(1));
@@ -66,7 +66,7 @@ fn ask_of(id: u128) -> Action {
 }
 
 #[test]
-fn extending_a_sale_reaches_all_holds_even_if_it_takes_several_log_entries() {
+fn extending_a_sales_payment_deadlines_covers_all_unpaid_orders_across_several_log_entries() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 300)));
     shop.done(STAFF, Action::SaleCreate(sale_of(SALE, 290)));

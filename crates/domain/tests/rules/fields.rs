@@ -211,7 +211,7 @@ fn fields_of_a_sale_are_bounded() {
 }
 
 #[test]
-fn an_open_sale_keeps_its_price_and_its_opening() {
+fn the_price_and_opening_time_of_an_open_sale_cannot_be_changed() {
     let mut shop = Shop::with_sale(1);
     for update in [
         sale_update(|s| s.price = Some(won(1))),
@@ -321,7 +321,7 @@ fn the_profile_of_the_shop_is_bounded_and_versioned() {
 }
 
 #[test]
-fn reports_of_a_provider_are_bounded() {
+fn a_payment_provider_report_with_an_invalid_reference_code_or_amount_is_refused() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     let settle = |settlement| Action::PaymentSettle(PaymentSettle { order: oid(1), settlement });

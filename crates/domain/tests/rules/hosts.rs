@@ -41,7 +41,7 @@ fn issued(begins_at: i64, expires_at: i64) -> Action {
 }
 
 #[test]
-fn an_invitation_is_for_one_host_and_one_hour() {
+fn a_cluster_invitation_admits_only_one_host_and_expires_after_an_hour() {
     let mut shop = Shop::empty();
     let named = |name: &str| Done::Noted(format!("{name} at 203.0.113.2:7410"));
     for key in 1..=3 {
@@ -64,7 +64,7 @@ fn an_invitation_is_for_one_host_and_one_hour() {
 }
 
 #[test]
-fn a_revoked_invitation_admits_nobody_and_leaves_the_others() {
+fn a_revoked_invitation_cannot_be_redeemed_while_other_invitations_stay_valid() {
     let mut shop = Shop::empty();
     let revoke = |key| Action::InvitationRevoke(InvitationRevoke { key: [key; 32] });
     for key in 1..=3 {
@@ -109,7 +109,7 @@ fn a_certificate_renews_with_a_third_of_its_life_left_and_failures_double_the_ba
 }
 
 #[test]
-fn a_restore_drops_invitations_and_the_acme_account_and_a_copy_also_drops_connections() {
+fn a_restore_deletes_invitations_and_the_acme_account_and_optionally_service_credentials() {
     for keeps_connections in [true, false] {
         let mut shop = Shop::empty();
         let set = |if_version| {
@@ -137,7 +137,7 @@ fn a_restore_drops_invitations_and_the_acme_account_and_a_copy_also_drops_connec
 }
 
 #[test]
-fn reopening_resumes_certificate_orders_unless_the_restore_was_a_rehearsal() {
+fn reopening_a_restored_shop_resumes_tls_certificate_renewal_unless_it_was_a_test_restore() {
     for (purpose, stays_paused) in
         [(RestorePurpose::Unstated, false), (RestorePurpose::Rehearsal, true)]
     {

@@ -91,7 +91,7 @@ fn a_movement_that_would_underflow_or_overflow_a_balance_is_rejected() {
 
 /// Rule S1.
 #[test]
-fn a_ledger_without_its_pool_is_found() {
+fn a_ledger_entry_for_a_nonexistent_stock_pool_is_detected() {
     let mut memory = busy();
     let first = movements(&memory).next().unwrap();
     enter(&mut memory, LedgerEntry { pool: PoolId::Product(ProductId::new(404)), ..first });
@@ -187,7 +187,7 @@ fn units_released_twice_are_found() {
 
 /// Rule S9.
 #[test]
-fn wrong_timers_are_found() {
+fn an_order_with_a_missing_needless_or_mistimed_timer_is_detected() {
     let with_timer = |id, due_at| {
         let mut memory = busy();
         let mut order = order(&memory, id);
@@ -388,7 +388,7 @@ fn zero_or_two_default_addresses_are_detected() {
 
 /// Rules U1 and U2.
 #[test]
-fn email_addresses_are_unique_and_logins_are_limited() {
+fn a_duplicate_email_address_and_more_than_ten_sessions_per_user_are_detected() {
     let user = |id: u128, email: u8| {
         let account = Some(account(email));
         User { account, ..User::unknown(UserId::new(id)) }

@@ -72,7 +72,7 @@ fn entries_above_a_lowered_limit_are_served_up_to_it() {
 }
 
 #[test]
-fn a_free_unit_is_reserved_once_for_a_draw_entry_that_wants_two() {
+fn a_single_unit_is_held_for_a_draw_entrant_who_wants_two_for_one_payment_period_only() {
     let mut shop = draw_of(1, false);
     enters(&mut shop, 1, 2);
     throw(&mut shop);
@@ -93,7 +93,7 @@ fn a_free_unit_is_reserved_once_for_a_draw_entry_that_wants_two() {
 }
 
 #[test]
-fn an_entry_for_two_gets_the_reserved_unit_once_another_is_free_or_it_lowers_its_quantity() {
+fn a_draw_entrant_who_wants_two_units_is_served_once_a_second_is_free_or_they_ask_for_one() {
     for is_lowered in [false, true] {
         let mut shop = draw_of(1, false);
         enters(&mut shop, 1, 2);
@@ -111,7 +111,7 @@ fn an_entry_for_two_gets_the_reserved_unit_once_another_is_free_or_it_lowers_its
 }
 
 #[test]
-fn units_are_not_reserved_for_entries_that_left_or_ahead_of_a_smaller_draw_entry() {
+fn no_unit_is_held_for_a_draw_entrant_who_left_or_if_another_entrant_wants_only_one() {
     let mut shop = draw_of(1, false);
     (1..=5).for_each(|id| enters(&mut shop, id, if id == 5 { 1 } else { 2 }));
     throw(&mut shop);
@@ -126,7 +126,7 @@ fn units_are_not_reserved_for_entries_that_left_or_ahead_of_a_smaller_draw_entry
 }
 
 #[test]
-fn an_entry_whose_owner_has_an_unpaid_order_of_the_sale_is_passed_over_and_keeps_its_place() {
+fn a_waitlisted_buyer_with_an_unpaid_order_in_the_sale_is_skipped_but_keeps_their_position() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
     shop.done(STAFF, variant_of(41, 5));
@@ -178,7 +178,7 @@ fn the_opening_of_a_draw_with_entries_can_only_be_postponed() {
 }
 
 #[test]
-fn an_entrant_keeps_an_access_code_until_the_freeze_and_canceling_an_order_releases_it() {
+fn an_access_code_is_freed_by_canceling_its_order_but_not_by_leaving_a_draw_before_it_opens() {
     let mut shop = draw_of(2, true);
     shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(SALE, 8)));
     shop.done(customer(1), enter(1, S, 1, CODE));

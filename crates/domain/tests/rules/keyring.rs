@@ -147,7 +147,7 @@ fn pruning_removed_nodes_from_the_keyring_keeps_current_members_with_low_ids() {
 }
 
 #[test]
-fn a_version_is_active_only_once_every_member_has_it() {
+fn a_master_key_version_can_be_activated_only_once_every_member_has_it() {
     let mut shop = with_two_versions();
     shop.done(Actor::Node, report(2, &[1]));
     let refused = shop.refused(ADMIN, activate(2, &[1, 2, 3, 4]));
@@ -179,7 +179,7 @@ fn activating_a_master_key_version_requires_all_cluster_keys_wrapped_with_it() {
 }
 
 #[test]
-fn a_version_is_retired_only_when_it_was_out_of_use_for_a_while() {
+fn a_master_key_version_can_be_retired_only_ten_minutes_after_it_stopped_being_active() {
     let mut shop = with_two_versions();
     let active = Refusal::KeyVersionInUse { active: true, wrapped_keys: KEYS, not_before: None };
     assert_eq!(shop.refused(ADMIN, retire(1)), active);
@@ -241,7 +241,7 @@ fn nothing_new_is_sealed_with_a_retired_version() {
 }
 
 #[test]
-fn versions_are_bounded() {
+fn the_keyring_refuses_more_than_256_master_key_versions() {
     let mut shop = with_two_versions();
     let all: Vec<u32> = (1..=256).collect();
     shop.done(Actor::Node, report(1, &all));

@@ -88,7 +88,7 @@ fn reentering_a_lost_order_after_a_restore_respects_stock_and_the_purchase_limit
 }
 
 #[test]
-fn a_reentered_order_outranks_the_waitlist_and_ends_its_buyers_entry_unless_it_is_undone() {
+fn reentering_a_lost_order_bypasses_the_waitlist_and_removes_the_buyer_from_it_unless_undone() {
     for (is_undone, waiting) in [(false, 1), (true, 2)] {
         let mut shop = sold_out(1);
         shop.done(customer(10), join(10, S, 1));
@@ -163,7 +163,7 @@ fn a_lost_order_keeps_its_number_and_cannot_be_entered_twice() {
 }
 
 #[test]
-fn nobody_is_mailed_about_a_mistake_that_was_undone_while_the_shop_was_closed() {
+fn a_lost_order_entered_by_mistake_and_undone_before_the_shop_reopens_sends_no_mail() {
     for undoing in [vec![reversal(2)], vec![cancellation(2), reversal(2)]] {
         let (mut shop, number) = shop_with_lost_number();
         shop.done(ADMIN, numbered(2, number));
@@ -194,7 +194,7 @@ fn a_canceled_lost_order_is_still_mailed_about_if_money_is_owed_or_the_shop_is_o
 }
 
 #[test]
-fn a_mistaken_order_keeps_its_number_until_all_of_its_transfers_are_reversed() {
+fn the_number_of_a_wrongly_reentered_order_is_reusable_only_after_its_transfers_are_undone() {
     let (mut shop, number) = shop_with_lost_number();
     shop.done(ADMIN, numbered(2, number));
     let Action::TransferAdd(whole) = transfer(&shop, 2) else { panic!("a transfer") };
@@ -207,7 +207,7 @@ fn a_mistaken_order_keeps_its_number_until_all_of_its_transfers_are_reversed() {
 }
 
 #[test]
-fn a_mistaken_order_is_either_replaced_or_reinstated_but_not_both() {
+fn a_wrongly_reentered_order_can_be_replaced_or_reinstated_but_not_both() {
     let reinstate = || {
         Action::OrderReinstate(OrderReinstate {
             expired: oid(2),
@@ -237,7 +237,7 @@ fn a_mistaken_order_is_either_replaced_or_reinstated_but_not_both() {
 }
 
 #[test]
-fn only_an_admin_of_a_restored_shop_enters_a_lost_order() {
+fn only_an_admin_can_reenter_a_lost_order_and_only_after_a_restore() {
     let mut shop = Shop::with_sale(3);
     let lost = || lost_order(1, 1, &[(S, 1)]);
     assert_eq!(shop.code(ADMIN, lost()), "invalid_field");

@@ -136,7 +136,7 @@ fn a_message_goes_to_the_recipients_at_the_time_it_was_created() {
 }
 
 #[test]
-fn the_quota_of_a_day_is_shared_by_all_mailings_and_comes_back() {
+fn all_mailings_share_one_daily_mail_quota_and_resume_when_it_frees_up() {
     let mut shop = crowd(0, 5);
     shop.done(STAFF, message(1, S, Audience::Line));
     shop.done(STAFF, message(2, S, Audience::Line));
@@ -210,7 +210,7 @@ fn a_call_off_cancels_unshipped_orders_despite_a_full_outbox_and_mails_everyone_
 }
 
 #[test]
-fn a_message_that_is_stopped_sends_no_more() {
+fn stopping_a_staff_mailing_queues_no_further_mails() {
     let mut shop = Shop::with_sale(3);
     let id = MessageId::new(1);
     for number in 1..=3 {

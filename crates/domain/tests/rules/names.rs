@@ -77,7 +77,7 @@ fn the_legacy_single_certificate_is_migrated_into_the_list_of_names_once() {
 }
 
 #[test]
-fn names_are_added_used_and_removed_but_the_first_stays() {
+fn domain_names_can_be_added_made_primary_and_removed_but_the_primary_cannot_be_removed() {
     assert_eq!(Shop::empty().code(ADMIN, change(Add, NEW)), "invalid_field");
     let mut shop = listed();
     assert_eq!(shop.code(STAFF, change(Add, NEW)), "permission_denied");

@@ -94,7 +94,7 @@ fn orders_are_not_archived_before_their_events_expire() {
 }
 
 #[test]
-fn orders_stay_while_goods_or_money_are_outstanding() {
+fn an_order_is_not_archived_while_a_delivery_refund_or_payment_lookup_is_outstanding() {
     let mut shop = with_finished_orders();
     for id in 3..=5 {
         shop.order(id, S, 1);
@@ -115,7 +115,7 @@ fn orders_stay_while_goods_or_money_are_outstanding() {
 }
 
 #[test]
-fn archived_units_count_for_the_limit_until_the_sale_closes() {
+fn archived_orders_count_towards_the_purchase_limit_until_the_sale_closes() {
     let mut shop = with_old_orders();
     archive(&mut shop);
     assert_eq!(shop.code(customer(1), order_of(11, &[(S, 1)])), "limit_reached");
@@ -202,7 +202,7 @@ fn a_wrong_carried_forward_balance_is_detected() {
 }
 
 #[test]
-fn an_archived_order_keeps_its_number_and_only_the_units_that_were_not_refunded() {
+fn an_archived_order_is_found_by_number_and_only_unrefunded_units_count_towards_the_limit() {
     let mut shop = Shop::with_product();
     shop.done(STAFF, Action::SaleCreate(SaleCreate { per_customer_limit: 3, ..sale_of(SALE, 8) }));
     let number = shop.order(1, S, 3).number().unwrap();

@@ -257,7 +257,7 @@ fn assert_orders_keep_their_promises(step: &Step, context: &str) {
 
 /// This needs more than 5 CPU seconds, because the rarest commands are accepted once in thousands of steps.
 #[test]
-fn every_step_keeps_the_invariants_and_agrees_with_actions_and_events() {
+fn random_order_histories_keep_the_invariants_and_match_the_offered_actions_and_the_events() {
     let mut seen = Seen::default();
     for seed in seeds() {
         seen.run(seed);

@@ -170,7 +170,7 @@ impl Pair {
 }
 
 #[test]
-fn the_retry_delay_of_a_poll_does_not_delay_the_call_that_replaced_it() {
+fn closing_a_payment_link_is_not_delayed_by_the_retry_backoff_of_an_earlier_poll() {
     let mut pair = Pair::new();
     for step in [Move::Order, Move::Click, Move::Call] {
         pair.make(step, 0);
@@ -189,7 +189,7 @@ fn the_retry_delay_of_a_poll_does_not_delay_the_call_that_replaced_it() {
 }
 
 #[test]
-fn paid_links_match_paid_orders_unless_flagged_and_no_order_has_two_payable_links() {
+fn every_paid_payment_link_has_a_paid_order_or_is_flagged_and_no_order_has_two_open_links() {
     let moves = prop_oneof![
         4 => Just(Move::Order),
         6 => Just(Move::Click),

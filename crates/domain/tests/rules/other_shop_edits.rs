@@ -238,7 +238,7 @@ impl Pair {
 }
 
 #[test]
-fn an_order_paid_in_the_other_shop_is_sold_or_under_review() {
+fn an_order_paid_in_the_external_shop_ends_up_sold_or_flagged_for_staff_review() {
     use LinkState::{Closed, Fulfilled, OnHold, Open, Paid};
     let moves = prop_oneof![
         3 => Just(Move::Order),

@@ -59,7 +59,7 @@ fn a_packing_slip_or_an_export_marks_an_order_as_packed_until_staff_unmark_it() 
 }
 
 #[test]
-fn a_pre_order_is_marked_only_once_it_is_due() {
+fn a_pre_order_is_not_marked_as_packed_before_its_shipping_date() {
     for mark in [pack(oid(1)), export()] {
         let mut shop = Shop::empty();
         let extra = ProductExtra {
@@ -96,7 +96,7 @@ fn a_cancellation_request_for_a_packed_order_waits_for_staff_and_shipping_reject
 }
 
 #[test]
-fn after_a_rejected_request_only_staff_can_cancel() {
+fn after_staff_reject_a_cancellation_request_only_staff_can_cancel_the_order() {
     let mut shop = with_paid_order(Shop::with_product());
     let reject =
         Action::CancellationReject(CancellationReject { id: oid(1), reason: "Too late.".into() });
@@ -111,7 +111,7 @@ fn after_a_rejected_request_only_staff_can_cancel() {
 }
 
 #[test]
-fn a_granted_cancellation_request_counts_as_the_winner_leaving_not_as_an_intervention() {
+fn a_draw_winner_whose_cancellation_request_is_granted_is_reported_as_left_not_as_removed() {
     for is_refund in [false, true] {
         let mut drop = Drop::drawn(1, 3);
         let order = drop.won(0);

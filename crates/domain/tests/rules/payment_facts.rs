@@ -103,7 +103,7 @@ fn at(shop: &mut Shop, now: i64) -> Order {
 }
 
 #[test]
-fn a_buyer_who_confirmed_in_time_keeps_the_units_for_fifteen_minutes() {
+fn an_order_stays_reserved_for_up_to_15_minutes_while_its_confirmed_payment_is_pending() {
     for answers in [true, false] {
         let mut shop = chosen(Provider::Stripe);
         let confirmed = PAY_WITHIN - 1;
@@ -128,7 +128,7 @@ fn a_buyer_who_confirmed_in_time_keeps_the_units_for_fifteen_minutes() {
 }
 
 #[test]
-fn an_authorisation_starts_the_payment_attempt_and_the_buyers_confirmation_joins_it() {
+fn a_provider_authorisation_and_the_buyers_later_confirmation_count_as_one_payment_attempt() {
     let authorized = |name: &str| report(1, ProviderReport::Authorized { reference: name.into() });
     for is_paid_first in [true, false] {
         let mut shop = chosen(Provider::Stripe);
@@ -197,7 +197,7 @@ fn a_provider_callback_during_a_lookup_triggers_another_lookup() {
 }
 
 #[test]
-fn a_provider_that_refused_for_good_cannot_be_chosen_again() {
+fn a_provider_that_permanently_refused_an_order_cannot_be_chosen_for_it_again() {
     let mut shop = chosen(Provider::Toss);
     shop.done(customer(1), pay_with(1, Provider::Stripe));
     shop.done(Actor::Node, report(1, ProviderReport::Unpayable(Unpayable::AmountTooSmall)));
@@ -251,7 +251,7 @@ fn an_order_has_at_most_twenty_refunds() {
 }
 
 #[test]
-fn a_refund_at_the_provider_holds_back_shipping_until_staff_decide() {
+fn a_refund_made_directly_at_the_provider_blocks_shipping_until_staff_review_the_order() {
     let mut shop = paid();
     let order = hear(&mut shop, &[("re_1", 300, Succeeded)]);
     assert_eq!((order.payment.status, refunds::refunded(&order)), (PaymentStatus::Paid, 300));

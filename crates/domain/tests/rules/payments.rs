@@ -60,7 +60,7 @@ fn another_customers_payment_is_not_found() {
 }
 
 #[test]
-fn a_payment_cannot_begin_after_pay_by() {
+fn a_payment_cannot_begin_after_the_payment_deadline() {
     let mut shop = shop_with(Provider::Sandbox);
     shop.now = PAY_WITHIN;
     let refusal = shop.refused(customer(1), begin(1, PRICE));
@@ -69,7 +69,7 @@ fn a_payment_cannot_begin_after_pay_by() {
 }
 
 #[test]
-fn beginning_a_payment_extends_pay_by_by_at_most_120_seconds() {
+fn beginning_a_payment_extends_the_payment_deadline_by_at_most_120_seconds() {
     let mut shop = shop_at(Level::FIRST, Provider::Sandbox);
     shop.done(customer(1), begin(1, PRICE));
     assert_eq!(shop.row(1).pay_by, Some(Millis::new(PAY_WITHIN)), "there is time enough");
@@ -96,7 +96,7 @@ fn a_confirmation_call_must_start_at_least_25_seconds_before_the_hold_ends() {
 }
 
 #[test]
-fn a_buyer_may_try_three_times() {
+fn the_third_declined_payment_attempt_fails_the_order_and_releases_its_units() {
     let mut shop = shop_with(Provider::Sandbox);
     for attempt in 1..=3 {
         assert_eq!(shop.row(1).status, Status::PaymentPending);
@@ -116,7 +116,7 @@ fn a_buyer_may_try_three_times() {
 }
 
 #[test]
-fn an_order_is_not_canceled_while_a_provider_takes_the_money() {
+fn an_order_cannot_be_canceled_while_its_payment_is_in_progress() {
     let mut shop = shop_with(Provider::Sandbox);
     shop.done(customer(1), begin(1, PRICE));
     for actor in [customer(1), SUPPORT] {
@@ -276,7 +276,7 @@ fn an_admin_can_manually_resolve_a_payment_or_refund_with_an_unknown_outcome() {
 }
 
 #[test]
-fn refunds_end_the_order_and_respect_the_limit() {
+fn a_full_refund_ends_the_order_and_support_staff_cannot_exceed_the_refund_limit() {
     let mut shop = Shop::with_sale(3);
     for id in 1..=3 {
         shop.order(id, S, 1);

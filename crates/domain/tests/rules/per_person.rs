@@ -27,7 +27,7 @@ fn shop_with(opens_at: i64, admission: Admission) -> Shop {
 }
 
 #[test]
-fn canceling_an_order_frees_the_limit_of_the_identity_that_it_was_counted_against() {
+fn canceling_an_order_frees_the_original_persons_limit_even_if_the_account_changed_identity() {
     let mut shop = shop_with(0, Admission { limit_by: BY_CLAIM, ..Admission::default() });
     shop.done(customer(1), order_with(1, person(1)));
     let refusal = shop.refused(customer(2), order_with(2, person(1)));
@@ -40,7 +40,7 @@ fn canceling_an_order_frees_the_limit_of_the_identity_that_it_was_counted_agains
 }
 
 #[test]
-fn erasure_does_not_allow_a_second_entry_and_closing_the_sale_deletes_all_identities() {
+fn erasing_an_account_allows_no_second_draw_entry_and_closing_the_sale_deletes_identities() {
     let mut shop = shop_with(MINUTE, Admission { limit_by: BY_CLAIM, ..fixture::local_draw() });
     for id in 1..=40 {
         shop.done(customer(id.into()), enter(id.into(), S, 1, person(id)));

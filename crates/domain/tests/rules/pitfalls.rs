@@ -24,7 +24,7 @@ fn cancel(id: u128) -> Action {
 }
 
 #[test]
-fn other_users_rows_are_not_found() {
+fn another_customers_orders_wishlist_items_and_addresses_are_reported_as_not_found() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let before = shop.memory.clone();
@@ -65,7 +65,7 @@ fn other_users_rows_are_not_found() {
 }
 
 #[test]
-fn sale_commands_need_operator() {
+fn product_stock_and_sale_commands_require_the_operator_role() {
     let mut shop = Shop::with_sale(1);
     let product = Some(won(2)).map(|price| ProductUpdate {
         id: PRODUCT,
@@ -160,7 +160,7 @@ fn a_stock_adjustment_adds_to_the_current_balance_and_keeps_held_units() {
 }
 
 #[test]
-fn restart_keeps_holds() {
+fn a_state_rebuilt_from_stored_rows_keeps_the_reservations_of_unpaid_orders() {
     let mut shop = Shop::with_sale(1);
     let mut copy = Memory::new();
     let decision = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
@@ -204,7 +204,7 @@ fn a_late_payment_never_revives_an_order() {
 }
 
 #[test]
-fn failure_and_expiry_release_once() {
+fn units_are_released_only_once_if_an_order_is_both_declined_and_past_its_deadline() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.order(2, S, 1);
@@ -219,7 +219,7 @@ fn failure_and_expiry_release_once() {
 }
 
 #[test]
-fn repeated_tick_releases_once() {
+fn repeated_timer_ticks_release_an_expired_orders_units_only_once() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.now = PAY_WITHIN;
@@ -232,7 +232,7 @@ fn repeated_tick_releases_once() {
 }
 
 #[test]
-fn pay_and_expiry_have_one_winner() {
+fn a_payment_just_before_the_deadline_pays_the_order_and_one_at_the_deadline_does_not() {
     for (paid_at, status) in [(PAY_WITHIN - 1, Status::Paid), (PAY_WITHIN, Status::Expired)] {
         let mut shop = Shop::with_sale(1);
         shop.order(1, S, 1);
@@ -282,7 +282,7 @@ fn an_order_of_several_lines_is_all_or_nothing() {
 }
 
 #[test]
-fn repeated_report_changes_nothing() {
+fn a_repeated_payment_report_from_a_provider_changes_nothing() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.order(2, S, 1);
@@ -294,7 +294,7 @@ fn repeated_report_changes_nothing() {
 }
 
 #[test]
-fn event_never_precedes_its_order() {
+fn an_order_row_is_written_before_its_event_in_the_same_transaction() {
     let mut shop = Shop::with_sale(1);
     let decision = shop.ask(customer(1), order_of(1, &[(S, 1)]));
     let place = |table| decision.changes.iter().position(|change| change.table == table).unwrap();
@@ -341,7 +341,7 @@ fn a_declined_payment_marks_both_the_payment_and_the_order_as_failed() {
 }
 
 #[test]
-fn an_outage_skips_no_timer_step() {
+fn after_a_long_outage_timers_still_move_an_order_through_each_status_in_turn() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.pay(1);
@@ -401,7 +401,7 @@ fn tick_reads_only_due_rows() {
 }
 
 #[test]
-fn ticks_from_two_leaders_are_harmless() {
+fn a_second_timer_tick_from_a_leader_with_a_slow_clock_changes_nothing() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.order(2, S, 1);
@@ -527,7 +527,7 @@ fn an_order_is_paid_once_with_the_exact_amount() {
 }
 
 #[test]
-fn the_same_key_gets_the_same_outcome() {
+fn a_retry_with_the_same_idempotency_key_gets_the_first_outcome_until_the_key_expires() {
     let mut shop = Shop::with_sale(1);
     let first = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     let lost = shop.ask_with_key(customer(2), key(2, 1), order_of(2, &[(S, 1)]));
@@ -549,7 +549,7 @@ fn the_same_key_gets_the_same_outcome() {
 }
 
 #[test]
-fn limit_counts_unpaid_orders() {
+fn the_purchase_limit_counts_the_units_of_orders_that_are_not_canceled() {
     let mut shop = Shop::with_product();
     shop.done(STAFF, Action::SaleCreate(SaleCreate { per_customer_limit: 3, ..sale_of(SALE, 9) }));
     let ask = |id, quantity| order_of(id, &[(S, quantity)]);
@@ -631,7 +631,7 @@ fn buyers_who_lose_the_race_for_the_last_unit_get_sold_out() {
 }
 
 #[test]
-fn empty_wishlist_is_refused() {
+fn ordering_an_empty_wishlist_is_refused() {
     let mut shop = Shop::with_sale(1);
     assert_eq!(shop.refused(customer(1), order_wishes(1)), Refusal::WishlistEmpty);
     shop.done(customer(1), wish(S, 1));
@@ -709,7 +709,7 @@ fn an_edit_with_a_stale_version_is_refused_with_the_current_version() {
 }
 
 #[test]
-fn order_checks_come_in_the_documented_order() {
+fn an_order_that_fails_several_checks_is_refused_by_the_documented_precedence() {
     // Every check fails at first; each round repairs the one that spoke.
     let mut shop = Shop::with_sale(1);
     shop.order(9, S, 1);
@@ -768,7 +768,7 @@ fn orders_in_two_currencies_are_refused() {
 }
 
 #[test]
-fn addresses_are_needed_unless_nothing_is_shipped() {
+fn an_order_needs_an_address_unless_none_of_its_items_is_shipped() {
     let mut shop = Shop::with_product();
     let ticket = ProductId::new(2);
     shop.done(
@@ -787,7 +787,7 @@ fn addresses_are_needed_unless_nothing_is_shipped() {
 }
 
 #[test]
-fn used_ids_are_refused() {
+fn creating_an_order_product_or_sale_with_an_existing_id_is_refused() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, P, 1);
     assert_eq!(shop.code(customer(1), order_of(1, &[(P, 1)])), "id_in_use");
@@ -796,7 +796,7 @@ fn used_ids_are_refused() {
 }
 
 #[test]
-fn allotments_move_units_between_a_sale_and_its_product() {
+fn staff_can_move_available_units_between_a_sale_and_its_products_general_stock() {
     let mut shop = Shop::with_sale(4);
     let mut allot = |allotment, quantity| {
         let ask = SaleAllot { id: SALE, allotment, quantity, note: None };

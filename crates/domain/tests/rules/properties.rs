@@ -91,7 +91,7 @@ fn sound(memory: &Memory) -> Verdict {
 
 /// Rule P1.
 #[test]
-fn replay_is_identical() {
+fn replaying_the_same_commands_gives_the_same_decisions_and_state() {
     try_histories(|steps| {
         let first = Run::of(steps);
         let mut second = Memory::new();
@@ -245,7 +245,7 @@ fn no_undersell(memory: &Memory, outcome: &Outcome, entry: &Entry) -> Verdict {
 
 /// Rule P5.
 #[test]
-fn enough_demand_sells_every_unit() {
+fn after_any_history_enough_buyers_can_buy_every_available_unit() {
     let sold = RefCell::new(0u64);
     try_histories(|steps| {
         let mut run = Run::of(steps);
@@ -386,7 +386,7 @@ fn money_and_units_agree_with_a_naive_model() {
 }
 
 #[test]
-fn changes_of_plan_agree_with_a_naive_model() {
+fn random_sale_edits_cancellations_and_partial_refunds_agree_with_a_naive_model() {
     enough(
         &compare_with_the_model(level_3_steps()),
         &[
@@ -452,7 +452,7 @@ fn a_buyer_is_notified_of_every_change_that_affects_them() {
 ///
 /// Encoding panics if a field of level 2 is set.
 #[test]
-fn level_1_writes_nothing_of_level_2() {
+fn a_cluster_at_feature_level_1_never_stores_a_field_of_level_2() {
     let encoded = RefCell::new(0);
     try_each(level_2_steps(), |steps| {
         let before = |step: &&Step| !matches!(step.operation, Operation::Raise { .. });
@@ -472,7 +472,7 @@ fn level_1_writes_nothing_of_level_2() {
 }
 
 #[test]
-fn decide_agrees_with_a_naive_model() {
+fn decisions_on_random_commands_agree_with_a_naive_model() {
     enough(
         &compare_with_the_model(shop_steps()),
         &[
@@ -574,7 +574,7 @@ fn a_decision_writes_each_row_once_and_numbers_its_ledger_entries_consecutively(
 
 /// Storage puts a new key of an appended index behind all that it ever had.
 #[test]
-fn index_rows_follow_from_the_rows() {
+fn indexes_match_the_table_rows_after_every_command() {
     try_histories(|steps| {
         let mut run = Run::new();
         let mut ever: BTreeMap<TableId, BTreeSet<Key>> = BTreeMap::new();

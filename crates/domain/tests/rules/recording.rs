@@ -33,7 +33,7 @@ fn receipt_of(recorded: &Recorded) -> Option<&Receipt> {
 }
 
 #[test]
-fn an_outcome_is_encoded_once_for_receipt_and_reply() {
+fn an_outcome_is_encoded_once_and_reused_for_the_reply_and_for_idempotent_retries() {
     let mut memory = Shop::with_sale(1).memory;
     let (first, encoded) =
         record(&mut memory, Some(key(1, 1)), order_of(1, &[(S, 1)]), b"the first answer");
@@ -51,7 +51,7 @@ fn an_outcome_is_encoded_once_for_receipt_and_reply() {
 }
 
 #[test]
-fn a_refusal_is_recorded_like_a_success() {
+fn a_refusal_is_stored_under_its_idempotency_key_and_replayed_on_retry() {
     let mut memory = Shop::with_sale(0).memory;
     let (first, encoded) = record(&mut memory, Some(key(1, 1)), order_of(1, &[(S, 1)]), b"no");
     let sold_out = Refusal::SoldOut { pool: S, available: Some(0), waitlist: false };
@@ -62,7 +62,7 @@ fn a_refusal_is_recorded_like_a_success() {
 }
 
 #[test]
-fn an_outcome_without_a_receipt_is_encoded_once_for_the_reply() {
+fn a_command_without_an_idempotency_key_has_its_outcome_encoded_once_and_not_stored() {
     let mut memory = Shop::with_sale(1).memory;
     let (decided, encoded) = record(&mut memory, None, order_of(1, &[(S, 1)]), b"bytes");
     assert_eq!((encoded.len(), &decided.outcome.0[..]), (1, &b"bytes"[..]));

@@ -133,7 +133,7 @@ fn transactions_add_up_to_the_revenue_of_each_day() {
 }
 
 #[test]
-fn events_explain_every_order_of_a_random_history() {
+fn every_order_change_in_a_random_history_is_accounted_for_by_an_event() {
     try_each(level_4_steps(), |steps| {
         let mut run = Run::new();
         for step in steps {

@@ -329,7 +329,7 @@ fn keys_are_as_wide_as_their_declarations_say() {
 }
 
 #[test]
-fn keys_of_appended_indexes_have_the_revision_directly_after_the_index_term() {
+fn append_only_index_keys_have_the_creation_revision_directly_after_the_indexed_value() {
     let memory = one_of_each();
     let mut met = BTreeSet::new();
     for row in TABLES.iter().flat_map(|table| rows_of(&memory, table)) {
@@ -377,7 +377,7 @@ impl KindVisitor for Compare<'_> {
 }
 
 #[test]
-fn every_row_keeps_its_key_stamp_and_indexes_when_converted_to_any_row() {
+fn converting_a_row_to_the_anyrow_enum_keeps_its_key_stamp_and_indexes() {
     let memory = one_of_each();
     for table in TABLES {
         assert_eq!(visit_kind(table.table, Compare(&memory)), Some(()));
@@ -385,7 +385,7 @@ fn every_row_keeps_its_key_stamp_and_indexes_when_converted_to_any_row() {
 }
 
 #[test]
-fn tables_of_a_later_release_are_unknown() {
+fn looking_up_an_unregistered_table_id_returns_none() {
     let memory = Memory::new();
     let known: BTreeSet<_> = TABLES.iter().map(|table| table.table).collect();
     for table in (0..=u16::MAX).map(TableId).filter(|table| !known.contains(table)) {

@@ -84,7 +84,7 @@ fn session_end(shop: &Shop, number: u128) -> i64 {
 }
 
 #[test]
-fn a_buyer_gets_three_mails_at_most_even_if_they_cancel_and_book_again() {
+fn a_buyer_gets_at_most_three_reminders_per_sale_even_after_canceling_and_rebooking() {
     let mut shop = shop_of(1, scheduled(Admission::default()));
     for postponements in 0..3 {
         assert_eq!(book(&mut shop, 1), MailStatus::Scheduled);
@@ -156,7 +156,7 @@ fn a_sale_that_staff_open_early_is_still_announced() {
 }
 
 #[test]
-fn a_session_lasts_until_after_the_opening_within_its_absolute_limit() {
+fn booking_a_reminder_extends_the_session_past_the_sale_opening_up_to_its_maximum_lifetime() {
     let mut shop = shop_of(2, scheduled(Admission::default()));
     for number in [1, 2] {
         shop.done(Actor::Anyone, open_session(number, number, 1));
@@ -181,7 +181,7 @@ fn a_session_lasts_until_after_the_opening_within_its_absolute_limit() {
 }
 
 #[test]
-fn a_postponement_extends_the_sessions_of_a_crowd_but_none_of_staff() {
+fn postponing_a_sale_extends_the_sessions_of_buyers_with_reminders_but_not_those_of_staff() {
     let mut shop = shop_of(250, scheduled(Admission::default()));
     let first = (*shop.memory.get::<User>(UserId::new(1)).unwrap()).clone();
     shop.memory.put(User { role: Role::Operator, ..first });
@@ -306,7 +306,7 @@ fn next_drop_requests_are_mailed_in_order_up_to_the_daily_limit_and_dropped_at_s
 }
 
 #[test]
-fn every_request_becomes_a_reminder_that_is_mailed_even_if_mailing_has_begun() {
+fn requests_to_hear_of_the_next_sale_become_reminders_even_if_reminder_mailing_has_begun() {
     let mut shop = shop_of(
         300,
         SaleCreate {
@@ -328,7 +328,7 @@ fn every_request_becomes_a_reminder_that_is_mailed_even_if_mailing_has_begun() {
 }
 
 #[test]
-fn next_drop_requests_survive_a_sale_closed_before_opening_but_not_their_buyers_erasure() {
+fn a_next_sale_alert_survives_a_sale_that_never_opened_but_is_deleted_when_its_buyer_is_erased() {
     let mut shop = with_requests(2);
     let mistake = SaleCreate { id: SaleId::new(2), ..scheduled(Admission::default()) };
     quickly(&mut shop, STAFF, Action::SaleCreate(mistake));

@@ -69,7 +69,7 @@ fn only_one_reopening_attempt_runs_at_a_time_and_only_while_the_shop_is_on_hold(
 }
 
 #[test]
-fn a_shop_that_reopens_without_a_comparison_is_marked_as_uncompared() {
+fn a_restored_shop_that_reopens_without_checking_its_payment_providers_records_that_fact() {
     for steps in [&[][..], &[Begin], &[Begin, Compare, Abort]] {
         let mut shop = on_hold(Level::NEWEST);
         assert!(steps.iter().all(|step| takes(&mut shop, 1, *step)));
@@ -86,7 +86,7 @@ fn a_shop_that_reopens_without_a_comparison_is_marked_as_uncompared() {
 }
 
 #[test]
-fn a_refund_is_recorded_once_and_its_buyer_is_told_only_when_the_money_is_back() {
+fn a_refund_after_a_restore_is_recorded_once_and_the_buyer_is_mailed_only_if_it_succeeds() {
     let is_told = |shop: &Shop| shop.memory.get::<Effect>(LETTER).is_some();
     let mut shop = on_hold(Level::NEWEST);
     shop.done(ADMIN, refund());

@@ -97,7 +97,7 @@ fn units_freed_while_the_shop_is_closed_go_to_the_waitlist_only_after_it_reopens
 }
 
 #[test]
-fn stale_data_keeps_the_shop_closed_until_it_is_recovered_and_reopened() {
+fn a_shop_with_stale_data_cannot_reopen_until_it_has_been_restored() {
     let mut shop = sold_out(1);
     shop.now = MINUTE;
     let report = StaleDataReport { reason: "the bucket is ahead".into(), shared_until: None };
@@ -137,7 +137,7 @@ fn reopening_resumes_only_the_sales_that_this_restore_paused() {
 }
 
 #[test]
-fn a_draw_is_held_back_if_its_paused_sale_opened_during_the_period_lost_in_a_restore() {
+fn a_draw_of_a_paused_sale_does_not_run_if_its_opening_fell_in_the_time_lost_by_a_restore() {
     let mut shop = Shop::with_sale(1);
     shop.done(RESTORE, pause(SALE));
     let mut is_held_if_lost_until = |lost_until| {
@@ -152,7 +152,7 @@ fn a_draw_is_held_back_if_its_paused_sale_opened_during_the_period_lost_in_a_res
 }
 
 #[test]
-fn discontinuing_a_product_only_while_the_shop_is_closed_does_not_mail_its_waitlist() {
+fn a_product_discontinued_by_a_restore_and_relisted_before_reopening_sends_no_waitlist_mail() {
     let mut shop = sold_out(1);
     shop.done(customer(10), join(10, S, 1));
     shop.done(RESTORE, HOLD);

@@ -184,7 +184,7 @@ fn a_decision_without_a_receipt_does_not_make_a_tick_due() {
 }
 
 #[test]
-fn a_key_may_be_used_again_before_and_after_its_receipt_is_dropped() {
+fn an_expired_idempotency_key_is_reusable_whether_or_not_its_receipt_was_deleted_yet() {
     let mut shop = Shop::with_product();
     let ask = |shop: &mut Shop, order| {
         let step = shop.ask_with_key(customer(1), key(1, 1), order_of(order, &[(P, 1)]));
@@ -206,7 +206,7 @@ fn a_key_may_be_used_again_before_and_after_its_receipt_is_dropped() {
 
 /// Ticks drop receipts in the order of the log, so one that lasts long keeps others behind it.
 #[test]
-fn a_key_that_is_used_again_every_hour_is_recognised_each_time() {
+fn an_idempotency_key_reused_after_each_expiry_still_replays_its_latest_outcome() {
     let longest = Settings { receipt_retention_ms: WEEK, ..Settings::default() };
     let (mut shop, _) = with_two_entries(longest);
     let shortest = Settings { receipt_retention_ms: HOUR, ..Settings::default() };

@@ -20,7 +20,7 @@ fn scripts(folder: &str) -> Vec<(String, String)> {
 }
 
 #[test]
-fn scripts_run_as_recorded() {
+fn golden_scripts_produce_their_recorded_output() {
     for (path, _) in scripts("") {
         goldenscript::run(&mut Script::new(Memory::new()), &path)
             .unwrap_or_else(|error| panic!("{path}: {error}"));
@@ -28,7 +28,7 @@ fn scripts_run_as_recorded() {
 }
 
 #[test]
-fn old_levels_decide_as_their_releases_did() {
+fn golden_scripts_of_older_feature_levels_still_produce_their_recorded_output() {
     for (path, recorded) in [scripts("level-1"), scripts("level-2")].concat() {
         let now = goldenscript::generate(&mut Script::at_level_1(Memory::new()), &recorded);
         assert_eq!(now.unwrap(), recorded, "{path}");

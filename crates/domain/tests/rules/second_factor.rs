@@ -129,7 +129,7 @@ fn a_setup_must_be_confirmed_within_30_minutes_with_a_code_from_its_own_secret()
 }
 
 #[test]
-fn each_code_opens_one_session() {
+fn an_authenticator_or_recovery_code_can_be_used_for_only_one_login() {
     let mut shop = with_factor();
     let [used, next, later] = [10, 11, 12].map(|step| app(&shop, step));
     assert_eq!(log_in(&mut shop, 2, used), INVALID);
@@ -182,7 +182,7 @@ fn removing_the_second_factor_requires_the_password_and_a_code() {
 }
 
 #[test]
-fn an_admin_resets_the_factor_of_someone_else() {
+fn an_admin_can_reset_another_users_second_factor_and_other_staff_cannot() {
     let mut shop = with_factor();
     let reset = || Action::SecondFactorReset(SecondFactorReset { user: ANN });
     let restore = Action::SecondFactorRestore(SecondFactorRestore { user: ANN, credentials: None });

@@ -99,7 +99,7 @@ fn a_short_hold_is_never_longer_than_the_time_to_pay() {
 }
 
 #[test]
-fn an_outage_moves_both_deadlines() {
+fn an_outage_extends_both_the_reservation_deadline_and_the_full_payment_deadline() {
     let mut shop = shop_with(SettingsExtra::default());
     hold(&mut shop, 1);
     shop.now = 10 * MINUTE;

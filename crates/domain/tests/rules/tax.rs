@@ -204,7 +204,7 @@ fn history(
 }
 
 #[test]
-fn refunds_never_give_back_more_tax_than_was_charged_and_all_of_it_in_the_end() {
+fn refunded_tax_never_exceeds_the_tax_charged_and_equals_it_after_a_full_refund() {
     let good = |free, least| {
         let price = prop_oneof![free => Just(0), 3 => 1..=30_i64, 6 => 1..=20_000_i64];
         (price, select(vec![0, 550, 700, 1_900]), least..=3_u32)
@@ -236,7 +236,7 @@ fn refunds_never_give_back_more_tax_than_was_charged_and_all_of_it_in_the_end() 
 }
 
 #[test]
-fn a_unit_refund_uses_its_own_tax_rate_and_an_amount_is_split_over_the_remaining_rates() {
+fn refunding_a_unit_uses_its_tax_rate_and_refunding_an_amount_splits_it_across_tax_rates() {
     let mut shop = ordered([(11_900, 1_900, 1), (10_700, 700, 1), (10_000, 0, 1)], 0);
     let order = shop.pay(1);
     // The fee of 490 is 258 at 19 % and 232 at 7 %.
@@ -251,7 +251,7 @@ fn a_unit_refund_uses_its_own_tax_rate_and_an_amount_is_split_over_the_remaining
 }
 
 #[test]
-fn a_failed_refund_gives_no_tax_back_and_its_retry_does_once() {
+fn tax_counts_as_refunded_only_once_when_a_refund_fails_and_is_retried() {
     let mut shop = Shop::empty();
     let mut product = product_of(PRODUCT, 1);
     product.extra.tax_basis_points = Some(2_500);

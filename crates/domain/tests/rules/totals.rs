@@ -167,7 +167,7 @@ impl Case {
 }
 
 #[test]
-fn a_total_is_its_lines_and_its_fee_with_tax_rounded_once_per_rate() {
+fn an_order_total_is_its_lines_plus_the_shipping_fee_with_tax_rounded_once_per_rate() {
     let property = |case: Case| {
         let mut shop = case.shop();
         let code = shop.code(customer(1), case.order(address_in(case.country)));
@@ -186,7 +186,7 @@ fn a_total_is_its_lines_and_its_fee_with_tax_rounded_once_per_rate() {
 }
 
 #[test]
-fn the_fee_follows_the_address_until_the_order_is_paid() {
+fn changing_the_address_recalculates_the_shipping_fee_until_the_order_is_paid() {
     let property = |(case, moves, last): (Case, Vec<usize>, usize)| {
         let mut shop = case.shop();
         shop.done(customer(1), case.order(ShipTo::Later));

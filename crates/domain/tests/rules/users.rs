@@ -159,7 +159,7 @@ fn an_email_verification_is_valid_for_half_an_hour() {
 }
 
 #[test]
-fn a_code_expires_counts_its_tries_and_survives_a_restart() {
+fn an_email_code_is_invalid_after_one_use_ten_minutes_or_five_wrong_tries() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     sent(&mut shop, 5);
@@ -233,7 +233,7 @@ fn sign_up_with_a_registered_address_mails_its_owner_and_reveals_nothing_to_the_
 }
 
 #[test]
-fn an_address_has_one_account() {
+fn sign_up_is_refused_if_the_email_address_already_has_an_account() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     shop.done(Actor::Anyone, confirm_code(1, 5, 6));
@@ -316,7 +316,7 @@ fn a_sign_up_retried_with_its_idempotency_key_returns_the_same_account() {
 }
 
 #[test]
-fn role_comes_from_the_user_row() {
+fn a_role_change_applies_to_the_users_existing_session_at_once() {
     let mut shop = with_user();
     let create = || Action::ProductCreate(product_of(firstcome_domain::ProductId::new(2), 1));
     assert_eq!(shop.refused(in_session(1, 1), create()), Refusal::PermissionDenied);
@@ -331,7 +331,7 @@ fn role_comes_from_the_user_row() {
 }
 
 #[test]
-fn a_session_acts_for_its_user_until_it_is_over() {
+fn a_session_authenticates_only_its_own_user_and_expires_after_seven_idle_days() {
     let mut shop = with_user();
     let order = |id| order_of(id, &[(P, 1)]);
     shop.done(in_session(1, 1), order(1));
@@ -346,7 +346,7 @@ fn a_session_acts_for_its_user_until_it_is_over() {
 }
 
 #[test]
-fn a_session_that_is_renewed_ends_after_thirty_days() {
+fn a_session_ends_after_thirty_days_even_if_it_is_refreshed_regularly() {
     let mut shop = with_user();
     for (generation, day) in [6, 12, 18, 24].into_iter().enumerate() {
         shop.now = day * DAY;
@@ -377,7 +377,7 @@ fn concurrent_refreshes_with_one_token_get_the_same_new_token() {
 }
 
 #[test]
-fn a_lost_refresh_is_repeated_for_five_minutes_while_its_successor_is_unused() {
+fn a_token_refresh_can_be_retried_for_five_minutes_unless_the_new_token_was_used() {
     let mut shop = with_user();
     shop.done(Actor::Anyone, rotate(1, 0));
     for now in [45 * SECOND, 5 * MINUTE - 1] {
@@ -433,7 +433,7 @@ fn requesting_an_email_change_code_requires_the_current_password() {
 }
 
 #[test]
-fn a_change_of_address_voids_what_was_sent_to_either_address() {
+fn changing_the_email_address_invalidates_codes_sent_to_the_old_and_the_new_address() {
     let mut shop = with_user();
     let me = in_session(1, 1);
     // An earlier owner of the new address has a reset link, and somebody a proof for a sign-up.
@@ -515,7 +515,7 @@ fn users_end_their_own_sessions_only() {
 }
 
 #[test]
-fn the_eleventh_login_ends_the_oldest() {
+fn the_eleventh_login_of_a_user_ends_their_oldest_session() {
     let mut shop = with_user();
     for session in 2..=12 {
         shop.done(Actor::Anyone, log_in(session, 1));
@@ -607,7 +607,7 @@ fn wrong_passwords_are_forgotten_after_a_day_without_any() {
 /// There is a bounded number of rows, so two addresses may share one. Then the owner of one must not
 /// be able to clear the failures of the other by logging in.
 #[test]
-fn a_successful_login_does_not_clear_the_failures_of_an_address_in_the_same_slot() {
+fn a_login_does_not_reset_the_failed_login_count_of_another_email_in_the_same_hash_bucket() {
     let mut shop = with_user();
     let mut other = email(1);
     other.0[31] = 9;
@@ -633,7 +633,7 @@ fn a_new_code_does_not_invalidate_a_completed_email_verification() {
 }
 
 #[test]
-fn a_login_stores_a_new_hash_of_the_same_password() {
+fn a_login_can_store_a_rehashed_password_without_ending_other_sessions() {
     let mut shop = with_user();
     let ask = |session, version, bytes| {
         let rehashed = Some(Sealed(vec![7; bytes]));
@@ -689,7 +689,7 @@ fn a_new_password_ends_the_other_sessions() {
 }
 
 #[test]
-fn a_reset_needs_the_link_and_ends_every_session() {
+fn a_password_reset_requires_a_valid_link_and_ends_every_session() {
     let mut shop = with_user();
     assert_eq!(shop.refused(Actor::Anyone, reset(1, 5)), Refusal::CodeInvalid);
     shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 1, 5));
@@ -722,7 +722,7 @@ fn a_reset_for_an_unknown_address_leaves_no_trace() {
 }
 
 #[test]
-fn a_blocked_user_is_kept_out_at_once() {
+fn blocking_a_user_ends_their_sessions_and_refuses_their_logins_and_orders() {
     let mut shop = with_user();
     let order = || order_of(1, &[(P, 1)]);
     let step = shop.ask(ADMIN, manage(1, 1, None, Some(true)));
@@ -779,7 +779,7 @@ fn the_last_admin_cannot_be_demoted_or_blocked() {
 }
 
 #[test]
-fn an_issued_session_is_only_for_customers_and_lasts_at_most_an_hour() {
+fn an_admin_can_issue_a_session_only_for_a_customer_and_for_at_most_an_hour() {
     let mut shop = with_user();
     let issue = |session, number, life_ms| {
         Action::SessionIssue(SessionIssue { id: sid(session), user: uid(number), life_ms })
@@ -805,7 +805,7 @@ fn an_issued_session_is_only_for_customers_and_lasts_at_most_an_hour() {
 /// Story: the token that a shop's server had for a customer became one of staff when the customer
 /// did, and went on after they had changed their password.
 #[test]
-fn an_issued_session_never_acts_as_staff_and_ends_with_the_password() {
+fn an_admin_issued_session_never_gains_staff_rights_and_ends_when_the_password_changes() {
     let issue = |session| {
         Action::SessionIssue(SessionIssue { id: sid(session), user: uid(1), life_ms: HOUR })
     };
@@ -958,7 +958,7 @@ fn a_mail_is_retried_until_it_is_sent_or_expires() {
 }
 
 #[test]
-fn a_failed_code_keeps_its_content_until_it_expires() {
+fn an_undeliverable_verification_mail_keeps_its_body_only_until_the_mail_expires() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     let id = EffectId::new(5);
@@ -976,7 +976,7 @@ fn a_failed_code_keeps_its_content_until_it_expires() {
 }
 
 #[test]
-fn a_mail_that_cannot_be_sent_fails_at_once() {
+fn a_mail_with_a_permanent_smtp_error_is_marked_as_failed_after_one_attempt() {
     let mut shop = with_user();
     shop.done(in_session(1, 1), new_password(1, None));
     let id = shop.memory.all::<Effect>().map(|row| row.id).find(|id| id.get() > 255).unwrap();
@@ -1032,7 +1032,7 @@ fn a_blocked_user_is_told_so_and_not_that_a_sale_is_sold_out() {
 }
 
 #[test]
-fn an_erased_user_leaves_nothing_but_the_facts_of_their_orders() {
+fn erasing_a_user_deletes_their_personal_data_but_keeps_their_order_records() {
     let erase =
         |number: u8, if_version| Action::UserErase(UserErase { id: uid(number), if_version });
     let mut shop = with_user();

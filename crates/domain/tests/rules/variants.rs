@@ -273,7 +273,7 @@ impl Run {
 }
 
 #[test]
-fn the_limit_holds_for_the_whole_sale_in_every_history() {
+fn the_purchase_limit_holds_across_all_variants_of_a_sale_in_random_histories() {
     let seen = RefCell::new(BTreeSet::new());
     let property = |(limit, steps): (u32, Vec<Step>)| {
         let mut run = Run::new(limit);

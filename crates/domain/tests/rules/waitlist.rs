@@ -173,7 +173,7 @@ fn units_released_from_a_closed_sale_go_to_the_waitlist_of_its_product() {
 
 /// Rule D17.
 #[test]
-fn position_never_grows() {
+fn a_buyers_waitlist_position_never_moves_back() {
     let mut shop = sold_out(3);
     let ids = || 10..=19u128;
     let mut last: Vec<u32> = Vec::new();
@@ -233,7 +233,7 @@ fn waiting_customers_are_served_before_a_new_buyer() {
 }
 
 #[test]
-fn a_long_line_ends_in_steps_when_its_sale_closes() {
+fn closing_a_sale_ends_a_long_waitlist_in_batches_of_256_entries() {
     let mut shop = sold_out(1);
     for id in 1_000..1_300 {
         shop.done(customer(id), join(id, S, 1));

@@ -202,7 +202,7 @@ fn the_old_secret_is_kept_for_the_overlap_period_after_a_rotation() {
 }
 
 #[test]
-fn a_webhook_that_was_removed_is_gone_for_everybody() {
+fn commands_on_a_removed_webhook_get_not_found_and_late_delivery_reports_are_ignored() {
     let mut shop = shop();
     let report = round(&shop, Vec::new(), RoundEnd::Fine);
     let remove = Action::WebhookRemove(WebhookRemove { id: HOOK });

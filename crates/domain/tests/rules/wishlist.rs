@@ -43,7 +43,7 @@ fn with_products(count: usize) -> (Shop, Vec<PoolId>) {
 }
 
 #[test]
-fn a_quantity_is_set_not_added() {
+fn adding_a_wishlist_item_again_replaces_its_quantity_instead_of_adding_to_it() {
     let mut shop = Shop::with_sale(1);
     let first = wish_in(shop.done(customer(1), wish(S, 3)));
     assert_eq!((first.item.quantity, first.item.row.version), (3, 1));
@@ -114,7 +114,7 @@ fn invalid_wishlist_items_are_refused_in_the_documented_order() {
 }
 
 #[test]
-fn a_full_wishlist_takes_no_other_item() {
+fn a_full_wishlist_refuses_new_items_but_allows_quantity_changes() {
     let (mut shop, pools) = with_products(WISHLIST_ITEMS_MAX + 1);
     let (last, first) = pools.split_last().unwrap();
     for pool in first {
@@ -277,7 +277,7 @@ fn a_wishlist_command_is_refused_early_only_for_an_unknown_product_or_sale() {
 
 /// The cost of a list does not depend on how many customers or products there are.
 #[test]
-fn commands_read_the_rows_of_one_list_only() {
+fn wishlist_commands_read_only_the_calling_customers_wishlist_rows() {
     let (mut shop, pools) = with_products(60);
     for (place, pool) in pools.iter().enumerate() {
         let place = u128::try_from(place).unwrap();

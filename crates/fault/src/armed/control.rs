@@ -215,7 +215,7 @@ mod tests {
     }
 
     #[test]
-    fn a_client_talks_over_the_socket() {
+    fn a_client_can_set_the_clock_offset_and_enable_bugs_over_the_control_socket() {
         let here = tempdir();
         let path = here.join("control");
         let listener = bind(&path).unwrap();

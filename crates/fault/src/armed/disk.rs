@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_third_call_on_the_log_fails() {
+    fn a_disk_fault_set_for_every_third_log_file_call_fails_only_those_calls() {
         let action = Action::Enospc;
         plan(Some(Plan { action, file: Some(File::Log), every: 3 }));
         let failed = |file| disk_call(file).err().and_then(|error| error.raw_os_error());

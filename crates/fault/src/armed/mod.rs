@@ -101,7 +101,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_bug_is_armed_until_it_is_disarmed() {
+    fn an_injected_bug_is_active_from_being_switched_on_until_it_is_switched_off() {
         assert!(!armed(Bug::PurgeTooFar));
         set_bug(Bug::PurgeTooFar, true);
         assert!(armed(Bug::PurgeTooFar) && !armed(Bug::NoReceipt));
@@ -111,7 +111,7 @@ mod tests {
     }
 
     #[test]
-    fn every_bug_has_a_switch_and_a_name_of_its_own() {
+    fn every_injectable_bug_has_a_unique_index_and_can_be_looked_up_by_name() {
         for (at, (name, bug)) in Bug::ALL.iter().enumerate() {
             assert_eq!(*bug as usize, at, "{name}");
             assert!(Bug::named(name) == Ok(*bug) && bug.name() == *name);

@@ -14,7 +14,7 @@ fn outcome(text: &str, shop: &str) -> String {
 }
 
 #[test]
-fn a_price_that_names_its_currency_is_the_same_in_every_shop() {
+fn a_price_with_an_explicit_currency_parses_the_same_whatever_the_shops_currency() {
     let won = "15000\tKRW|15,000원|₩15,000|￦１５，０００|\\15,000|15,000 krw|KRW\u{a0}15000|15000.00KRW|\
                15.000 KRW|₩15,000원| ₩    15,000 |KRW ₩15,000|15,000 (원)|1만 5천원|1.5만 원|\
                1만5,000원|15천원|15000,00 Won|\u{feff}'15,000원";
@@ -150,7 +150,7 @@ proptest! {
     }
 
     #[test]
-    fn no_text_makes_a_reader_panic(
+    fn price_number_date_and_flag_parsers_never_panic_on_random_text(
         text in "([0-9]{1,4}|[0-9]{19}|[-+.,:/ '()~eE$€₩원만천]|USD|mar|오전|\\PC){0,9}",
     ) {
         for shop in ["", "KRW", "EUR", "KWD"].map(Currency::new) {

@@ -89,7 +89,7 @@ fn the_sample_export_of_each_bank_yields_its_one_credit() {
 }
 
 #[test]
-fn every_form_of_one_statement_gives_the_same_credits() {
+fn a_statement_yields_the_same_credits_in_any_date_format_amount_format_and_encoding() {
     let expected = [credit("2027-01-04", "1024.90EUR", "Jörg K00123")];
     let days = [
         "2027-01-04",

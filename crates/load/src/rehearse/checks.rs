@@ -306,7 +306,7 @@ mod tests {
     }
 
     #[test]
-    fn wrong_mails_and_calls_are_found() {
+    fn wrong_confirmation_mails_refused_webhooks_and_invalid_provider_calls_are_detected() {
         let confirm = |buyer: usize, times| {
             move |e: &mut Evidence| e.inboxes.as_mut().unwrap()[buyer].confirmations = times
         };

@@ -132,7 +132,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_endpoint_has_its_limit_and_all_share_the_total() {
+    fn a_call_is_refused_if_it_exceeds_its_endpoints_rate_limit_or_the_shared_total_limit() {
         let rate = NonZeroU32::new(1);
         let total_rate = NonZeroU32::new(2);
         let meter = Meter::new(Speed { delay: Duration::ZERO, rate, total_rate });

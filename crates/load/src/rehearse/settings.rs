@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn advice_stays_within_the_range_of_a_setting() {
+    fn a_recommended_setting_value_never_exceeds_the_settings_maximum() {
         let raised = |present: u32| {
             let settings = NodeSettings::check(&[format!("runtime.api_workers={present}")]);
             settings.unwrap().raised("runtime.api_workers", 2 * present)

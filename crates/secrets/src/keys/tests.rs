@@ -7,7 +7,7 @@ const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
 
 #[test]
-fn the_active_version_signs_and_the_oldest_signs_until_the_keyring_is_loaded() {
+fn signing_uses_the_oldest_master_key_until_the_keyring_loads_and_then_the_active_one() {
     let master = MasterKey::parse(&format!("# note\n\n{TWO}\n {ONE}\n")).unwrap();
     let keys = Keys::new(&master).unwrap();
     assert_eq!(keys.signer().unwrap().number, 1);
@@ -63,7 +63,7 @@ fn a_key_file_must_be_private_except_for_group_read_access_when_root_owns_it() {
 }
 
 #[test]
-fn check_values_differ_by_version_and_cluster() {
+fn a_master_keys_check_value_depends_on_the_key_bytes_and_the_cluster() {
     let one = version(1, &[1; 32]);
     assert_eq!(one.check("a"), version(7, &[1; 32]).check("a"), "the key counts");
     assert_ne!(one.check("a"), one.check("b"));
@@ -114,7 +114,7 @@ fn a_generated_key_round_trips_through_its_file() {
 }
 
 #[test]
-fn every_purpose_and_owner_has_its_own_key() {
+fn derived_keys_differ_by_purpose_and_by_user() {
     let key = [7; 32];
     assert_ne!(derive(&key, "a"), derive(&key, "b"));
     let version = version(1, &key);

@@ -252,7 +252,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_with_other_parameters_than_todays_is_hashed_again() {
+    fn a_password_hash_with_outdated_argon2_parameters_is_rehashed_on_verification() {
         for (algorithm, version, memory, passes, lanes, bytes) in [
             (Algorithm::Argon2id, Version::V0x13, 8, PASSES, LANES, HASH_BYTES),
             (Algorithm::Argon2id, Version::V0x13, MEMORY_KIB, 1, LANES, HASH_BYTES),
@@ -296,7 +296,7 @@ mod tests {
 
     /// Time is paused: it moves only when nothing else can.
     #[tokio::test(start_paused = true)]
-    async fn a_full_pool_is_busy() {
+    async fn a_full_hashing_queue_refuses_new_work_at_once_with_a_retry_delay() {
         let pool = Arc::new(PasswordPool::with_slots(2));
         let running = [pool.enter().await.unwrap(), pool.enter().await.unwrap()];
         let waiting: Vec<_> = (0..QUEUE)
@@ -329,7 +329,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_client_that_left_keeps_its_slot_until_the_work_ends() {
+    async fn a_canceled_request_keeps_its_pool_slot_until_its_hashing_job_finishes() {
         let pool = Arc::new(PasswordPool::with_slots(1));
         let (started, has_started) = oneshot::channel();
         let (end, may_end) = mpsc::channel::<()>();

@@ -56,7 +56,7 @@ mod tests {
     use super::*;
 
     #[tokio::test(start_paused = true)]
-    async fn each_second_gets_as_many_retries_as_the_pool_can_hash() {
+    async fn retry_delays_are_spread_so_that_retries_per_second_match_the_hashing_capacity() {
         let mut retries = Retries::default();
         (0..200).for_each(|_| retries.record(Duration::from_millis(1010), 2));
         assert_eq!([(); 10].map(|()| retries.book()), [1, 1, 2, 2, 3, 3, 4, 4, 5, 5]);

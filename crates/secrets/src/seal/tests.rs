@@ -43,7 +43,7 @@ fn sealing_is_randomized_and_detects_tampering() {
 }
 
 #[test]
-fn sealed_value_of_another_owner_fails() {
+fn a_value_encrypted_for_one_user_cannot_be_decrypted_as_another_user() {
     let alice = alice();
     let sealed = alice.seal_address(&address()).unwrap();
     // Another user cannot open it, even with the same key.

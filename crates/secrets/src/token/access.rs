@@ -408,7 +408,7 @@ mod tests {
     }
 
     #[test]
-    fn token_needs_iss_aud_typ_kid() {
+    fn a_token_with_a_missing_or_wrong_required_claim_or_header_is_rejected() {
         let keys = keys();
         for field in ["iss", "aud", "sub", "role", "exp", "nbf"] {
             let mut missing = claims();
@@ -435,7 +435,7 @@ mod tests {
     }
 
     #[test]
-    fn alg_none_and_alg_swap_rejected() {
+    fn a_token_with_alg_none_or_any_algorithm_other_than_hs256_is_rejected() {
         let keys = keys();
         for alg in ["none", "None", "HS384", "HS512", "RS256", "ES256", "EdDSA"] {
             let header = json!({"alg": alg, "typ": "at+jwt", "kid": "m1"});
@@ -451,7 +451,7 @@ mod tests {
     }
 
     #[test]
-    fn headers_that_bring_their_own_key_are_refused() {
+    fn a_token_whose_header_embeds_or_links_to_its_own_key_is_rejected() {
         let keys = keys();
         for field in ["jku", "x5u", "jwk", "crit", "x5c"] {
             let header = json!({"alg": "HS256", "typ": "at+jwt", "kid": "m1", field: "x"});
@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn string_nbf_rejected() {
+    fn a_token_whose_nbf_or_exp_claim_is_a_string_is_rejected() {
         let keys = keys();
         for field in ["nbf", "exp"] {
             let mut text = claims();

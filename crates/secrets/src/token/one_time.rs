@@ -87,7 +87,7 @@ mod tests {
 
     /// Codes from only a part of the range would be easier to guess.
     #[test]
-    fn code_uses_full_range() {
+    fn every_digit_is_equally_likely_at_every_position_of_a_generated_code() {
         const DRAWS: u32 = 100_000;
         let mut at_place = [[0_u32; 10]; 6];
         for _ in 0..DRAWS {
@@ -147,7 +147,7 @@ mod tests {
     }
 
     #[test]
-    fn secrets_are_long_and_never_the_same() {
+    fn generated_secrets_are_32_bytes_long_and_unique() {
         let drawn: Vec<_> = (0..100).map(|_| draw_secret().unwrap()).collect();
         let hashes: BTreeSet<_> = drawn.iter().map(|secret| hash_of(secret)).collect();
         assert_eq!(hashes.len(), drawn.len());

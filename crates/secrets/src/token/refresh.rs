@@ -144,7 +144,7 @@ mod tests {
     }
 
     #[test]
-    fn a_proof_is_valid_only_for_its_token_node_address_and_nonce() {
+    fn a_challenge_response_is_valid_only_for_its_refresh_token_node_address_and_nonce() {
         let token = refresh_token(mac(&[1; 32]), SESSION, 7);
         let token = RefreshToken::parse(&token).unwrap();
         let asked = Challenge { address: "n2.example.com:8081", nonce: "a" };
@@ -221,7 +221,7 @@ mod tests {
         }
 
         #[test]
-        fn any_text_is_parsed_or_refused(text in "(rft_)?\\PC{0,90}") {
+        fn random_text_is_never_accepted_as_a_refresh_token(text in "(rft_)?\\PC{0,90}") {
             prop_assert!(!is_genuine(1, &text));
         }
     }

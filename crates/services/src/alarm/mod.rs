@@ -251,7 +251,7 @@ mod tests {
     }
 
     #[test]
-    fn every_alarm_has_a_title_for_mails_and_a_page_that_names_it() {
+    fn every_alarm_has_a_translated_mail_title_and_is_mentioned_on_its_manual_page() {
         let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../..");
         let read = |path: &str| std::fs::read_to_string(root.join(path)).expect(path);
         for Check { name, remedy, page, .. } in CHECKS {

@@ -180,7 +180,7 @@ mod tests {
     }
 
     #[test]
-    fn a_member_that_cannot_be_called_is_down_only_if_nobody_hears_from_it() {
+    fn an_unreachable_member_is_reported_as_down_only_if_no_node_receives_its_messages() {
         let unreachable = |is_heard| {
             alarms(|cluster| {
                 cluster.members[2].report = None;
@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn lost_large_packets_are_named_with_their_direction() {
+    fn a_link_that_drops_large_packets_raises_an_mtu_alarm_naming_sender_and_receiver() {
         let lost = alarms(|cluster| {
             vitals(cluster, 2).links.get_mut(&3).unwrap().state = LinkState::DropsLargePackets;
         });

@@ -164,7 +164,7 @@ mod tests {
     }
 
     #[test]
-    fn restarts_send_no_mail_but_a_lasting_outage_does() {
+    fn brief_member_restarts_send_no_alarm_mail_but_a_lasting_outage_sends_one() {
         let mut leader = Leader::default();
         for (minute, is_up) in [(0, false), (1, false), (2, true), (3, false), (4, false)] {
             assert!(leader.at(minute, is_up.then(|| report(false))).is_empty(), "{minute}");
@@ -176,7 +176,7 @@ mod tests {
     /// Regression test: work that became due while the shop was stopped, or when the test clock was
     /// advanced, was reported as late just before the leader did it.
     #[test]
-    fn overdue_work_is_mailed_only_if_the_leader_does_not_catch_up() {
+    fn an_alarm_about_overdue_work_is_mailed_only_if_it_persists_for_several_seconds() {
         for name in ["draw_late", "mail_delayed", "mail_held", "webhook_failing"] {
             let check = CHECKS.iter().find(|it| it.name == name).unwrap();
             let overdue = [Raised { check, node: None, detail: "it has waited".to_owned() }];

@@ -167,7 +167,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_latest_claim_wins_and_a_history_is_unclaimed_only_if_newer_than_all_claims() {
+    fn a_cluster_history_is_current_superseded_or_unclaimed_according_to_the_buckets_claims() {
         let state = |own, incarnations: &[u32]| {
             let mut claims = Claims::default();
             for incarnation in incarnations {

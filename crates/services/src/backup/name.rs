@@ -67,7 +67,7 @@ mod tests {
     }
 
     #[test]
-    fn names_with_and_without_an_incarnation_are_recognised() {
+    fn backup_file_names_round_trip_with_and_without_a_restore_generation_number() {
         for (id, name) in [
             (id(0, 1500), "n1.1970-01-01T00-00-01.500Z.backup"),
             (id(1_800_000_000, 1500), "n1.1970-01-01T00-00-01.500Z.1800000000.backup"),
@@ -86,7 +86,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_past_backup_of_this_incarnation_delays_the_next_backup() {
+    fn the_age_of_the_last_backup_ignores_future_dated_backups_and_those_from_before_a_restore() {
         let all = [id(0, 6), id(7, 5), id(7, 1)];
         let age = |incarnation, now| newest_age(&all, incarnation, Millis::new(now));
         assert_eq!(age(7, 7), Some(Duration::from_millis(2)));

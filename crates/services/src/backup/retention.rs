@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn each_backup_of_a_new_incarnation_replaces_one_of_the_old() {
+    fn backups_from_before_a_restore_are_deleted_one_by_one_as_new_backups_are_made() {
         let all = vec![id(0, 8), id(0, 9), id(7, 1), id(7, 2)];
         assert_eq!(surplus(all.clone(), id(7, 2), keep(3)), [id(0, 8)]);
         assert_eq!(surplus(all, id(0, 9), keep(1)), [id(0, 8)], "an old node still runs");
@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn the_newest_backup_outlives_the_retention() {
+    fn the_newest_backup_is_kept_even_if_it_is_older_than_the_retention_period() {
         let policy = Policy { keep: 48, expired_before: Some(Millis::new(100)) };
         assert_eq!(surplus(vec![id(0, 1), id(0, 2)], id(0, 2), policy), [id(0, 1)]);
     }

@@ -26,7 +26,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_ordered_certificate_gets_a_p256_key() {
+    fn a_certificate_signing_request_uses_an_ecdsa_p256_key() {
         let (key, _) = signing_request("shop.example").unwrap();
         assert_eq!(key.algorithm(), &PKCS_ECDSA_P256_SHA256);
     }

@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn unusable_keys_are_skipped_and_a_set_of_them_is_refused() {
+    fn unusable_keys_are_skipped_and_a_key_set_without_any_usable_key_is_refused() {
         let long = "B".repeat(2000);
         let short_and_padded = "A".repeat(172) + &"B".repeat(172);
         for unusable in [
@@ -325,7 +325,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_is_base64_of_at_least_32_bytes() {
+    fn an_hs256_secret_must_be_base64_of_at_least_32_bytes() {
         let secret = STANDARD.encode([7; 32]);
         let ring = IssuerKeys::parse_secret(&format!("{secret}\n")).unwrap();
         assert!(ring.find(IssuerAlgorithm::Hs256, None).is_ok());

@@ -123,7 +123,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_https_urls_without_a_password_are_taken() {
+    fn a_jwks_url_must_use_https_and_contain_no_credentials() {
         assert!(JwksUrl::parse("https://id.example.com/keys?v=1").is_some());
         for bad in [
             "",

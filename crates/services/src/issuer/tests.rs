@@ -138,7 +138,7 @@ fn no_claim_can_grant_a_staff_role_or_choose_the_user_id() {
 }
 
 #[test]
-fn alg_none_and_alg_swap_rejected() {
+fn a_token_with_alg_none_or_an_algorithm_that_does_not_match_its_key_is_rejected() {
     let issuers = issuers();
     for alg in ["none", "None", "NONE", "", "HS256", "HS384", "RS384", "PS256", "ES384", "ES256K"] {
         let head = json!({ "alg": alg, "kid": "d" });
@@ -181,7 +181,7 @@ fn alg_none_and_alg_swap_rejected() {
 }
 
 #[test]
-fn headers_that_bring_their_own_key_are_refused() {
+fn a_token_whose_header_embeds_or_links_to_its_own_key_is_rejected() {
     let algorithm = IssuerAlgorithm::EdDsa;
     for field in ["jku", "jwk", "x5u", "x5c", "crit"] {
         for value in
@@ -202,7 +202,7 @@ fn headers_that_bring_their_own_key_are_refused() {
 }
 
 #[test]
-fn string_nbf_rejected() {
+fn a_token_whose_nbf_iat_or_exp_claim_is_not_a_valid_number_is_rejected() {
     for name in ["nbf", "iat", "exp"] {
         for value in [
             json!(NOW.to_string()),
@@ -240,7 +240,7 @@ fn times_are_checked_with_a_leeway_of_5_seconds() {
 }
 
 #[test]
-fn an_expired_token_with_a_wrong_signature_is_not_called_expired() {
+fn an_expired_token_with_a_bad_signature_gets_a_signature_error_not_an_expiry_error() {
     let head = header(IssuerAlgorithm::EdDsa);
     let token = sign(IssuerAlgorithm::Es256, &head, &with(claims(), "exp", json!(1)));
     refused(issuers().verify(&token, NOW), "signature");
@@ -368,7 +368,7 @@ fn the_subject_is_text_of_1_to_255_bytes() {
 }
 
 #[test]
-fn another_claim_can_name_the_user() {
+fn a_configured_claim_can_replace_sub_as_the_user_identifier() {
     let mut issuer = of_shop(&all_keys());
     issuer.options.subject_claim = "https://shop.example/user".to_owned();
     let issuers = Issuers { issuers: vec![Arc::new(issuer)], client: None };
@@ -381,7 +381,7 @@ fn another_claim_can_name_the_user() {
 }
 
 #[test]
-fn an_identity_claim_counts_only_where_it_is_configured_and_for_its_issuer() {
+fn an_identity_claim_is_read_only_if_configured_and_is_scoped_to_its_issuer() {
     let algorithm = IssuerAlgorithm::EdDsa;
     let token = sign(algorithm, &header(algorithm), &with(claims(), "ci", json!("x")));
     assert_eq!(issuers().verify(&token, NOW).unwrap().claim, None);
@@ -435,7 +435,7 @@ fn truncated_and_changed_tokens_are_refused() {
 }
 
 #[test]
-fn without_keys_nothing_is_accepted() {
+fn an_issuer_without_keys_rejects_every_token() {
     let issuer = of_shop(&all_keys());
     issuer.replace(IssuerKeys::default());
     let issuers = Issuers { issuers: vec![Arc::new(issuer)], client: None };
@@ -470,7 +470,7 @@ fn write_secret(path: &Path, text: &str) {
 }
 
 #[test]
-fn key_files_that_cannot_be_used_stop_the_start() {
+fn a_missing_or_invalid_key_file_fails_startup_with_the_reason() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("keys");
     let load = |algorithms: &[IssuerAlgorithm], keys: KeySource| {
@@ -501,7 +501,7 @@ fn key_files_that_cannot_be_used_stop_the_start() {
 }
 
 #[test]
-fn a_changed_file_is_read_again_and_a_bad_one_changes_nothing() {
+fn a_changed_key_file_is_reloaded_and_an_invalid_one_leaves_the_old_keys_in_use() {
     let dir = tempfile::tempdir().unwrap();
     let path = dir.path().join("jwks.json");
     let issuer = of_shop(&json!({ "keys": [ed25519_jwk("d")] }));
@@ -586,7 +586,7 @@ fn names_key(issuer: &Arc<Issuer>, kid: &str) -> bool {
 }
 
 #[tokio::test(start_paused = true)]
-async fn fetched_keys_are_refreshed_every_hour_and_stale_ones_stay() {
+async fn fetched_keys_are_refreshed_hourly_and_stay_in_use_if_a_refresh_fails() {
     let dir = tempfile::tempdir().unwrap();
     let issuer = shop_without_keys();
     let first = json!({ "keys": [ed25519_jwk("first")] });

@@ -106,7 +106,7 @@ fn until(what: &str, is_so: impl Fn() -> bool) {
 }
 
 #[test]
-fn rewrap_job_resumes_after_leader_kill() {
+fn re_encryption_with_a_new_master_key_resumes_after_the_leader_is_killed() {
     let own = Runtime::new().unwrap();
     let folder = tempfile::tempdir().unwrap();
     let mut members = start(&own, folder.path());

@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_button_is_darkened_for_white_text_and_a_light_one_gets_black_text() {
+    fn a_button_gets_white_text_on_a_darkened_accent_colour_or_black_text_on_a_light_one() {
         for (accent, expected) in [
             ([0, 0, 255], "#0000ff #fff"),
             ([0x76; 3], "#767676 #fff"),

@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn no_value_of_any_block_or_of_the_profile_becomes_markup() {
+    fn every_value_from_the_mail_body_or_the_shop_profile_is_html_escaped() {
         let value = || "<a href=\"x\">'&".to_owned();
         let some = || Some(value());
         let row =

@@ -347,7 +347,7 @@ mod tests {
     }
 
     #[test]
-    fn settings_that_cannot_work_together_are_named() {
+    fn conflicting_mail_settings_are_reported_with_the_offending_key() {
         let smtp = MailOptions {
             transport: MailTransport::Smtp,
             smtp: SmtpOptions { host: "mail.example".to_owned(), ..SmtpOptions::default() },

@@ -105,7 +105,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn bulk_rate_drops_to_half_the_quota_after_a_limit_and_then_recovers() {
+    fn the_bulk_mail_rate_drops_to_half_the_observed_quota_after_a_quota_error_then_recovers() {
         let mut pacer = Pacer::default();
         let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);

@@ -111,7 +111,7 @@ mod tests {
     use crate::mail::reply::{Step, classify};
 
     #[test]
-    fn a_refusal_is_blamed_on_the_mail_only_after_a_later_mail_was_accepted() {
+    fn an_ambiguous_smtp_rejection_fails_a_mail_only_after_the_relay_accepted_a_later_mail() {
         let mut poison = PoisonDetector::default();
         let start = Instant::now();
         let at = |seconds| start + Duration::from_secs(seconds);
@@ -143,7 +143,7 @@ mod tests {
     }
 
     #[test]
-    fn refusals_become_relay_wide_only_after_several_recipients_and_a_delay() {
+    fn temporary_rejections_count_as_a_relay_quota_error_only_after_three_distinct_recipients() {
         let mut poison = PoisonDetector::default();
         let start = Instant::now();
         let mut refuse = |recipient, seconds| {

@@ -279,7 +279,7 @@ mod tests {
     }
 
     #[test]
-    fn every_letter_links_to_its_page_if_the_shop_has_an_address() {
+    fn every_account_mail_links_to_its_page_only_if_the_shop_url_is_known() {
         let reset = format!("/password/{}", "T".repeat(43));
         let forgot = "/password";
         let paths = ["/", "/login", &reset, forgot, forgot, "/", "/", "/login", forgot, forgot];
@@ -294,7 +294,7 @@ mod tests {
     }
 
     #[test]
-    fn a_stored_letter_in_a_language_without_texts_is_sent_in_english() {
+    fn a_stored_mail_in_an_unsupported_language_is_rendered_in_english() {
         let stored = r#"{"recipient":"a@b","language":{"other":"tlh"},"template":"session_reuse"}"#;
         let stored_letter: Letter = serde_json::from_str(stored).unwrap();
         assert_eq!(serde_json::to_string(&stored_letter).unwrap(), stored);
@@ -303,7 +303,7 @@ mod tests {
     }
 
     #[test]
-    fn letters_survive_json_and_stay_small() {
+    fn stored_mails_round_trip_through_json_and_take_at_most_1536_bytes() {
         for recipient in ["\u{1f4ee}".repeat(254), "\"\\".repeat(127)] {
             for template in all() {
                 let letter =

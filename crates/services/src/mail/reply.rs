@@ -208,7 +208,7 @@ mod tests {
     }
 
     #[test]
-    fn a_server_under_load_asks_for_fewer_connections() {
+    fn smtp_busy_and_throttling_replies_are_classified_as_temporary_overload() {
         for line in [
             "421 Too many concurrent SMTP connections",
             "421 4.4.5 Server busy",

@@ -218,7 +218,7 @@ mod tests {
     }
 
     #[test]
-    fn the_profile_decides_where_links_lead() {
+    fn links_in_mails_use_the_shop_profiles_url_rather_than_the_configured_reset_url() {
         for reset_url in ["", "https://old.example/password/{token}", "https://a.example/{token}"] {
             assert_eq!(
                 links(reset_url, Some("https://shop.example")),

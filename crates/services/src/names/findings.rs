@@ -87,7 +87,8 @@ mod tests {
     }
 
     #[test]
-    fn a_dns_address_raises_the_alarm_only_if_this_node_can_tell_that_it_is_faulty() {
+    fn an_ip_address_in_dns_raises_an_alarm_only_if_this_node_can_tell_it_does_not_serve_the_shop()
+    {
         let fault = |what: &str| (Some(format!("shop.example: 203.0.113.1 {what}")), 0);
         let this = "203.0.113.1";
         let another = "203.0.113.2";

@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn pauses_double_up_to_a_limit_and_start_again_after_a_success() {
+    fn the_breakers_open_period_doubles_up_to_a_limit_and_resets_after_a_success() {
         let mut now = Instant::now();
         let mut breaker = open(now);
         for seconds in [5, 10, 20, 40, 80, 160, 240, 240] {

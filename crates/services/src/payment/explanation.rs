@@ -50,7 +50,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_explanation_is_one_line_without_markup_keys_or_addresses() {
+    fn a_provider_error_message_is_reduced_to_one_line_without_html_api_keys_or_email_addresses() {
         for (message, shown) in [
             (
                 "Your account cannot currently make live charges.",

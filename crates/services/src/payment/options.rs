@@ -294,7 +294,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn providers_are_asked_over_https_except_on_this_machine() {
+    fn a_provider_url_must_use_https_unless_it_is_a_loopback_ip_address() {
         for text in ["https://api.example.com", "https://[fd00::1]:8443", "http://127.0.0.1:8080"] {
             assert_eq!(text.parse::<ProviderUrl>().unwrap().to_string(), text);
         }
@@ -316,7 +316,7 @@ mod tests {
     }
 
     #[test]
-    fn a_secret_key_is_never_a_client_key() {
+    fn a_secret_key_configured_as_the_public_client_key_is_refused_without_being_echoed() {
         for key in ["sk_live_Z", "rk_test_Z", " live_sk_Z", "test_gsk_Z", "whsec_Z"] {
             let mut options = PaymentOptions::default();
             (options.toss.secret_file, options.toss.client_key) = ("toss.key".into(), key.into());

@@ -304,7 +304,7 @@ mod tests {
     }
 
     #[test]
-    fn a_command_with_its_own_credentials_never_goes_to_the_last_login() {
+    fn a_command_with_explicit_credentials_does_not_default_to_the_url_of_the_last_login() {
         let urls = |line: &str| Line::parse_from(line.split(' ')).remote.endpoint().url;
         for line in [
             "x --token t",

@@ -95,7 +95,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_changed_or_missing_entry_breaks_the_chain() {
+    fn a_changed_or_missing_audit_entry_is_detected_as_a_break_in_the_hash_chain() {
         let mut previous = [0; 32];
         let [one, two, three] = [1, 2, 3].map(|seq| {
             let mut entry = AuditEntry {

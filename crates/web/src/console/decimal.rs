@@ -93,7 +93,7 @@ mod tests {
     }
 
     #[test]
-    fn a_price_that_a_page_or_a_form_shows_is_read_back() {
+    fn a_price_formatted_for_a_page_or_form_parses_back_to_the_same_amount() {
         for (code, exponent) in currencies() {
             for amount in amounts().chain([0]) {
                 let body = MoneyBody { amount, currency: code.to_owned() };
@@ -110,7 +110,7 @@ mod tests {
     }
 
     #[test]
-    fn a_rate_that_a_page_or_a_form_shows_is_read_back() {
+    fn a_percentage_formatted_for_a_page_or_form_parses_back_to_the_same_value() {
         for points in [0_u16, 5, 770, 1000, 1299, 10_000] {
             let pages = Locale::offered(&[]).into_iter().map(|locale| locale.percent(points));
             for shown in pages.chain([percent_text(points.into())]) {

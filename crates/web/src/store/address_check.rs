@@ -80,7 +80,7 @@ mod tests {
     }
 
     #[test]
-    fn usual_ways_to_write_an_address_raise_no_doubt() {
+    fn common_address_formats_of_many_countries_raise_no_warning() {
         for (country, line1, postcode) in [
             ("DE", "Torstraße 1", "10119"),
             ("DE", "Torstr.1a", "D-01067"),

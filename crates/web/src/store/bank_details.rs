@@ -120,7 +120,7 @@ mod tests {
     }
 
     #[test]
-    fn headings_and_sentences_are_not_split_or_reordered() {
+    fn headings_and_sentences_in_bank_details_are_shown_unchanged_and_in_order() {
         let lines = [
             "Switzerland (CHF only):",
             "IBAN: CH93 0076 2011 6238 5295 7",

@@ -100,7 +100,7 @@ fn fuzz_targets_source_files_and_corpus_directories_match_one_to_one() {
 
 /// The pictures were written by Pillow. All but those called `none` are at 47 degrees north.
 #[test]
-fn a_picture_loses_its_location_and_keeps_its_pixels_and_orientation() {
+fn stripping_gps_metadata_from_a_picture_keeps_its_pixels_and_orientation() {
     let decoded = |file: &[u8]| {
         let mut decoder = ImageReader::new(Cursor::new(file))
             .with_guessed_format()

@@ -61,7 +61,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_request_is_an_error_and_counters_are_read() {
+    fn the_control_client_reads_fault_counters_and_returns_an_error_for_a_refused_request() {
         let (_dir, path) = answering(r#"{"fired":{"failpoints":{"flush_callback":3}}}"#);
         let answer = status(&path).unwrap();
         assert_eq!(fired(&answer, "failpoints", "flush_callback"), 3);

@@ -309,7 +309,7 @@ mod tests {
     }
 
     #[test]
-    fn stopped_packets_are_counted_by_their_source() {
+    fn dropped_packets_in_iptables_output_are_summed_by_source_address() {
         let listed = "Chain INPUT (policy ACCEPT 0 packets, 0 bytes)\n\
             pkts bytes target prot opt in out source destination\n\
             12 720 DROP 0 -- * * 10.199.44.1 0.0.0.0/0\n\

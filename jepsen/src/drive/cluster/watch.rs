@@ -119,7 +119,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_gauge_is_found_by_its_whole_name() {
+    fn a_gauge_lookup_matches_the_full_metric_name_and_not_a_prefix() {
         let text = "# HELP firstcome_clock_offset_seconds x\n\
             firstcome_clock_offset_seconds -61.5\nfirstcome_clock_fit 0\n";
         assert_eq!(value_of(text, "clock_offset_seconds"), Some(-61.5));

@@ -291,7 +291,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn one_bit_of_a_used_page_is_flipped() {
+    fn the_disk_fault_flips_exactly_one_bit_of_a_nonzero_byte() {
         for draw in 0..500 {
             let mut bytes = vec![0_u8; 3 * PAGE_BYTES];
             bytes[PAGE_BYTES + 7] = 1;

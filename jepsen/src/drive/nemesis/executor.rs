@@ -293,7 +293,7 @@ mod tests {
     }
 
     #[test]
-    fn a_healed_cluster_without_a_leader_is_a_finding() {
+    fn a_cluster_that_has_no_leader_after_all_faults_are_healed_is_reported() {
         let (dir, mut cluster) = scripted("exec sleep 600", false);
         let live = live(dir.path());
         let mut context = FaultContext::new(&mut cluster, &live, dir.path().to_owned());
@@ -363,7 +363,7 @@ mod tests {
     }
 
     #[test]
-    fn a_disk_is_not_destroyed_while_another_is_lost() {
+    fn a_fault_that_destroys_a_disk_is_blocked_while_another_disk_may_be_lost() {
         let planned =
             |fault| PlannedFault { at_ms: 0, lasts_ms: 1, target: Target::One, node: 0, fault };
         let at_work = |planned: &PlannedFault| ActiveFault {

@@ -289,7 +289,7 @@ mod tests {
     }
 
     #[test]
-    fn a_payment_is_canceled_in_parts_up_to_its_balance() {
+    fn the_mock_provider_accepts_partial_cancellations_only_up_to_the_remaining_balance() {
         let mut toss = Toss::new(false);
         let payment = json!({"paymentKey": "tk", "orderId": "pay_1-1", "amount": 3000});
         post(&mut toss, "confirm", "confirm", payment);

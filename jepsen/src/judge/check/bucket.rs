@@ -166,7 +166,7 @@ mod tests {
     }
 
     #[test]
-    fn each_checker_detects_the_violation_that_it_is_meant_for() {
+    fn each_bucket_checker_fails_on_the_violation_that_it_targets() {
         assert_eq!(judge(&good_run()).verdict, Verdict::True);
         assert_eq!(judge(&BucketRun::default()).verdict, Verdict::Unknown);
         assert_eq!(false_checkers(|run| run.sales = [("sal".to_owned(), 1)].into()), ["paid_once"]);
@@ -191,7 +191,7 @@ mod tests {
     }
 
     #[test]
-    fn an_order_may_be_lost_only_with_a_refund_or_an_alarm() {
+    fn losing_an_order_passes_the_check_only_if_it_was_refunded_or_an_alarm_was_raised() {
         let unprotected = |is_refunded: bool| {
             false_checkers(|run| {
                 lose_and_refund(run);

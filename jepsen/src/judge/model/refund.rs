@@ -244,7 +244,7 @@ mod tests {
     }
 
     #[test]
-    fn more_than_is_left_is_refused_and_changes_nothing() {
+    fn a_refund_of_more_than_the_remaining_money_or_units_is_refused_and_changes_nothing() {
         let before = refunded(&[money(2100)]);
         for terms in [money(901), units(1), Terms { units: Some(4), ..money(1) }] {
             let mut order = before.clone();
@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_failed_refund_stays_owed() {
+    fn the_amount_of_a_failed_refund_is_still_owed_to_the_buyer() {
         let after_failure = |terms| {
             let mut order = refunded(&[money(500)]);
             order.refunds[0].has_failed = true;

@@ -90,7 +90,7 @@ fn me(told: Response, at: (u64, u64)) -> Access {
 }
 
 #[test]
-fn nothing_is_carried_out_for_a_session_after_its_logout() {
+fn a_request_that_succeeds_after_its_session_was_logged_out_fails_the_check() {
     let logout = |told| ("logout", of("ses_1"), told, (20, 30));
     let used = |told, at| [opened((1, 2)), logout(told), me(done(), at)];
     says("revocation", &used(done(), (31, 32)), False, "logged out since 30 ns");
@@ -263,7 +263,7 @@ fn signed_up(user: &str, at: (u64, u64)) -> Access {
 }
 
 #[test]
-fn an_address_has_one_account() {
+fn two_accounts_for_one_email_address_fail_the_check() {
     let refused = ("sign_up", json!({"email": "a@x"}), Refused("email_unverified"), (1, 3));
     says("one_account", &[signed_up("usr_a", (1, 2)), refused.clone()], True, "");
     says("one_account", &[refused], Unknown, "nobody signed up");
@@ -326,7 +326,7 @@ fn a_correct_code_must_be_refused_after_five_wrong_tries() {
 }
 
 #[test]
-fn a_code_is_exchanged_once() {
+fn accepting_a_wrong_or_already_used_email_code_fails_the_check() {
     let right = |at| guess(true, Done(json!({"token": "t"}), at), (at, at + 5));
     says("tries", &[verify(done()), right(3), right(4)], False, "taken before, at 3 ns");
     let wrong = guess(false, Done(json!({"token": "t"}), 4), (3, 4));
@@ -358,7 +358,7 @@ fn signed_in(more: &[Access]) -> Vec<Access> {
 }
 
 #[test]
-fn a_sign_in_code_opens_one_session() {
+fn a_sign_in_code_that_opens_two_sessions_fails_the_check() {
     let late = |key, told| signed_in(&[by_code(key, told, (20, 21))]);
     says("sign_in_code", &signed_in(&[]), True, "");
     for key in ["a", "c"] {
@@ -371,7 +371,7 @@ fn a_sign_in_code_opens_one_session() {
 }
 
 #[test]
-fn the_right_sign_in_code_is_not_refused() {
+fn refusing_a_valid_sign_in_code_fails_the_check() {
     let refused = |key| by_code(key, Refused("code_invalid"), (20, 25));
     says("sign_in_code", &signed_in(&[refused("a")]), False, "its key was refused");
     let logout = |told, at| signed_in(&[refused("a"), ("logout", of("ses_1"), told, at)]);
@@ -394,7 +394,7 @@ fn a_run_without_code_sign_ins_passes_only_if_the_shop_has_them_disabled() {
 }
 
 #[test]
-fn a_code_and_a_password_lead_to_one_account() {
+fn code_sign_in_and_password_sign_up_with_one_email_address_must_give_the_same_account() {
     let with = |user| [signed_up(user, (1, 5)), by_code("a", session("ses_1"), (2, 4))];
     says("one_account", &with("usr_a"), True, "");
     says("one_account", &with("usr_b"), False, "is usr_b, and at 2 ns it is usr_a");

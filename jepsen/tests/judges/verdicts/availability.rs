@@ -122,7 +122,7 @@ const AVAILABILITY: &[Case] = &[
 ];
 
 #[test]
-fn failures_at_ready_nodes_and_elections_are_violations_outside_the_grace_period() {
+fn a_ready_node_that_fails_a_request_outside_a_faults_grace_period_fails_the_check() {
     check_from(failover, "availability", AVAILABILITY);
 }
 
@@ -164,6 +164,6 @@ const PAGES: &[Case] = &[
 ];
 
 #[test]
-fn winners_at_healthy_nodes_pay_without_an_error_page() {
+fn an_error_page_for_a_winning_buyer_fails_the_check_unless_the_node_has_a_fault() {
     check_from(drop_with_a_fault, "pages", PAGES);
 }

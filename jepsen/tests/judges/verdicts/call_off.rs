@@ -47,14 +47,14 @@ fn lose_mail(run: &mut Evidence) {
 }
 
 #[test]
-fn the_verdict_is_unknown_without_a_call_off_or_the_providers_charges() {
+fn the_verdict_is_unknown_if_no_sale_was_canceled_or_the_providers_charges_are_missing() {
     is_true(|_| {});
     assert_eq!(judged(call_off::check, |run| run.charges = None).verdict, Unknown);
     assert_eq!(judged(call_off::check, |run| run.call_offs.clear()).verdict, Unknown);
 }
 
 #[test]
-fn every_payment_is_refunded_once_and_those_of_other_sales_are_not() {
+fn canceling_a_sale_must_refund_each_of_its_payments_once_and_none_of_other_sales() {
     let refunds = |run: &mut Evidence, at: usize, amounts: &[u64]| {
         run.charges.as_mut().expect("a list")[at].refunds = amounts.to_vec();
     };
@@ -75,7 +75,7 @@ fn each_affected_buyer_must_get_exactly_one_notice() {
 }
 
 #[test]
-fn a_notice_may_be_lost_with_a_disk_but_must_have_been_queued() {
+fn a_cancellation_mail_may_be_lost_in_a_disk_wipe_but_must_have_been_queued() {
     let wiped = |run: &mut Evidence| {
         lose_mail(run);
         run.metadata.nemesis = "replace".into();
@@ -115,7 +115,7 @@ fn a_finished_call_off_must_leave_no_open_order_or_waitlist_entry() {
 }
 
 #[test]
-fn all_units_return_to_the_product() {
+fn a_canceled_sale_must_return_all_its_units_to_the_products_stock() {
     is_false("sal_1 is called off and has", |run| {
         run.dumps[0].pools.get_mut("sal_1").expect("a sale").available = 1;
     });
@@ -125,7 +125,7 @@ fn all_units_return_to_the_product() {
 }
 
 #[test]
-fn coverage_requires_a_large_call_off_during_which_a_leader_was_killed() {
+fn coverage_requires_canceling_a_large_sale_and_killing_a_leader_while_it_mails_the_buyers() {
     let lacks = |floor: &str, queued: u64| {
         let finding = judged(coverage::check, |run| {
             let left = Progress { orders_left: 0, entries_left: 0, queued, is_sending: true };

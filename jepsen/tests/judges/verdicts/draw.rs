@@ -80,7 +80,7 @@ fn the_draw_list_must_contain_exactly_those_who_entered_before_the_freeze() {
 }
 
 #[test]
-fn a_leaf_without_a_receipt_is_valid_only_if_a_response_was_lost_before_the_freeze() {
+fn a_draw_entry_that_no_client_saw_confirmed_is_valid_only_if_its_response_was_lost() {
     let lose = |run: &mut Evidence, called| {
         let attempt = attempt(run, "enter", 14);
         (attempt.called, attempt.end) = (called, End::Info { value: Value::Null });
@@ -91,7 +91,7 @@ fn a_leaf_without_a_receipt_is_valid_only_if_a_response_was_lost_before_the_free
 }
 
 #[test]
-fn nobody_is_served_out_of_turn() {
+fn an_order_placed_ahead_of_an_earlier_draw_or_waitlist_entry_fails_the_check() {
     is_false("ord_3 was placed at revision 22, before wle_2", |run| wants(run, "wle_2", 1));
     is_false("ord_late was placed at revision 24, before wle_2", |run| wants(run, "wle_2", 1));
     is_false("ord_direct was placed at revision 26, before wle_2", |run| wants(run, "wle_2", 1));
@@ -136,7 +136,7 @@ fn finalize(run: &mut Evidence, at_ms: u64) {
 }
 
 #[test]
-fn from_level_3_on_free_units_wait_for_an_entry_that_wants_more() {
+fn from_level_3_on_later_orders_must_not_overtake_an_entry_that_wants_more_units_than_are_free() {
     is_false("ord_late was placed at revision 24, before wle_2", |run| finalize(run, 20));
     is_false("ord_direct was placed at revision 26, before wle_2", |run| finalize(run, 20));
     assert_eq!(judged(draw::check, |run| finalize(run, 30)).verdict, Verdict::True);

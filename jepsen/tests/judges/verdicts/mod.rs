@@ -134,7 +134,7 @@ fn a_checker_applies_only_to_runs_it_can_judge() {
 }
 
 #[test]
-fn the_first_error_has_the_time_of_its_request() {
+fn a_checker_failure_is_timestamped_with_the_offending_write_not_with_an_earlier_read() {
     let mut run = Run::correct();
     // A read at the same revision, before it, is not the decision.
     run.lines[2]["f"] = json!("stock");

@@ -177,7 +177,7 @@ fn nodes_at_the_same_revision_must_have_the_same_state() {
 }
 
 #[test]
-fn a_healed_cluster_serves_again() {
+fn a_cluster_that_does_not_recover_after_its_faults_are_healed_fails_the_check() {
     check("recovery", RECOVERY);
 }
 

@@ -186,6 +186,6 @@ fn denied(run: &mut Run, pool: &str, asked: Value) {
 }
 
 #[test]
-fn a_key_has_one_effect_and_one_answer() {
+fn requests_with_the_same_idempotency_key_must_take_effect_once_and_get_the_same_response() {
     check("once", ONCE);
 }

@@ -47,7 +47,7 @@ fn sign(run: &mut Evidence, read_at: u64, change: impl FnOnce(&mut Value)) {
 }
 
 #[test]
-fn an_honest_draw_outcome_passes_the_check() {
+fn a_correct_signed_draw_report_passes_the_check() {
     is_true(|_| {});
     is_true(|run| sign(run, 24, |it| it["later"] = json!({"b": [1, "2"], "a": null})));
 }
@@ -80,7 +80,7 @@ fn a_signed_outcome_must_add_up_and_match_its_list_of_places() {
 }
 
 #[test]
-fn every_outcome_equals_a_recount_at_its_revision() {
+fn a_draw_report_that_differs_from_a_recount_at_its_revision_fails_the_check() {
     is_false("place 0 as removed_by_shop with 1, and a recount as left", |run| {
         attempt(run, "cancel", 24).asked = json!({"order": "ord_0"});
     });
@@ -102,7 +102,7 @@ fn a_staff_intervention_counts_even_if_its_response_was_lost() {
 }
 
 #[test]
-fn a_stale_outcome_is_allowed_only_before_the_sell_out() {
+fn an_outdated_draw_report_passes_the_check_only_before_the_sale_sells_out() {
     let repeat = |run: &mut Evidence, read_at| {
         *answer(run, "outcome", read_at) = answer(run, "outcome", 22).clone();
     };

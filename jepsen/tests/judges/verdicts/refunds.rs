@@ -91,7 +91,7 @@ fn counts(run: &mut Run, before: fn(&mut Run), buckets: [u64; 4]) {
 }
 
 #[test]
-fn every_refund_is_answered_as_the_model_says() {
+fn a_refund_response_that_differs_from_the_models_prediction_fails_the_check() {
     fn answered(run: &mut Run, pointer: &str, value: Value) {
         refunded(run);
         *run.told("refund")["value"].pointer_mut(pointer).unwrap() = value;
@@ -188,7 +188,7 @@ fn a_refund_takes_effect_exactly_once() {
 }
 
 #[test]
-fn an_order_keeps_the_money_that_was_not_refunded() {
+fn the_amounts_that_an_order_shows_as_refunded_and_owed_must_match_the_model() {
     fn retried(row: &mut OrderRow) {
         row.refunds.push(refund_row(300, "succeeded", "granted_by_staff"));
         row.owed = false;

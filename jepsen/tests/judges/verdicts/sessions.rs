@@ -107,7 +107,7 @@ fn list(run: &mut Run, ids: &[&str]) {
 }
 
 #[test]
-fn a_session_sees_its_own_writes() {
+fn a_client_that_does_not_read_its_own_writes_fails_the_check() {
     check("session", SESSION);
 }
 

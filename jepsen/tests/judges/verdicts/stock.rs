@@ -165,6 +165,6 @@ fn refusing_a_buyer_while_units_remain_is_an_undersell() {
 }
 
 #[test]
-fn units_are_neither_made_nor_lost() {
+fn stock_units_that_appear_or_vanish_fail_the_conservation_check() {
     check("conservation", CONSERVATION);
 }

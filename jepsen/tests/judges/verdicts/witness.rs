@@ -165,6 +165,6 @@ fn paid_at(run: &mut Run, at: &str) {
 }
 
 #[test]
-fn the_order_of_the_revisions_is_a_linearization() {
+fn operations_sorted_by_revision_must_form_a_valid_linearization() {
     check("witness", WITNESS);
 }

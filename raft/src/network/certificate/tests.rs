@@ -97,7 +97,7 @@ impl Server {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn peer_wrong_san_or_cluster_id_rejected() {
+async fn a_peer_certificate_that_is_expired_or_for_another_node_or_cluster_is_rejected() {
     let ours = Authority::new("ours");
     let theirs = Authority::new("theirs");
     let server = Server::start(only(ours.node(1, VALID))).await;
@@ -117,7 +117,7 @@ async fn peer_wrong_san_or_cluster_id_rejected() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_certificate_of_a_client_does_not_pass_for_a_node() {
+async fn a_client_certificate_is_not_accepted_as_a_node_certificate() {
     let ours = Authority::new("ours");
     let server = Server::start(only(ours.node(1, VALID))).await;
     let mut caller = ours.node(2, VALID);
@@ -127,7 +127,7 @@ async fn the_certificate_of_a_client_does_not_pass_for_a_node() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_renewed_certificate_is_shown_to_the_next_caller() {
+async fn a_renewed_certificate_is_used_for_the_next_incoming_connection() {
     let ours = Authority::new("ours");
     let own = Arc::new(ours.node(1, EXPIRED));
     let caller = only(ours.node(2, VALID));

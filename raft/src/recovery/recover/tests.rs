@@ -49,7 +49,7 @@ fn chosen(survivors: &[Survivor]) -> Result<u64, Unrecoverable> {
 }
 
 #[test]
-fn a_later_term_beats_a_longer_log() {
+fn recovery_prefers_the_survivor_with_the_later_term_over_one_with_a_longer_log() {
     assert_eq!(chosen(&[survivor(1, 3, 10), survivor(2, 2, 99)]), Ok(1));
     assert_eq!(chosen(&[survivor(1, 3, 11), survivor(2, 3, 10)]), Ok(1));
     let equal = |ids: [u64; 2]| chosen(&ids.map(|id| survivor(id, 3, 10)));

@@ -66,7 +66,7 @@ fn unknown() -> Bytes {
 /// Story: when both came at once, the node said that it does not know command 900, and not whose
 /// command that is.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_entry_of_a_later_release_ends_the_node_with_76_and_is_not_applied() {
+async fn a_log_entry_from_a_newer_release_is_not_applied_and_the_node_exits_with_76() {
     let unnamed = "command 65535, version 1,";
     // Entry 2 raises the level to 2, and so on up to the highest known one. A blank entry follows.
     let known = u64::from(Level::KNOWN.0);
@@ -114,7 +114,7 @@ async fn a_snapshot_whose_metadata_has_the_wrong_log_position_is_refused_and_cha
 
 /// Story: a row of a later release was called damaged (65).
 #[tokio::test]
-async fn metadata_of_a_later_release_is_reported_as_foreign_not_as_corrupt() {
+async fn metadata_from_a_newer_release_is_reported_as_incompatible_not_as_corrupt() {
     let (_dir, _log, machine) = OnDisk::real().build().await.unwrap();
     let meta = |first: u8| {
         let bytes = [&[first], &codec::encode(&stored::Meta::default())[1..]].concat();

@@ -94,7 +94,7 @@ fn the_page_check_finds_the_same_damage_as_redbs_integrity_check() {
 }
 
 #[test]
-fn a_start_reads_a_small_part_of_the_file() {
+fn opening_the_database_after_a_crash_verifies_only_a_small_part_of_the_file() {
     let check = PageCheck::default();
     let _db = open(&crashed(), &check).unwrap();
     let (verified, _) = check.progress().unwrap();
@@ -104,7 +104,7 @@ fn a_start_reads_a_small_part_of_the_file() {
 }
 
 #[test]
-fn a_damaged_row_is_never_read() {
+fn reading_a_damaged_row_returns_a_corruption_error() {
     let check = PageCheck::default();
     let db = open(&with_damaged_row(300), &check).unwrap();
     assert_eq!(get(&db, 0).unwrap(), Some(value(0)));
@@ -144,7 +144,7 @@ fn pages_may_be_freed_and_used_again_during_the_check() {
 }
 
 #[test]
-fn a_later_format_of_redb_is_neither_read_nor_called_damaged() {
+fn a_newer_redb_file_format_is_reported_as_incompatible_not_as_damaged() {
     let disk = crashed();
     let raise = |bytes: &mut Vec<u8>| {
         for slot in bytes[64..320].chunks_mut(128) {

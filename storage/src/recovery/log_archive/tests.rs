@@ -40,7 +40,7 @@ fn read(dir: &Path, revision: u64) -> Result<Vec<Bytes>, Error> {
 }
 
 #[test]
-fn a_gap_is_filled_by_another_node_but_not_by_another_incarnation() {
+fn a_log_gap_is_filled_from_another_nodes_files_but_not_from_another_cluster_incarnations() {
     let here = tempfile::tempdir().unwrap();
     node(here.path(), "n1", 1, &[(1, 2), (6, 7)]);
     node(here.path(), "n1", 10, &[(1, 9)]);
@@ -92,7 +92,7 @@ fn reading_continues_past_gaps_and_damaged_files_and_later_incarnations_are_list
 
 /// A deposed leader may upload a short file after its successor has uploaded a longer one.
 #[test]
-fn files_of_one_folder_may_overlap() {
+fn archive_files_with_overlapping_revision_ranges_are_read_without_gaps_or_duplicates() {
     let here = tempfile::tempdir().unwrap();
     node(here.path(), "log", 1, &[(1, 9), (2, 3), (4, 5), (8, 11)]);
     assert_eq!(read(here.path(), 6).unwrap(), ["6", "7", "8", "9"]);

@@ -103,7 +103,7 @@ impl Node {
 }
 
 #[test]
-fn a_power_loss_at_any_call_leaves_the_indexes_of_the_checkpoint_that_survives() {
+fn after_a_power_loss_at_any_point_the_index_file_matches_the_last_durable_checkpoint() {
     let node = Node::run(30);
     let mut point = node.disk.crash_points();
     let mut loaded = 0;

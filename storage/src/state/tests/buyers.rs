@@ -24,7 +24,7 @@ fn seen(view: &ReadView) -> (bool, bool, Option<AddressId>) {
 }
 
 #[test]
-fn a_signed_in_buyer_is_in_memory_and_never_stale() {
+fn the_cached_session_user_and_default_address_of_a_buyer_stay_current_after_each_change() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();

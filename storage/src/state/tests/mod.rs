@@ -149,7 +149,7 @@ fn the_unsaved_byte_count_stays_exact_during_concurrent_applies_and_checkpoints(
 
 /// A slow disk: one checkpoint is in progress, so the rows applied since then pile up.
 #[test]
-fn apply_waits_while_too_much_is_unsaved_and_goes_on_after_a_checkpoint() {
+fn apply_blocks_when_unsaved_bytes_exceed_the_limit_and_resumes_after_a_checkpoint() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let options = StateOptions { checkpoint_bytes: 1, ..OPTIONS };
@@ -213,7 +213,7 @@ fn undo_records(state: &State) -> usize {
 
 /// Every entry writes the pool, and puts an order into indexes in memory or takes it out.
 #[test]
-fn earlier_versions_are_kept_only_while_somebody_can_ask_for_them() {
+fn old_row_versions_are_kept_only_while_an_open_view_can_read_them() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();

@@ -160,7 +160,7 @@ fn every_outcome_and_every_event_has_golden_bytes() {
 }
 
 #[test]
-fn the_format_page_has_every_table() {
+fn the_disk_format_documentation_lists_exactly_the_existing_tables_and_indexes() {
     let page = Path::new(env!("CARGO_MANIFEST_DIR")).join("../docs/internals/disk-format.md");
     let page = std::fs::read_to_string(page).unwrap();
     let kind = |kind| match kind {
@@ -208,14 +208,14 @@ fn a_snapshot_of_version_1_installs() {
 }
 
 #[test]
-fn a_history_at_level_1_leads_to_the_recorded_hashes() {
+fn applying_level_1_commands_reproduces_the_recorded_state_hashes() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     node.goes_on_as_recorded(&further(node.applied()), "v1/further.txt");
 }
 
 #[test]
-fn a_history_that_is_raised_to_level_2_leads_to_the_recorded_hashes_and_snapshot() {
+fn applying_commands_across_an_upgrade_to_level_2_reproduces_the_recorded_hashes_and_snapshot() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     node.goes_on_as_recorded(&raised(node.applied()), "v2/further.txt");

@@ -92,7 +92,7 @@ async fn routes_get_the_host_and_path_and_a_conflicting_host_or_too_many_headers
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_slow_reader_gets_everything_and_pings_do_not_keep_it_connected() {
+async fn a_slow_reader_gets_the_whole_response_and_is_then_disconnected_despite_pings() {
     let (server, mut client) = connect().await;
     let mut response = client.send_request(ask("/long")).await.unwrap();
     let mut read = 0;
@@ -105,7 +105,7 @@ async fn a_slow_reader_gets_everything_and_pings_do_not_keep_it_connected() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_client_that_withholds_its_window_is_disconnected() {
+async fn a_client_that_never_opens_its_flow_control_window_is_disconnected() {
     let (server, mut client) = connect().await;
     let _unread = client.send_request(ask("/long")).await.unwrap();
     assert_eq!(server.ends().await, 32);
@@ -141,7 +141,7 @@ async fn a_flood_of_canceled_requests_ends_the_connection() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn a_stop_ends_event_streams_and_lets_requests_finish() {
+async fn a_shutdown_ends_event_streams_and_lets_in_flight_requests_finish() {
     let (server, mut client) = connect().await;
     let events = client.send_request(ask("/events")).await.unwrap();
     sleep(2 * IDLE_TIME).await;
@@ -202,7 +202,7 @@ async fn the_first_event_stream_of_a_connection_does_not_use_up_a_request_slot()
 
 /// A header from the table would take one byte.
 #[tokio::test(start_paused = true)]
-async fn response_headers_stay_out_of_the_header_table() {
+async fn response_headers_are_not_added_to_the_hpack_dynamic_table() {
     let (_server, mut stream) = Server::start();
     stream.write_all(b"PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n\0\0\0\x04\0\0\0\0\0").await.unwrap();
     let mut sizes = Vec::new();

@@ -432,7 +432,7 @@ async fn an_order_page_offers_either_cancellation_or_withdrawal() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_entrant_who_was_not_drawn_gets_the_mail_that_the_page_promises() {
+async fn a_draw_loser_is_mailed_as_promised_when_a_winners_unit_becomes_available() {
     let site = nordkick().await;
     let draw = json!({ "opens_at": site.instant(60_000), "opening": { "mode": "draw" }, "disclosure": "hidden" });
     let sale = site.sale_of(&runner(&site, 1, json!({})).await, draw).await;

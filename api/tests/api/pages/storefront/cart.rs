@@ -10,7 +10,7 @@ use crate::pages::{Browser, shop_with};
 use crate::site::path;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_cart_adds_up_removes_and_orders_for_the_total_that_it_shows() {
+async fn the_cart_totals_its_items_allows_removing_them_and_orders_at_the_displayed_total() {
     let site = nordkick().await;
     let upload = site.post("/v1/admin/images").token(&site.admin());
     let photo = upload.raw("image/png", png(1, 100)).send().await.is(201);
@@ -71,7 +71,7 @@ async fn the_cart_counts_all_sizes_of_a_sale_against_its_limit() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_page_names_the_rate_of_each_shipping_rule() {
+async fn the_product_page_shows_the_tax_rate_for_each_shipping_country() {
     let site = nordkick().await;
     let rules = json!([
         { "countries": ["DE"], "fee": eur(490) },
@@ -94,7 +94,7 @@ async fn a_page_names_the_rate_of_each_shipping_rule() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn without_a_provider_an_order_says_how_to_transfer_or_whom_to_ask() {
+async fn without_a_payment_provider_the_order_page_shows_bank_details_or_the_sellers_email() {
     let site = shop_with(&PaymentOptions { sandbox: false, ..PaymentOptions::default() }).await;
     set_profile(&site, json!({ "seller": { "email": "hello@shop.example" } })).await;
     let mut ann = Browser::of_customer(&site, 1);

@@ -38,7 +38,7 @@ impl Browser<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_code_login_creates_the_account_and_one_order_and_the_first_address_sets_the_name() {
+async fn a_first_login_by_email_code_creates_the_account_and_places_the_pending_order_once() {
     let site = nordkick().await;
     set_profile(&site, json!({ "pages": { "terms": "Be kind." } })).await;
     let mut ann = Browser::new(&site);
@@ -110,7 +110,7 @@ async fn a_pending_draw_entry_is_made_after_login_and_the_winner_gets_transfer_i
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_owner_without_a_password_changes_the_address_and_sets_one_with_codes() {
+async fn a_passwordless_user_can_change_their_email_and_set_a_password_using_mailed_codes() {
     let site = shop().await;
     let mut ann = Browser::new(&site);
     let new = "lee@example.com";

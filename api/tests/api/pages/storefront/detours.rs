@@ -39,7 +39,7 @@ impl Browser<'_> {
 
 /// Story: after Back, the holder of the last unit saw "Sold out" and no word of their order.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_personal_page_leads_to_an_unfinished_order_until_it_is_paid() {
+async fn personalized_pages_show_a_banner_linking_to_an_unpaid_order_until_it_is_paid() {
     let site = shop().await;
     let mut ann = Browser::of_customer(&site, 1);
     let order = ann.press_buy(&path(&site.sale(1, 1).await, "/sales", "")).await;
@@ -80,7 +80,7 @@ async fn a_cached_page_contains_no_order_id_and_scripts_can_read_the_order_cooki
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_login_finds_the_unfinished_order_and_a_logout_forgets_it() {
+async fn the_unpaid_order_banner_appears_after_login_on_another_device_and_is_gone_after_logout() {
     let site = shop().await;
     let mut phone = Browser::new(&site);
     let mut laptop = Browser::new(&site);
@@ -211,7 +211,7 @@ async fn a_payment_that_returns_to_another_browser_is_finished_without_a_login()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_return_pass_confirms_only_its_own_order_and_other_orders_need_a_login() {
+async fn the_token_in_a_payment_return_url_confirms_only_its_own_order_without_a_login() {
     let toss = Provider::toss().await;
     let site = shop_with(&toss.options()).await;
     let (own, done, _) = approved(&site, &toss, 1).await;

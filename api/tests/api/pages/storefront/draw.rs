@@ -97,7 +97,7 @@ async fn entrants_see_their_draw_places_and_a_latecomer_joins_the_back_of_the_li
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_entrant_changes_size_leaves_and_comes_back_with_the_same_leaf() {
+async fn a_draw_entrant_who_changes_size_leaves_and_reenters_gets_the_original_entry_back() {
     let site = nordkick().await;
     let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
     let units: Vec<_> =
@@ -160,7 +160,7 @@ async fn draw_entries_open_at_the_set_time_and_nothing_is_sold_until_the_beacon_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_access_code_survives_a_refusal_and_is_in_no_shared_page() {
+async fn an_access_code_stays_in_a_refused_form_and_never_appears_in_a_cached_page() {
     let site = shop().await;
     let more = json!({ "units": 2, "access": "code" });
     let sale = site.sale_of(&site.product("Lamp", 2).await, more).await;

@@ -7,7 +7,7 @@ use crate::pages::Browser;
 use crate::pages::console::read;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_chooses_among_the_shops_languages_and_their_mail_follows() {
+async fn a_buyers_chosen_language_is_used_for_their_pages_and_mails() {
     let site = nordkick().await;
     let mut browser = Browser::new(&site);
     browser.language = "de";
@@ -68,7 +68,7 @@ async fn appearance_settings_reject_unknown_values_and_unsafe_links() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_a_sales_card_may_be_framed_and_it_sets_no_cookie() {
+async fn only_the_embed_page_of_a_sale_may_be_shown_in_an_iframe_and_it_sets_no_cookie() {
     let site = nordkick().await;
     let sale = site.sale_of(&runner(&site, 5, json!({})).await, json!({})).await;
     let card = site.get(&format!("/sales/{}/embed", id(&sale)));

@@ -9,7 +9,7 @@ use crate::pages::{Browser, console};
 use crate::site::path;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_implausible_address_is_questioned_once_and_can_be_kept() {
+async fn an_implausible_address_gets_a_warning_and_is_accepted_when_resubmitted() {
     let site = nordkick().await;
     let mut ann = Browser::of_customer(&site, 1);
     ann.open(&path(&runner(&site, 5, json!({})).await, "/products", "")).await;
@@ -94,8 +94,7 @@ async fn a_size_without_units_cannot_be_entered_and_joining_a_waitlist_is_confir
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_pick_up_is_explained_to_its_buyer_and_listed_for_staff_and_a_slip_is_in_the_buyers_language()
- {
+async fn pickup_orders_show_instructions_and_packing_slips_use_the_buyers_language() {
     let site = nordkick().await;
     set_profile(
         &site,
@@ -133,7 +132,7 @@ async fn a_pick_up_is_explained_to_its_buyer_and_listed_for_staff_and_a_slip_is_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn console_suggests_five_days_to_pay_by_transfer_and_says_where_called_off_units_go() {
+async fn the_console_suggests_five_days_to_pay_once_bank_transfer_instructions_are_set() {
     let site = nordkick().await;
     let mut admin = console::staff(&site, Role::Admin);
     admin.open("/console/shop/payment").await;

@@ -34,7 +34,7 @@ async fn every_page_has_the_profile_and_links_the_legal_pages_that_are_set() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_product_has_a_gallery_a_preview_and_markdown_that_runs_nothing() {
+async fn the_product_page_has_a_gallery_link_preview_tags_and_sanitized_markdown() {
     let site = nordkick().await;
     let front = upload(&site, 1).await;
     let sole = upload(&site, 2).await;
@@ -103,7 +103,7 @@ async fn text_is_readable_with_any_accent_colour() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_unknown_address_is_a_page_for_browsers_and_a_problem_for_programs() {
+async fn an_unknown_url_returns_an_html_404_to_browsers_and_a_json_404_to_api_clients() {
     let site = shop().await;
     let open = |path| site.get(path).header("accept", "text/html,*/*;q=0.8").send();
     let page = open("/nothing/here").await;

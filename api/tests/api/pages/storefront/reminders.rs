@@ -27,7 +27,7 @@ impl Browser<'_> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn remind_me_logs_the_buyer_in_and_keeps_their_size() {
+async fn the_remind_me_button_sets_a_reminder_for_the_chosen_size_after_login() {
     let site = nordkick().await;
     let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
     let variants: Vec<_> =
@@ -86,7 +86,7 @@ async fn a_sale_that_is_paused_before_its_opening_keeps_its_date_and_its_reminde
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn in_the_last_hour_the_page_offers_a_login_and_promises_no_mail() {
+async fn in_the_last_hour_before_a_sale_opens_its_page_offers_a_login_instead_of_a_reminder() {
     let site = nordkick().await;
     let page = path(&sale_in(&site, HOUR_MS / 2, json!({})).await, "/sales", "");
     let mut ann = Browser::new(&site);
@@ -107,7 +107,7 @@ async fn in_the_last_hour_the_page_offers_a_login_and_promises_no_mail() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn pages_and_the_calendar_say_that_the_entries_of_a_draw_close() {
+async fn pages_and_the_calendar_file_label_a_draws_start_time_entries_close_instead_of_opens() {
     let site = nordkick().await;
     let sale = sale_in(&site, 48 * HOUR_MS, json!({ "opening": { "mode": "draw" } })).await;
     let page = format!("/sales/{}", id(&sale));

@@ -54,7 +54,7 @@ async fn an_unexpected_shipping_fee_does_not_refuse_an_order_but_a_changed_price
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_address_has_what_its_country_requires_and_must_be_served() {
+async fn an_address_is_refused_if_it_lacks_required_fields_or_the_shop_does_not_ship_there() {
     let site = nordkick().await;
     save_address(&site, 1, "US").await;
     let mut browser = Browser::of_customer(&site, 1);

@@ -154,7 +154,7 @@ async fn a_failed_partial_refund_can_be_settled_in_the_provider_dashboard() {
 }
 
 #[tokio::test]
-async fn a_payment_that_toss_cannot_cancel_in_part_goes_back_by_transfer_or_as_a_whole() {
+async fn a_partial_refund_that_toss_refuses_can_be_settled_manually_or_by_a_full_refund() {
     let shop = Shop::start().await;
     let buyers = [shop.paid("toss").await, shop.paid("toss").await];
     let refused = json!({ "status": "failed", "failure_code": "not_allowed_partial_refund" });

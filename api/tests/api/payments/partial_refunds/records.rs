@@ -20,7 +20,7 @@ async fn has_alarm(shop: &Shop, wanted: bool) {
 }
 
 #[tokio::test]
-async fn a_refund_that_is_held_for_lack_of_balance_raises_an_alarm() {
+async fn a_refund_delayed_by_an_insufficient_stripe_balance_raises_an_alarm() {
     let shop = Shop::start().await;
     shop.stripe.books(|books| (books.refund_status, books.lacks_balance) = ("pending", true));
     let buyer = shop.paid("stripe").await;
@@ -62,7 +62,7 @@ async fn all_failed_refunds_of_a_sale_are_retried_at_once() {
 
 /// The 27 buyers cover every sequence of three steps: refund, cancel or wait.
 #[tokio::test]
-async fn transactions_revenue_and_the_providers_add_up_to_the_same_money() {
+async fn the_transaction_export_revenue_report_and_provider_records_have_the_same_total() {
     let shop = Shop::start().await;
     let mut at_providers = 0;
     for history in 0..27_usize {

@@ -6,7 +6,7 @@ use firstcome_domain::kernel::currency::*;
 use firstcome_domain::value::Currency;
 
 #[test]
-fn every_code_is_listed_once_with_its_exponent() {
+fn every_currency_is_listed_once_with_its_number_of_decimal_places() {
     let all: BTreeMap<_, _> = currencies().collect();
     assert_eq!(all.len(), currencies().count());
     assert!(all.keys().all(|code| Currency::new(code).is_some()));
@@ -17,7 +17,7 @@ fn every_code_is_listed_once_with_its_exponent() {
 }
 
 #[test]
-fn prices_are_written_in_whole_units() {
+fn prices_are_formatted_in_major_units_with_the_decimals_of_their_currency() {
     for (amount, code, shown) in [
         (1250, "EUR", "12.50EUR"),
         (5, "USD", "0.05USD"),

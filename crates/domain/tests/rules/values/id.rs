@@ -14,7 +14,7 @@ fn ids_round_trip_through_text() {
 }
 
 #[test]
-fn other_prefixes_lengths_and_letters_are_refused() {
+fn an_id_with_a_wrong_prefix_length_or_character_fails_to_parse() {
     let id = OrderId::new(77).to_string();
     assert!(id.replace("ord_", "sal_").parse::<OrderId>().is_err());
     assert!(id[..29].parse::<OrderId>().is_err());

@@ -23,7 +23,7 @@ fn sort_keys_preserve_key_order_and_convert_back_to_the_same_key() {
 }
 
 #[test]
-fn byte_order_is_value_order() {
+fn encoded_keys_sort_bytewise_in_the_same_order_as_their_values() {
     let at = |ms| Key::of(&Millis::new(ms));
     assert!(at(i64::MIN) < at(-1) && at(-1) < at(0) && at(0) < at(1) && at(1) < at(i64::MAX));
     let pair = |user, revision| Key::of(&(UserId::new(user), Revision::new(revision)));

@@ -18,7 +18,7 @@ fn a_language_keeps_any_well_formed_tag() {
 }
 
 #[test]
-fn an_account_in_another_language_stays_out_of_a_level_1_log() {
+fn sign_up_in_a_language_other_than_english_or_korean_requires_feature_level_2() {
     for (tag, is_new) in [("en", false), ("ko", false), ("fr", true)] {
         let id = UserId::new(1);
         let sealed = || Sealed(vec![1; 66]);

@@ -8,7 +8,7 @@ fn number(ticket: u64, position: u16) -> OrderNumber {
 }
 
 #[test]
-fn numbers_are_read_as_they_are_written() {
+fn order_numbers_round_trip_through_text() {
     for (number, text) in
         [(number(1, 0), "C00001"), (number(33, 1), "V00011-2"), (number(1 << 25, 0), "T100000")]
     {

@@ -36,7 +36,7 @@ fn text_validation_does_not_depend_on_the_unicode_version() {
 }
 
 #[test]
-fn fifty_korean_letters_fit() {
+fn the_text_length_limit_counts_korean_characters_not_bytes() {
     let name = "\u{d55c}".repeat(50);
     assert_eq!(clean_text(&name, 50, false), Some(name));
 }

@@ -20,7 +20,7 @@ impl Decoder for NoBytes {
 }
 
 #[test]
-fn a_type_reads_the_version_that_it_writes_and_no_other() {
+fn a_versioned_type_decodes_only_the_format_version_that_it_encodes() {
     let known = (0..=u8::MAX).filter(|version| Plain::decode(*version, NoBytes).is_some());
     assert_eq!(known.collect::<Vec<_>>(), [Plain::version_at(Level::KNOWN)]);
 }

@@ -13,7 +13,7 @@ const SHIPMENTS: Layout = Layout {
 };
 
 #[test]
-fn every_dialect_is_read_with_its_line_numbers() {
+fn csv_with_any_supported_delimiter_or_encoding_parses_with_correct_line_numbers() {
     for (file, line) in [
         ("name,price,stock\na,1,2\n", "2 a|1|2"),
         ("\u{feff}Name, PRICE* ,Stock (required)\r\n\r\na,1,2", "3 a|1|2"),
@@ -58,7 +58,7 @@ fn unambiguous_quotes_and_spreadsheet_escapes_are_parsed() {
 }
 
 #[test]
-fn broken_quotes_and_shifted_cells_are_named_with_their_line() {
+fn unbalanced_quotes_and_shifted_cells_are_reported_with_their_line_number() {
     for (lines, fault) in [
         ("a,9EUR,1,\"x\nb,9EUR,1,y\n", "2 -: a quote is missing: "),
         ("a,9EUR,1\nb,9EUR,1,\"x\nc,9EUR,1,27\" wide\n", "3 -: a quote is missing: "),
@@ -116,7 +116,7 @@ fn a_wrong_header_or_format_says_what_is_expected() {
 }
 
 #[test]
-fn the_header_chooses_the_layout() {
+fn the_import_type_of_a_csv_file_is_detected_from_its_header_row() {
     let file = b"Order ID,Recipient,Tracking-No.,recipient\nord_1,Kim,123\n";
     let table = read(file, &[PRODUCTS, SHIPMENTS]).unwrap();
     assert_eq!((table.layout, table.unknown), (1, vec!["Recipient".to_owned()]));

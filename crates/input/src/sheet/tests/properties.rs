@@ -45,7 +45,7 @@ proptest! {
     })]
 
     #[test]
-    fn what_is_written_is_read_back(lines in prop::collection::vec([text(PIECES, 6), text(PIECES, 12), text(PIECES, 4)], 1..20)) {
+    fn rows_round_trip_through_the_csv_writer_and_reader(lines in prop::collection::vec([text(PIECES, 6), text(PIECES, 12), text(PIECES, 4)], 1..20)) {
         let mut writer = Writer::new();
         let names = ["sku", "name", "price", "stock", "sold", "note"];
         writer.line(names.map(Cow::Borrowed)).unwrap();
@@ -74,7 +74,7 @@ proptest! {
     }
 
     #[test]
-    fn any_workbook_is_read_or_refused(tags in text(TAGS, 12), at: prop::sample::Index, byte: u8) {
+    fn a_random_or_corrupted_workbook_is_parsed_or_refused_with_an_error_and_never_panics(tags in text(TAGS, 12), at: prop::sample::Index, byte: u8) {
         let mut file = Parts::of(&[("visible", &format!("{HEAD}{tags}"))]).zipped();
         prop_assert_ne!(shown(&file), Err(Vec::new()));
         *at.get_mut(&mut file) = byte;

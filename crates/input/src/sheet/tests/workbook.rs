@@ -137,7 +137,7 @@ fn the_error_for_a_zip_file_that_is_not_a_workbook_names_its_format() {
 }
 
 #[test]
-fn a_small_workbook_cannot_fill_the_memory() {
+fn a_small_workbook_that_would_expand_beyond_the_memory_limits_is_refused() {
     let far =
         |cell| below_head(&format!(r#"<row><c r="{cell}" t="s"><v>4</v></c></row>"#)).zipped();
     assert_eq!(shown(far("A1048576")).unwrap(), ["1048576 Vase"]);

@@ -57,7 +57,7 @@ async fn every_request_is_retried_after_a_transient_error() {
 
 /// The retry gets `NoSuchUpload`, because the upload has become an object.
 #[tokio::test]
-async fn a_completion_whose_response_is_lost_is_a_success() {
+async fn a_multipart_upload_succeeds_even_if_the_response_to_its_completion_is_lost() {
     let (bucket, server) = bucket(&[(Operation::Complete, Fault::ResponseLost)]);
     bucket.put("a", small()).await.unwrap();
     assert_eq!(server.state().objects["eu/a"], b"rows");
@@ -90,7 +90,7 @@ async fn a_bucket_listing_follows_pagination_to_the_end() {
 }
 
 #[tokio::test]
-async fn a_list_can_start_after_a_name_or_have_only_folders() {
+async fn a_bucket_listing_can_start_after_a_key_stop_early_or_group_keys_by_folder() {
     let (bucket, server) = bucket(&[]);
     let keys = ["eu/a/1", "eu/a/2", "eu/a/3", "eu/a/4", "eu/b/1", "eu/c", "us/d"];
     server.state().objects.extend(keys.map(|key| (key.to_owned(), Vec::new())));
@@ -103,7 +103,7 @@ async fn a_list_can_start_after_a_name_or_have_only_folders() {
 }
 
 #[tokio::test]
-async fn an_empty_page_does_not_end_a_list() {
+async fn a_bucket_listing_continues_past_an_empty_page() {
     firstcome_fault::install_for_prove();
     let (bucket, server) = bucket(&[(Operation::List, Fault::EmptyPage); 2]);
     server.state().objects.insert("eu/a".to_owned(), Vec::new());
@@ -111,7 +111,7 @@ async fn an_empty_page_does_not_end_a_list() {
 }
 
 #[tokio::test]
-async fn the_test_of_a_connection_retries_and_warns_if_the_list_lacks_the_new_file() {
+async fn the_bucket_connection_test_retries_and_warns_if_its_test_file_is_not_listed() {
     let busy = Fault::Error(503, "SlowDown");
     let (bucket, server) = bucket(&[(Operation::Create, busy), (Operation::List, busy)]);
     assert_eq!(bucket.test().await.unwrap(), None);

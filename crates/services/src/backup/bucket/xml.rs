@@ -97,7 +97,7 @@ mod tests {
         <@CommonPrefixes><@Prefix>ad%2F</@Prefix></@CommonPrefixes></@ListBucketResult>";
 
     #[test]
-    fn a_list_is_read_in_any_namespace_or_in_none() {
+    fn a_bucket_listing_parses_with_any_xml_namespace_or_none() {
         for (prefix, namespace) in [
             ("", "xmlns=\"http://s3.amazonaws.com/doc/2006-03-01/\""),
             ("", "xmlns='http://doc.s3.amazonaws.com/2006-03-01'"),

@@ -86,7 +86,7 @@ async fn private_addresses_are_refused_unless_allowed() {
 }
 
 #[tokio::test]
-async fn redirects_and_errors_are_not_followed() {
+async fn a_redirect_or_http_error_status_fails_the_key_set_fetch() {
     for head in
         ["302 Found\r\nlocation: https://localhost/", "301 Moved", "404 Not Found", "500 Oops"]
     {
@@ -97,7 +97,7 @@ async fn redirects_and_errors_are_not_followed() {
 }
 
 #[tokio::test]
-async fn a_huge_answer_is_cut_off() {
+async fn a_response_over_the_size_limit_fails_the_key_set_fetch() {
     let most = vec![b' '; JWKS_BYTES_MAX];
     let server = Server::saying("200 OK", &most).await;
     assert_eq!(server.get().await.unwrap().len(), JWKS_BYTES_MAX);
@@ -115,7 +115,7 @@ async fn a_huge_answer_is_cut_off() {
 }
 
 #[tokio::test]
-async fn an_answer_that_breaks_off_is_an_error() {
+async fn a_truncated_or_malformed_response_fails_the_key_set_fetch() {
     let cut = b"HTTP/1.1 200 OK\r\ncontent-length: 100\r\n\r\n{\"keys\"".to_vec();
     let server = Server::answering(cut, true).await;
     assert!(matches!(server.get().await, Err(FetchError::Incomplete)));
@@ -138,7 +138,7 @@ async fn a_fetch_from_a_stalled_server_times_out() {
 }
 
 #[tokio::test]
-async fn another_certificate_and_another_name_are_refused() {
+async fn an_untrusted_certificate_or_a_host_name_mismatch_fails_the_key_set_fetch() {
     let server = Server::saying("200 OK", b"{}").await;
     let stranger = Server::saying("200 OK", b"{}").await;
     let refused = stranger.client.get(&server.url, true).await.unwrap_err();

@@ -186,7 +186,7 @@ fn every_mail_has_the_number_and_a_link_in_every_language_and_shows_typed_text_a
 }
 
 #[test]
-fn the_confirmation_is_a_receipt() {
+fn the_order_confirmation_lists_items_prices_shipping_tax_and_the_delivery_address() {
     let mut facts = facts(Status::Paid);
     let order = &mut facts.order;
     order.lines[0].extra.options.insert("Colour".into(), "Red".into());
@@ -290,7 +290,7 @@ fn a_promotion_mail_says_you_won_only_for_an_order_from_a_draw() {
 }
 
 #[test]
-fn a_transfer_is_explained_once_the_total_is_known() {
+fn a_mail_includes_bank_transfer_instructions_only_once_the_order_total_is_known() {
     let mut facts = facts(Status::PaymentPending);
     facts.says(Topic::Promoted, &[], &["transfer"]);
     let payment_instructions = Some("<b>Bank\nIBAN DE00".to_owned());
@@ -307,7 +307,7 @@ fn a_transfer_is_explained_once_the_total_is_known() {
 }
 
 #[test]
-fn the_confirmation_promises_only_what_holds_for_this_order() {
+fn the_confirmation_mentions_returns_cancellation_and_shipping_only_if_they_apply() {
     let mut facts = facts(Status::Paid);
     let paid = Topic::Entered(Status::Paid);
     facts.order.lines[1].extra.is_final_sale = false;

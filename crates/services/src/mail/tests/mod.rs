@@ -120,7 +120,7 @@ async fn a_line_with_one_dot_does_not_end_the_mail() {
 }
 
 #[tokio::test]
-async fn a_connection_is_used_again() {
+async fn one_smtp_connection_is_reused_for_several_mails() {
     let server = Server::start(Script::default()).await;
     let mailer = mailer(&plain(&server));
     for _ in 0..3 {
@@ -151,7 +151,7 @@ async fn a_connection_that_timed_out_is_not_used_again() {
 }
 
 #[tokio::test]
-async fn the_timeout_covers_a_server_that_says_nothing() {
+async fn sending_times_out_if_the_smtp_server_never_sends_a_greeting() {
     let server = Server::start(Script { greeting: Greeting::Silence, ..Script::default() }).await;
     let mut options = plain(&server);
     options.smtp.timeout = SHORT;
@@ -184,7 +184,7 @@ async fn delivery_is_retried_at_least_every_30_seconds_while_mail_is_held() {
 }
 
 #[tokio::test]
-async fn a_refused_recipient_is_final_and_a_delayed_one_is_not() {
+async fn a_5xx_reply_to_a_recipient_is_a_permanent_error_and_a_4xx_reply_is_temporary() {
     for (reply, expected) in [
         ("550 5.1.1 <ann@example.org>: unknown", ("smtp_refused", true, Cause::Mail)),
         ("450 4.2.1 <ann@example.org>: later", ("smtp_temporary", false, Cause::Mail)),
@@ -214,7 +214,7 @@ async fn refused_recipients_do_not_open_the_breaker() {
 
 /// Gmail says 550 when the mails of a day are used up.
 #[tokio::test]
-async fn a_used_up_quota_is_not_a_refusal() {
+async fn a_550_reply_about_the_daily_sending_limit_is_a_temporary_quota_error() {
     let replies =
         &[("RCPT", "550-5.4.5 Daily user sending limit exceeded.\r\n550 5.4.5 See help.")];
     let server = Server::start(Script { replies, ..Script::default() }).await;
@@ -298,7 +298,7 @@ async fn a_canceled_probe_does_not_leave_the_breaker_half_open() {
 }
 
 #[tokio::test]
-async fn a_server_that_is_not_there_is_unreachable() {
+async fn a_refused_connection_is_reported_as_a_temporary_smtp_unreachable_error() {
     let server = Server::start(Script::default()).await;
     let mut options = plain(&server);
     // Nothing listens on port 1.
@@ -385,7 +385,7 @@ async fn a_wrong_password_opens_the_breaker_at_once() {
 }
 
 #[tokio::test]
-async fn addresses_beyond_ascii_are_sent_as_the_server_can_take_them() {
+async fn a_non_ascii_domain_is_sent_as_punycode_and_a_non_ascii_local_part_requires_smtputf8() {
     let server = Server::start(Script::default()).await;
     let strict = mailer(&plain(&server));
     let to = |recipient: &str| code_to(recipient, CODE);
@@ -501,7 +501,7 @@ async fn an_smtp_reply_with_a_code_but_no_text_is_accepted() {
 }
 
 #[tokio::test]
-async fn a_full_mailbox_of_the_sender_or_an_odd_status_holds_all_mail() {
+async fn a_sender_mailbox_full_reply_or_an_unexpected_smtp_status_pauses_all_sending() {
     let full = "554 5.2.2 mailbox full; STOREDRV.Submission.Exception:QuotaExceededException.MapiExceptionShutoffQuotaExceeded";
     for reply in [full, "354 go on"] {
         let server =

@@ -11,7 +11,7 @@ async fn send_test(mailer: &Mailer, profile: &Profile) -> (Option<&'static str>,
 }
 
 #[tokio::test]
-async fn the_profile_supplies_reply_to_and_a_missing_sender_name() {
+async fn the_shop_profile_supplies_the_reply_to_address_and_the_default_sender_name() {
     for (from, name, expected) in [
         ("a@shop.example", "Lux", "Lux <a@shop.example>"),
         ("Desk <a@shop.example>", "Lux", "Desk <a@shop.example>"),
@@ -36,7 +36,7 @@ async fn the_profile_supplies_reply_to_and_a_missing_sender_name() {
 }
 
 #[tokio::test]
-async fn a_test_mail_reports_the_reply_and_neither_starts_nor_obeys_a_hold() {
+async fn a_test_mail_reports_the_smtp_reply_and_bypasses_the_circuit_breaker() {
     const REPLY: &str = "554 5.7.1 Access denied";
     let server = Server::start(Script { replies: &[("MAIL", REPLY)], ..Script::default() }).await;
     let mailer = mailer(&plain(&server));
@@ -51,7 +51,7 @@ async fn a_test_mail_reports_the_reply_and_neither_starts_nor_obeys_a_hold() {
 }
 
 #[tokio::test]
-async fn without_a_transport_mail_waits() {
+async fn mail_is_held_while_no_transport_is_configured() {
     let options = MailOptions { transport: "none".parse().unwrap(), ..MailOptions::default() };
     let mailer = mailer(&options);
     assert_eq!(mailer.capacity(), Capacity::Held);

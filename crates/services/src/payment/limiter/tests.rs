@@ -30,7 +30,7 @@ fn run(limit: u64, allowed: u32, seconds: u64) -> (u32, u32) {
 }
 
 #[test]
-fn a_known_rate_limit_is_nearly_reached_and_never_exceeded() {
+fn throughput_reaches_90_percent_of_a_configured_rate_limit_without_exceeding_it() {
     let (accepted, refused) = run(25, 25, 60);
     assert_eq!(refused, 0);
     assert!(accepted >= 25 * 60 * 9 / 10, "{accepted}");
@@ -54,7 +54,7 @@ fn late_wake_ups_barely_lower_the_rate_and_cause_no_burst() {
 }
 
 #[test]
-fn a_lower_limit_is_found_from_429s() {
+fn the_limiter_adapts_to_a_providers_lower_rate_limit_after_429_responses() {
     for (limit, allowed) in [(0, 100), (100, 25)] {
         let (accepted, refused) = run(limit, allowed, 300);
         assert!(accepted >= allowed * 300 * 8 / 10, "{limit}: {accepted}");
@@ -110,7 +110,7 @@ async fn a_waiting_caller_gets_the_first_permit_that_is_released() {
 }
 
 #[test]
-fn a_long_retry_after_holds_up_the_whole_endpoint_only_up_to_the_limiters_maximum() {
+fn a_retry_after_header_pauses_the_endpoint_for_at_most_the_configured_maximum() {
     let limits = ProviderLimits::UNPUBLISHED;
     for (rest_max, rest) in [(REST.1, REST.1), (60 * SECOND, 30 * SECOND)] {
         let limiter = Limiter::new(limits, SECOND).resting_up_to(rest_max);

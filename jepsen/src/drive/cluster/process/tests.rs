@@ -83,7 +83,7 @@ fn dropping_a_cluster_ends_its_nodes_also_frozen_ones() {
 }
 
 #[test]
-fn a_node_that_ends_by_itself_is_noticed_once_with_its_code() {
+fn a_node_that_exits_by_itself_is_reported_once_with_its_exit_code() {
     let (_dir, mut cluster) = scripted("exit 65", false);
     cluster.start(0).unwrap();
     let mut take_exited = Vec::new();
@@ -96,7 +96,7 @@ fn a_node_that_ends_by_itself_is_noticed_once_with_its_code() {
 }
 
 #[test]
-fn a_node_that_ended_before_it_was_killed_is_noticed_too() {
+fn the_exit_code_is_still_reported_if_a_node_exited_before_it_was_killed() {
     let (_dir, mut cluster) = scripted("exit 65", false);
     cluster.start(0).unwrap();
     until(|| !cluster.is_running(0).unwrap());
@@ -106,7 +106,7 @@ fn a_node_that_ended_before_it_was_killed_is_noticed_too() {
 }
 
 #[test]
-fn a_wiped_node_may_not_found_a_cluster_again() {
+fn wiping_a_node_deletes_its_data_and_clears_its_bootstrap_flag() {
     let (_dir, mut cluster) = scripted("exec sleep 600", false);
     cluster.start(0).unwrap();
     assert!(cluster.wipe(0).is_err(), "files of a running node are not touched");

@@ -117,7 +117,7 @@ fn a_refusing_link_closes_open_connections_and_refuses_new_ones_until_healed() {
 }
 
 #[test]
-fn a_resetting_link_resets_at_the_next_byte() {
+fn a_link_cut_in_reset_mode_resets_an_open_connection_on_its_next_write() {
     let (_dir, mut proxy) = two_nodes();
     let mut stream = call(&proxy);
     echoes(&mut stream, b"before");
@@ -156,7 +156,7 @@ fn a_bandwidth_limit_slows_the_transfer() {
 }
 
 #[test]
-fn a_stalled_lane_keeps_its_bytes_until_healed() {
+fn a_stalled_connection_buffers_its_bytes_and_delivers_them_after_healing() {
     let (_dir, mut proxy) = two_nodes();
     let mut stream = call(&proxy);
     proxy.shape(0, 1, Shape { stall_after: 4, ..Shape::default() }).unwrap();

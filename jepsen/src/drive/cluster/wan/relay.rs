@@ -196,7 +196,7 @@ mod tests {
     }
 
     #[test]
-    fn a_narrow_link_queues_packets_until_its_queue_is_full() {
+    fn a_bandwidth_limited_link_delays_packets_and_drops_them_once_its_queue_is_full() {
         let arrivals = arrivals(LinkFault::BitsPerSecond(50_000), &[packet(0, 1, 9090, 1250); 3]);
         assert_eq!(arrivals, [Some(220), Some(420), None]);
     }

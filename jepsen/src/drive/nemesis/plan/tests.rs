@@ -47,7 +47,7 @@ fn request(nemesis: Nemesis, seconds: u64, seed: u64) -> PlanRequest {
 }
 
 #[test]
-fn every_plan_is_long_enough_and_ends_healed() {
+fn every_one_minute_plan_has_at_least_six_faults_and_heals_them_before_the_end() {
     for &nemesis in KINDS {
         for seed in 0..100 {
             let drawn = draw(&request(nemesis, 60, seed));

@@ -439,7 +439,7 @@ mod tests {
     }
 
     #[test]
-    fn the_search_explains_whether_a_witness_failure_is_a_wrong_revision_or_a_wrong_result() {
+    fn the_wgl_verdict_attributes_a_revision_order_failure_to_a_wrong_revision_or_a_wrong_result() {
         let given = |witness, wgl| {
             let finding = |checker: &str, verdict| Finding { verdict, ..Finding::new(checker) };
             let findings = vec![finding("witness", witness), finding("wgl", wgl)];
@@ -454,7 +454,7 @@ mod tests {
     }
 
     #[test]
-    fn the_model_describes_an_object_by_its_stock_or_its_price_and_version() {
+    fn a_model_state_is_printed_as_its_stock_counts_or_its_price_and_version() {
         use crate::judge::model::stock;
         let mut shop = stock::Model::default();
         assert_eq!(shop.show("sal_1"), "no such sale");

@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn an_early_refusal_leaves_its_key_unused() {
+    fn an_idempotency_key_may_be_reused_after_a_refusal_that_never_reached_the_log() {
         use stock::{Answer, Call};
         let order = |customer: &str, id: &str, rev, time| {
             let call = Call::Order { customer: customer.into(), quantity: 1 };

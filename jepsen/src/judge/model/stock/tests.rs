@@ -71,7 +71,7 @@ fn canceled_and_expired_orders_give_their_units_back_once() {
 }
 
 #[test]
-fn a_commitment_moves_no_units_and_is_refused_once_they_are_released() {
+fn committing_to_an_order_leaves_stock_unchanged_and_is_refused_after_the_order_expires() {
     let mut model = sale(2, 1);
     order(&mut model, "a", 1, "o1");
     let commit = Call::Commit { order: "o1".into() };
@@ -146,7 +146,7 @@ fn a_closed_sale_returns_unsold_and_later_released_units_to_the_product() {
 }
 
 #[test]
-fn reads_show_one_order_and_all_orders_of_a_sale() {
+fn the_model_predicts_reads_of_one_orders_status_and_of_a_sales_order_list() {
     let mut model = shop();
     order(&mut model, "b", 1, "o2");
     order(&mut model, "a", 1, "o1");

@@ -299,7 +299,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn json_is_found_behind_a_byte_order_mark_or_a_warning() {
+    fn json_is_extracted_from_a_response_with_a_byte_order_mark_or_php_warnings() {
         for body in [
             "\u{feff}\u{feff}\n[{\"id\":1}]",
             "<b>Warning</b>: Undefined key [] in {closure} on line <b>[7]</b><br />\n[{\"id\":1}]\n",
