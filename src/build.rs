@@ -1,6 +1,7 @@
 //! Sets the commit and build profile for `firstcome --version`.
 //!
-//! This belongs to the root package, so that a new commit compiles no library again.
+//! This build script belongs to the root package, so that a new git commit does not cause any library
+//! crate to be recompiled.
 
 use std::env;
 use std::process::Command;

@@ -1,7 +1,8 @@
-//! Authorization: the permissions of each role, and the caller that a token names.
+//! Authorization: the permissions of each role, and the authenticated caller of a request.
 //!
-//! Every route names one [`Permission`]; there is no default. `docs/reference/permissions.md` shows the
-//! roles and the routes. `decide` checks the role again for every change of state.
+//! Every route requires one [`Permission`]; there is no default. `docs/reference/permissions.md` shows
+//! the roles and the routes. The domain crate's `decide` checks the role again for every change of
+//! state.
 
 use firstcome_domain::command::Scopes;
 use firstcome_domain::{Actor, ApiKeyId, Permission, Role, SessionId, UserId};
@@ -20,8 +21,8 @@ pub(crate) struct Caller {
     pub(crate) key: Option<KeyGrant>,
     /// The identity claim in an external user's token, if it has one.
     pub(crate) claim: Option<IdentityClaim>,
-    /// Whether this user comes from an external token issuer, and their name at that issuer is not
-    /// stored yet.
+    /// Whether an external token issuer authenticated this user, and the shop has not yet stored the
+    /// name that the issuer knows them by.
     pub(crate) is_new: bool,
     /// Whether this is a member of staff who must still set up a second factor, and has only the
     /// customer role until then.
@@ -55,7 +56,8 @@ impl Caller {
         permission.allows(self.role) && self.key.is_none_or(in_scope)
     }
 
-    /// Returns the caller as the actor of a command, with a role no higher than `most`.
+    /// Converts the caller to the `Actor` that a command is executed as, with their role capped at
+    /// `most`.
     pub(crate) fn actor(self, most: Role) -> Actor {
         let role = self.role.min(most);
         match (self.key, self.session) {
@@ -67,8 +69,9 @@ impl Caller {
         }
     }
 
-    /// Returns whether the caller may see drafts and exact stock. All staff may, except through an
-    /// API key that only issues tokens, because such a key is kept on a public server.
+    /// Returns whether the caller may see draft products and exact stock. All staff may, unless they use
+    /// an API key whose only permission is to issue tokens, because such a key is kept on a public
+    /// server.
     pub(crate) fn sees_hidden(self) -> bool {
         let only_tokens = Scopes::default().with(Permission::TokensIssue);
         self.is_staff() && self.key.is_none_or(|key| key.scopes != only_tokens)

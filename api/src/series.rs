@@ -1,6 +1,7 @@
-//! Requests that propose a series of commands, such as imports and batches.
+//! Helpers for requests that propose a series of commands, such as imports and batch actions.
 //!
-//! Each command has a key of its own, so it can be proposed again after a change of leader.
+//! Each command has its own idempotency key, so it can safely be proposed again after a change of
+//! leader.
 
 use std::time::{Duration, Instant};
 
@@ -22,8 +23,9 @@ pub(crate) enum Decided {
     Refused(Problem),
 }
 
-/// Proposes one command of a series under the idempotency key `key`, so that it takes effect at most
-/// once. An `Err` ends the series, whereas a refusal does not.
+/// Proposes one command of a multi-command request under the idempotency key `key`, so that it takes
+/// effect at most once. Returns `Decided::Refused` if only this command was rejected and the caller can
+/// go on with the next, and `Err` if the caller should stop.
 pub(crate) async fn decide(
     call: &Call,
     key: [u8; 32],

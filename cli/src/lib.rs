@@ -1,8 +1,9 @@
 //! The commands of `firstcome`.
 //!
 //! [`main`] parses the command line, runs one command, and maps its result to an [`Exit`] code. Each
-//! command is one file under `command/`: its arguments and one action. The CLI never enforces a rule
-//! that the API does not also enforce. `node/` is the process behind `serve`, with its two runtimes.
+//! command has one file under `command/`, with its arguments and the function that runs it. The CLI
+//! never enforces a rule that the API does not also enforce. `node/` is the server process that `serve`
+//! starts, which has one tokio runtime for Raft and one for the API.
 
 #![expect(
     clippy::format_push_string,

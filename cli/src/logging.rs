@@ -20,8 +20,9 @@ use tracing_subscriber::util::SubscriberInitExt as _;
 /// Installs the global logger, which writes to stderr as text or, with `json`, as JSON. `node` is
 /// this node's name. Fails if `level` is not a valid log level.
 pub(crate) fn start(node: &str, level: &str, json: bool) -> Result<(), ExitError> {
-    // openraft logs its whole state at every step, so it logs one level below ours. Its warnings
-    // repeat for each attempt to reach a member that is down, which we report ourselves.
+    // Make openraft less verbose than our own log level, because it logs its whole state at every step.
+    // It also warns on each attempt to reach a member that is down, and our code already reports such
+    // members.
     let below = match level {
         "trace" => "debug",
         "debug" => "info",

@@ -20,9 +20,9 @@ const BYTES_MAX: usize = 4096;
 /// An account's current password, as read from a file or a prompt.
 pub(crate) struct Current {
     password: Password,
-    /// The whole content of the password file without its last line end, if that differs from
-    /// `password`. Release 0.1.0 set passwords in this form, including any byte order mark or empty
-    /// line.
+    /// The password file's raw content, with only the final line end removed, if that differs from
+    /// `password`. Release 0.1.0 set passwords from this raw form, so an old password may include a byte
+    /// order mark or an empty line.
     verbatim: Option<Password>,
 }
 
@@ -56,8 +56,9 @@ pub(crate) fn read_secret(file: &Path) -> anyhow::Result<Password> {
 }
 
 impl Current {
-    /// Calls `send` with the password. If the login is refused and the password's file had a byte
-    /// order mark or extra line ends, tries once more with those included.
+    /// Calls `send` with the password. If the login is refused and the password was read from a file
+    /// with a byte order mark or extra line ends, retries once with those characters as part of the
+    /// password.
     pub(crate) async fn send(
         self,
         send: impl AsyncFn(Password) -> anyhow::Result<Response>,

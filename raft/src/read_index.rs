@@ -1,8 +1,9 @@
 //! Linearizable reads on any node.
 //!
-//! One request is in flight at a time; readers that arrive meanwhile share the next one, so a
-//! thousand readers cost one round of heartbeats. See section 6.4 of the Raft thesis
-//! (`ReadIndex`). Leases are never used, because a paused leader would serve stale rows.
+//! A node has at most one read index request to the leader in flight. Readers that arrive meanwhile
+//! share the next request, so a thousand readers cost one round of heartbeats. See section 6.4 of the
+//! Raft thesis (`ReadIndex`). Leader leases are never used, because a leader whose process was paused
+//! would serve stale data.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};

@@ -28,7 +28,8 @@ const FORMAT: u8 = 1;
 /// The decoding limit of 16 MiB: far above any row, yet harmless to allocate if a length is forged.
 pub const DECODE_BYTES_MAX: usize = 16 * 1024 * 1024;
 
-/// A first guess that spares most rows a second allocation: an order is about 300 bytes.
+/// The initial capacity of an encoding buffer. It is enough to encode most rows without reallocating: an
+/// order is about 300 bytes.
 const ENCODE_BYTES_GUESS: usize = 384;
 
 type Config = Configuration<LittleEndian, Varint, Limit<DECODE_BYTES_MAX>>;
@@ -67,8 +68,9 @@ pub fn encode<T: Serialize>(value: &T) -> Vec<u8> {
     bytes
 }
 
-/// Appends a value prefixed with its format byte. Writing to memory fails only for types that serde
-/// cannot measure, and no row, command or frame contains one.
+/// Appends a format byte and the encoded `value` to `bytes`. There is no error to return: encoding into
+/// memory fails only for types whose length serde cannot tell in advance, and no row, command or frame
+/// contains such a type.
 pub fn encode_into<T: Serialize>(value: &T, bytes: &mut Vec<u8>) {
     bytes.push(FORMAT);
     AppendEncoder(bytes).value(value);
@@ -154,7 +156,8 @@ pub fn encode_at_onto<T: Versioned>(value: &T, level: Level, bytes: &mut Vec<u8>
     value.encode(version, AppendEncoder(bytes));
 }
 
-/// Decodes what [`encode_at`] wrote, at whatever level that was; `what` is named in errors.
+/// Decodes a value that [`encode_at`] wrote at any feature level. `what` describes the value in error
+/// messages.
 pub fn decode_versioned<T: Versioned>(bytes: &[u8], what: &str) -> Result<T, DecodeError> {
     let (&version, body) = bytes.split_first().ok_or_else(|| malformed("no bytes at all"))?;
     match T::decode(version, ExactDecoder(body)) {
@@ -195,12 +198,13 @@ fn unknown_version(what: &str, version: u8) -> DecodeError {
 /// The size of an encoded command's header, which holds its tag and its version.
 const COMMAND_HEAD_BYTES: usize = 3;
 
-/// The bit of a command's version byte that says that `if_version` follows the envelope. Releases before
-/// 0.5.0 see an unknown version, and so know that a later release wrote the command.
+/// A flag in an encoded command's version byte. If it is set, `if_version` follows the `CommandEnvelope`
+/// fields. Releases before 0.5.0 read such a byte as an unknown version, and so know that a later
+/// release wrote the command.
 const HAS_IF_VERSION: u8 = 0x80;
 
-/// The fields that precede every encoded command's own: its actor, its idempotency key and its new
-/// customer, if any.
+/// The fields that all commands share, which are encoded before the command-specific ones: the actor,
+/// the idempotency key if any, and the new customer if any.
 type CommandEnvelope = (Actor, Option<ReceiptKey>, Option<Box<NewCustomer>>);
 
 /// Encodes a command in this order: its tag (`u16`, little endian), the version of its fields, `actor`,

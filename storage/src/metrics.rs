@@ -15,8 +15,8 @@ const BOUNDS_US: [u64; 15] = [
     1_000_000, 2_500_000, 5_000_000,
 ];
 
-/// A histogram of durations, in seconds. The one of `prometheus-client` takes a lock for each value,
-/// and all purchases would share it.
+/// A histogram of durations, in seconds. It replaces the histogram of `prometheus-client`, which takes a
+/// lock to record each value, so that all purchases would contend for that lock.
 #[derive(Clone, Default, Debug)]
 pub struct DurationHistogram(Arc<Counts>);
 

@@ -1,5 +1,5 @@
-//! The seeded bugs of this crate: wrong code that a fault build can run, and that the tests must
-//! catch.
+//! Deliberate bugs in this crate, which builds with fault injection can switch on to check that the
+//! tests catch them.
 
 use std::path::Path;
 
@@ -20,8 +20,8 @@ pub(crate) fn unless<E>(bug: Bug, step: impl FnOnce() -> Result<(), E>) -> Resul
     if armed(bug) { Ok(()) } else { step() }
 }
 
-/// Returns the receipts index if [`Bug::ReceiptNotInSnapshot`] is armed, so that it is left empty
-/// when a snapshot is installed. Otherwise returns `None`.
+/// Returns the id of the index of idempotency keys if [`Bug::ReceiptNotInSnapshot`] is switched on, and
+/// otherwise `None`. The caller leaves that index empty when it installs a snapshot.
 pub(crate) fn index_lost_with_snapshot() -> Option<TableId> {
     if !armed(Bug::ReceiptNotInSnapshot) {
         return None;

@@ -1,4 +1,5 @@
-//! Linearizable reads and writes. The requests of one page share a read index: see [`ReadScope`].
+//! Linearizable reads and writes. All API calls that render one web page share one Raft read index: see
+//! [`ReadScope`].
 
 use std::borrow::Borrow;
 use std::time::Duration;
@@ -9,7 +10,8 @@ use firstcome_raft::{Failure, Reply};
 
 use super::App;
 
-/// How long a page waits for this node to apply the page's own write before it asks the leader.
+/// How long a read waits for this node to apply a write that was made for the same web page. After that,
+/// it asks the leader for a new read index.
 const OWN_WRITE_WAIT: Duration = Duration::from_secs(1);
 
 impl App {

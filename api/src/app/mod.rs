@@ -1,4 +1,5 @@
-//! The state that all requests to one node share: the node, its keys, settings, counters and budgets.
+//! The state that all request handlers of a node share: the node, its keys, settings, counters and
+//! concurrency limits.
 
 mod consistency;
 mod key_locks;

@@ -62,14 +62,15 @@ pub struct ApiOptions {
     pub connections: Arc<Connections>,
     /// The load shedder, which under load refuses requests from visitors who are only browsing.
     pub shedder: Arc<LoadShedder>,
-    /// Extracts the session tokens from a browser's cookies. They decide the priority of a read and
-    /// grant no permission.
+    /// Extracts the session tokens from a browser's cookies. The tokens only set the load-shedding
+    /// priority of a read, and grant no permission.
     pub browser_tokens: fn(&HeaderMap) -> BrowserTokens,
     /// Publishes changes to watched sales. Its worker must be running.
     pub sale_feed: Arc<SaleFeed>,
     /// The pool that hashes passwords.
     pub passwords: Arc<PasswordPool>,
-    /// Maximum number of in-flight purchases; further ones wait up to 500 ms, then get 503.
+    /// Maximum number of in-flight purchases. Further ones wait for up to a minute (`PURCHASE_WAIT`),
+    /// then get 503.
     pub purchase_slots: usize,
     /// The node's TLS certificates. If there is one for the API, clients must use TLS.
     pub certificates: Arc<Certificates>,

@@ -13,13 +13,14 @@ use tokio::time::Instant;
 
 use super::App;
 
-/// How long a node may be unready before its streams end: longer than an election between distant hosts.
+/// How long a node may be unready before its event streams are ended. This is longer than a leader
+/// election between distant hosts takes.
 const GRACE: Duration = Duration::from_secs(5);
 /// How often readiness is checked while a stream is open.
 const PERIOD: Duration = Duration::from_millis(250);
 
-/// Ends all open event streams at once when its channel sender is dropped. Holds `None` while no stream
-/// is open.
+/// Holds the sender of a channel that all open event streams watch. Dropping the sender ends them all at
+/// once. Holds `None` while no stream is open.
 #[derive(Default)]
 pub(crate) struct StreamSwitch(Mutex<Option<watch::Sender<()>>>);
 

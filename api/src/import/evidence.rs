@@ -1,7 +1,8 @@
-//! Heuristics that decide which lines of a shipment import to skip.
+//! Heuristics that decide which lines of an imported shipment file to skip, such as those of voided
+//! shipping labels.
 //!
-//! They look only at the courier's own status and service columns. Item names, addresses and every
-//! column that this shop exported hold other people's text, in which any word may occur.
+//! They look only at the courier's own status and service columns. Item names, addresses and columns
+//! that this shop exported may hold other people's text, where a keyword could occur by chance.
 
 use firstcome_input::flag;
 
@@ -11,7 +12,7 @@ use crate::route::admin::order_columns;
 const NO_PARCEL: &str = "void voided canceled cancelled deleted refund refunded return returned failed storniert storno ungültig \
     retoure annulé retour anulado cancelado annullato geannuleerd 취소 접수취소 반품 반송 回収 取消";
 const NEGATIONS: [&str; 6] = ["not", "no", "nicht", "keine", "ohne", "non"];
-/// Words in the title of a column that says whether or when a label was voided.
+/// Keywords in the title of a column that says whether or when a shipping label was voided.
 const VOIDING: &str = "void cancel storn annul 취소 取消";
 /// Words in the title of a status column.
 const STATUS: &str =
@@ -22,7 +23,8 @@ const SERVICE: &str =
 /// Words in the name of a service that sends a parcel back to the shop.
 const RETURN: &str =
     "return returns retoure retouren retour rücksendung rückversand reso devolución 반품 회수 返品";
-/// Words in the title of a column about the goods, the buyer or their money, and not about the label.
+/// Keywords in a column's title which show that it is about the goods, the buyer or the payment, and not
+/// about the shipping label.
 const OTHER_SUBJECT: &str = "item product artikel produkt goods content address adresse recipient payment financial \
     상품 품목 주소 결제";
 
@@ -39,7 +41,8 @@ pub(super) fn is_our_export(table: &Table) -> bool {
     is_order_export(table) || (has("items") && has("recipient") && has("line1"))
 }
 
-/// Checks whether this shop wrote a column of the file itself. Staff may have added others to its export.
+/// Checks whether the column with this title comes from this shop's own export, as opposed to being
+/// added to the file later, for example by staff.
 pub(super) fn is_exported(table: &Table, title: &str) -> bool {
     is_our_export(table) && order_columns::is_title(title)
 }
@@ -89,7 +92,7 @@ impl StatusColumns {
         }
     }
 
-    /// Returns whether the label of this line was voided, or is for a return.
+    /// Returns whether the shipping label in this line of the file was voided, or is a return label.
     pub(super) fn say_no_parcel(&self, line: &Line) -> bool {
         self.worded.iter().filter_map(|it| line.at(*it)).any(says_no_parcel)
             || self.services.iter().filter_map(|it| line.at(*it)).any(is_return_service)

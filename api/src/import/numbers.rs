@@ -1,7 +1,8 @@
-//! Finds the orders that a cell of a file names.
+//! Finds the orders that a cell of an imported file refers to.
 //!
-//! An import acts on a number only if it is valid and a whole word, which a suffix such as `-1` may follow.
-//! Parts of words and near misses are only suggested.
+//! An import acts on an order number only if it is valid and stands as a whole word, optionally with a
+//! suffix such as `-1`. A number that is part of a longer word or is slightly mistyped is only offered
+//! as a suggestion.
 
 use std::collections::BTreeSet;
 
@@ -39,7 +40,8 @@ pub(super) fn named(rows: &dyn RowSource, text: &str) -> BTreeSet<OrderId> {
     orders
 }
 
-/// Returns the orders whose numbers are parts of the text's words, or one typing error away from a word.
+/// Returns the orders that the text may refer to: those whose number occurs inside a word, or differs
+/// from a word by one typing error.
 pub(super) fn suggested(rows: &dyn RowSource, text: &str) -> BTreeSet<OrderId> {
     let text = SearchText::new(text);
     let near =

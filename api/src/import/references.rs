@@ -44,8 +44,9 @@ impl<'r> References<'r> {
         if !named.is_empty() || cell.to_lowercase().starts_with("ord_") {
             return Reference::Ours(named);
         }
-        // Do not treat a sequential number as a typo. Other shops number their orders sequentially, and
-        // some of those numbers resemble ours by chance.
+        // Do not treat a reference that looks sequentially numbered as a typo of one of our order
+        // numbers. Other shops number their orders that way, and some of their numbers resemble ours by
+        // chance.
         let is_numbered = |shape: (String, usize)| {
             shape.0.is_empty() || self.series.get(&shape).is_some_and(|it| it.len() > 1)
         };

@@ -143,7 +143,7 @@ impl Report {
         self.notes.entry((note, Some(title))).or_default().insert(line);
     }
 
-    /// Adds the note that shows the values of a column that is not read.
+    /// Adds a note to the report that lists the values found in a column that the import ignores.
     pub(super) fn note_values(&mut self, column: Unread) {
         self.unread.push(column);
     }

@@ -1,4 +1,5 @@
-//! A courier's sheet: each line marks an order as shipped, or corrects its shipment.
+//! Imports a courier's spreadsheet of shipments. Each line marks an order as shipped, or corrects its
+//! tracking data.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -27,8 +28,8 @@ use crate::response::success::ApiResponse;
 use crate::route::admin::order_filter::today;
 use crate::series::key_of;
 
-/// The column with our order id or number, and its alternative titles. A courier has its own order
-/// numbers, so titles that can only mean ours come first.
+/// The column that holds this shop's order id or number, with its alternative titles. A courier has
+/// order numbers of its own, so the titles that can only refer to this shop's numbers come first.
 #[rustfmt::skip]
 const ORDER: Column = Column::new("order_id", &[
     "고객주문번호", "쇼핑몰주문번호", "customer order number", "주문 ID", "order number",
@@ -81,29 +82,32 @@ impl Step for Shipment {
     }
 }
 
-/// Imports an uploaded file of tracking numbers, which ships orders or corrects their shipments,
-/// and responds with a report. Skips voided and return labels, and other shops' parcels in a
-/// courier's file that also has ours. If any remaining line is invalid, refuses the whole file and
-/// changes nothing. A dry run only reports.
+/// Imports an uploaded file of tracking numbers, which marks orders as shipped or corrects their
+/// shipments, and responds with a report. Skips voided labels and return labels. Also skips other shops'
+/// parcels, if the file is a courier's and includes some of ours. If any remaining line is invalid,
+/// refuses the whole file and changes nothing. A dry run only reports.
 pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let (table, file, fields) = sheet::read(&call, LAYOUTS).await?;
     let is_dry_run = step::is_dry_run(&call)?;
     let today = today(&call)?;
     let checked = step::check(&call, move |rows| {
         let mut report = Report::new(file);
-        // Report the values of columns that the import ignores. Marking an order as shipped cannot be
-        // undone, so a real import reports them too, if they differ between lines.
+        // Report the values of columns that the import ignores. A dry run reports all of these columns.
+        // A real import still reports those whose values differ between lines, because marking an order
+        // as shipped cannot be undone.
         let unread = unread::columns(&table).filter(|it| !evidence::is_exported(&table, &it.title));
         unread.filter(|it| is_dry_run || it.values.len() > 1).for_each(|it| report.note_values(it));
         let references =
             References::new(rows, table.lines.iter().map(|line| line.cell("order_id")));
         let mut check = Check { rows, references, today, fields, report, seen: BTreeMap::new() };
-        // A courier's file may include other senders' parcels, which are skipped only if some line is
-        // ours. If none is, the wrong column may have been taken for the order number.
+        // A courier's file may include other senders' parcels. Skip them only if at least one line
+        // refers to an order of this shop. If no line does, the wrong column may have been taken for the
+        // order number.
         let is_mixed =
             !evidence::is_our_export(&table) && table.lines.iter().any(|it| !check.is_foreign(it));
         let status_columns = evidence::StatusColumns::of(&table);
-        // A courier's history may have one line for the creation of a label, and another for voiding it.
+        // A courier's file may have one line for the creation of a shipping label and another for
+        // voiding it, so collect the voided labels first.
         let voided = table.lines.iter().filter(|it| status_columns.say_no_parcel(it));
         let voided: BTreeSet<_> = voided.map(label_of).collect();
         let shipments = table.lines.iter().filter_map(|line| {
@@ -215,7 +219,8 @@ impl Check<'_> {
         matches!(self.references.read(line.cell("order_id")), Reference::Foreign)
     }
 
-    /// Returns the order that a cell names, or the code and the reason why there is none.
+    /// Returns the order that a cell refers to, or an error code and message if it does not identify
+    /// exactly one.
     fn order_named(&self, cell: &str) -> Result<Arc<Order>, (&'static str, String)> {
         let is_number = code::id(cell).parse::<OrderNumber>().is_ok();
         let (code, why) = if is_number {

@@ -33,7 +33,7 @@ pub(super) enum Effect {
     Refused(Code),
 }
 
-/// Steps that are taken one after the other, such as a product and its variants.
+/// Import steps that must run in order, such as creating a product and then its variants.
 pub(super) type Sequence<S> = Vec<S>;
 
 /// Waits until this node is up to date, then runs `check` on its state and returns the result. Uses
@@ -54,8 +54,8 @@ pub(super) fn is_dry_run(call: &Call) -> Result<bool, Problem> {
     Ok(call.query.word("dry_run", &[("true", true), ("false", false)])? == Some(true))
 }
 
-/// Executes an import's steps and responds with the report. Rounds run one after another, and the
-/// sequences within a round run concurrently. A dry run only reports the steps.
+/// Executes an import's steps and responds with the report. `rounds` run one after another. Each round
+/// holds sequences of steps, and those sequences run concurrently. A dry run only reports the steps.
 pub(super) async fn carry_out<S: Step>(
     call: &Call,
     rounds: &[Vec<Sequence<S>>],

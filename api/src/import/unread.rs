@@ -8,7 +8,8 @@ use std::collections::BTreeSet;
 use super::evidence;
 use crate::request::sheet::Table;
 
-/// A column with more distinct values is taken for free text, unless its title says that it is a status.
+/// The maximum number of distinct values that an ignored column may have to be shown in the report. A
+/// column with more is assumed to be free text, unless its title says that it is a status.
 const VALUES_MAX: usize = 6;
 /// The most characters of a value that the report shows.
 const VALUE_CHARS_MAX: usize = 40;
@@ -23,7 +24,8 @@ pub(super) struct Unread {
     pub(super) lines: Vec<usize>,
 }
 
-/// Returns the columns that are not read and are a status or have only a few distinct values, except empty ones.
+/// Returns the ignored columns whose values the report should show: status columns, and those with only
+/// a few distinct values. Leaves out columns that are entirely empty.
 pub(super) fn columns(table: &Table) -> impl Iterator<Item = Unread> {
     table.header.ignored().filter_map(|(place, title)| {
         let values_max = if evidence::is_status(title) { usize::MAX } else { VALUES_MAX };

@@ -1,6 +1,6 @@
-//! Concurrency budgets: how many requests of each kind may be in flight, and how long the next one
-//! waits before it gets 503. A flood of one kind does not slow down the others, and each budget is a
-//! fair [`Pool`], so a flood from one client does not use it up.
+//! Concurrency limits, called budgets: how many requests of each kind may be in flight, and how long a
+//! further one waits before it gets 503. A flood of one kind of request does not slow down the other
+//! kinds. Each budget is a [`Pool`] that caps every client's share, so one client cannot use it up.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -24,8 +24,9 @@ pub(crate) const SMALL_BODY_BYTES: usize = 16 * 1024;
 const KIB: usize = 1024;
 /// Maximum number of requests that wait for a payment provider. Each one holds a connection.
 const PROVIDER_WAITS_MAX: usize = 4096;
-/// The maximum number of picture chunks that a node proposes at once. They add up to about 500 KiB, the
-/// most that one node's uploads can queue ahead of a heartbeat or a purchase.
+/// The maximum number of chunks of uploaded pictures that a node proposes to Raft at once. They add up
+/// to about 500 KiB, which bounds how much of one node's uploads a heartbeat or a purchase can be queued
+/// behind.
 const CHUNKS_PROPOSED_MAX: usize = 8;
 /// How long a purchase waits for a concurrency slot. Refusing it sooner would only make the buyer retry,
 /// at the end of the queue.
@@ -33,8 +34,8 @@ pub(crate) const PURCHASE_WAIT: Duration = Duration::from_mins(1);
 /// The number of concurrently handled buy forms at which the node counts as overloaded. A node that
 /// keeps up stays below it.
 const MANY_BUY_FORMS: usize = 100;
-/// How long the next chunk of a download waits for memory. This equals the time that a client may go
-/// without reading.
+/// How long the next chunk of a download waits for memory. This equals the timeout for a client that has
+/// stopped reading.
 const DOWNLOAD_WAIT: Duration = Duration::from_secs(30);
 
 /// A body that counts against a memory budget until it is sent.
@@ -69,7 +70,8 @@ impl Slots {
 pub(crate) struct Holder {
     /// `None` for staff, and for clients that are exempt from limits.
     pub(crate) network: Option<Client>,
-    /// Requests without a token have separate pools, so that they cannot crowd out customers.
+    /// Whether the request has a token. Requests without one use separate pools, so that they cannot
+    /// crowd out signed-in customers.
     pub(crate) has_token: bool,
 }
 
@@ -121,8 +123,8 @@ impl Budgets {
             image: Slots::new(64),
             purchase: Slots::new(purchase_slots),
             buy_forms: Pool::new(purchase_slots),
-            // At most half of the payment slots may wait for a provider, so a slot is free to record a
-            // payment confirmation at once.
+            // At most half of the payment slots may be held by requests that wait for a payment
+            // provider. The rest stay available for recording payment confirmations without delay.
             payment: Slots::new(2 * PROVIDER_WAITS_MAX),
             provider_waits: Semaphore::new(PROVIDER_WAITS_MAX),
             callback: Slots::new(256),
@@ -142,9 +144,9 @@ impl Budgets {
         }
     }
 
-    /// Takes a slot for a request that waits for this node to reach a revision. Fails with
-    /// `revision_not_reached` if none is free. Holders with and without a token use separate pools.
-    /// In a busy pool, `holder` is limited to its network's share.
+    /// Takes a slot for a request that has to wait until this node has applied a given log index. Fails
+    /// with `revision_not_reached` if none is free. Requests with and without a token use separate pools
+    /// of slots. When a pool is busy, the client's network (in `holder`) may use only a share of it.
     pub(crate) fn wait(&self, holder: Holder) -> Result<Lease, Problem> {
         let places = if holder.has_token { &self.waits } else { &self.public_waits };
         places.try_take(holder.network, 1).ok_or_else(|| Problem::new(Code::RevisionNotReached))
@@ -156,10 +158,11 @@ impl Budgets {
         self.provider_waits.try_acquire().ok()
     }
 
-    /// Takes a concurrency slot in `budget`, waiting up to a time that depends on the budget.
-    /// Fails with `overloaded` if it gets none. Except in `Budget::Reserved`, a `holder` with a
-    /// network and no token is limited to that network's share of the pool, so it can be refused
-    /// while slots are free. For `Budget::Unbounded`, takes no slot and returns `None`.
+    /// Takes a concurrency slot for a request of the kind `budget`, waiting up to a time that depends on
+    /// that kind. Fails with `overloaded` if it gets none. Requests without a token may use only a share
+    /// of the slots per client network (in `holder`), so they can be refused while slots are free. That
+    /// cap does not apply to `Budget::Reserved`, or if `holder` has no network. For `Budget::Unbounded`,
+    /// takes no slot and returns `None`.
     pub(crate) async fn enter(&self, budget: Budget, holder: Holder) -> Result<Permit, Problem> {
         let ms = Duration::from_millis;
         let (slots, wait) = match budget {
@@ -179,10 +182,10 @@ impl Budgets {
             Budget::Import => (&self.import, ms(1000)),
             Budget::Reserved => (&self.reserved, ms(3000)),
         };
-        // Limit a network's share of the slots only for requests without a token: signed-in buyers may
-        // share an address, and their per-account rate limits keep each from filling a budget. The
-        // reserved budget is exempt too, because buyers who have won an order load their pictures
-        // without a token.
+        // Cap a client network's share of the slots only for requests without a token. Many signed-in
+        // buyers may share one address, and per-account rate limits already keep each of them from
+        // taking all slots. `Budget::Reserved` has no cap either, because buyers who have an order load
+        // their pictures through it without a token.
         let client =
             if !holder.has_token && budget != Budget::Reserved { holder.network } else { None };
         let place = slots.places.take(client, 1, wait).await;
@@ -192,8 +195,9 @@ impl Budgets {
         place.map(Some).ok_or_else(overloaded)
     }
 
-    /// Waits in order of arrival until a buy form may be handled. The form is not refused here: after
-    /// `PURCHASE_WAIT` it goes on without a permit. In a busy pool, `holder` is limited to its network's share.
+    /// Waits, in order of arrival, for a permit to handle a submitted buy form. Never refuses the form:
+    /// after `PURCHASE_WAIT`, returns `None`, and the form is handled without a permit. When permits are
+    /// scarce, the client's network (in `holder`) may use only a share of them.
     pub(crate) async fn queue_buy_form(&self, holder: Holder) -> Permit {
         self.buy_forms.take(holder.network, 1, PURCHASE_WAIT).await
     }
@@ -234,10 +238,10 @@ impl Budgets {
         registry.register("budget_refusals", help, refusals);
     }
 
-    /// Reserves memory for a request body of up to `bytes`, and fails with `overloaded` if none
-    /// becomes free within a second. Returns `None` at once for a small body, which needs no
-    /// reservation. Holders with and without a token use separate pools. In a busy pool, `holder`
-    /// is limited to its network's share.
+    /// Reserves memory for a request body of up to `bytes`, and fails with `overloaded` if none becomes
+    /// free within a second. Returns `None` at once for a small body, which needs no reservation.
+    /// Requests with and without a token use separate memory pools. When a pool is busy, the client's
+    /// network (in `holder`) may use only a share of it.
     pub(crate) async fn room(&self, bytes: usize, holder: Holder) -> Result<Permit, Problem> {
         if bytes <= SMALL_BODY_BYTES {
             return Ok(None);
@@ -247,11 +251,13 @@ impl Budgets {
         room.map(Some).ok_or_else(overloaded)
     }
 
-    /// Returns `body` with a memory reservation that lasts until it is sent. A client that does not
-    /// read holds that memory while it stays connected, so this may close a stalled connection when
-    /// memory is short, and fails with `overloaded` when none is left. A small body needs no
-    /// reservation. Holders with and without a token use separate pools. In a busy pool, `holder`
-    /// is limited to its network's share.
+    /// Returns a response `body` with a memory reservation that lasts until the body is sent. A small
+    /// body needs no reservation. A client that stops reading holds the memory while it stays connected,
+    /// so this may close a stalled connection when memory is short. Fails with `overloaded` when none is
+    /// left.
+    ///
+    /// Requests with and without a token use separate memory pools. When a pool is busy, the client's
+    /// network (in `holder`) may use only a share of it.
     pub(crate) fn unsent(&self, body: Bytes, holder: Holder) -> Result<Bytes, Problem> {
         if body.len() <= SMALL_BODY_BYTES {
             return Ok(body);
@@ -262,10 +268,10 @@ impl Budgets {
         Ok(Bytes::from_owner(BufferedBody { body, _room: room }))
     }
 
-    /// Reserves `bytes` of download memory, then calls `read` and returns its data, which holds the
-    /// reservation until it is sent. May close a stalled connection to free memory. Returns `None`
-    /// if the wait for memory times out, or if `read` returns `None`. In a busy pool, `holder` is
-    /// limited to its network's share.
+    /// Reserves `bytes` of memory for a chunk of a download, then calls `read` and returns its data. The
+    /// reservation lasts until the data is sent. May close a stalled connection to free memory. Returns
+    /// `None` if the wait for memory times out, or if `read` returns `None`. When download memory is in
+    /// heavy use, the client's network (in `holder`) may use only a share of it.
     pub(crate) async fn unsent_part(
         &self,
         bytes: usize,

@@ -1,8 +1,8 @@
 //! How many client connections this machine can hold.
 //!
-//! A node that reaches its limit on open files can neither accept a connection nor open the next
-//! segment of its log, so client connections stay below it. By default they also get at most half of
-//! the memory.
+//! A node that runs out of file descriptors can neither accept a connection nor open the next segment of
+//! its log, so the number of client connections is kept below the limit on open files. By default,
+//! connections may also use at most half of the memory.
 
 use std::fs::read_to_string;
 use std::path::Path;
@@ -15,12 +15,13 @@ const RESERVED: usize = 2048;
 /// The memory of one connection with TLS, HTTP/2 and an event stream, including its socket; see
 /// docs/operate/performance.md.
 const CONNECTION_BYTES: usize = 64 * 1024;
-/// The lowest default, used even if memory is scarce or its size is unknown.
+/// The lower bound for the default connection limit. It applies even if memory is scarce or its size is
+/// unknown.
 const DEFAULT_MIN: usize = 10_000;
 
-/// Raises the soft limit on open files to the hard one, and returns how many of `wanted` client
-/// connections fit; without `wanted`, as many as the machine allows. Shells and systemd start
-/// programs with a soft limit of 1024.
+/// Raises the soft limit on open files to the hard limit, because shells and systemd start programs with
+/// a soft limit of 1024. Returns how many of the `wanted` client connections fit or, if `wanted` is
+/// `None`, as many as the machine allows.
 pub fn connections_max(wanted: Option<usize>) -> usize {
     let hard = getrlimit(Resource::Nofile).maximum;
     if let Err(error) = setrlimit(Resource::Nofile, Rlimit { current: hard, maximum: hard }) {
@@ -37,9 +38,9 @@ pub fn connections_max(wanted: Option<usize>) -> usize {
     connections
 }
 
-/// Returns how many connections fit into half of the memory. That is the machine's memory, or the
-/// lowest limit of this process's control group and its ancestors. `root` contains `proc` and
-/// `sys`. The result is at least `DEFAULT_MIN`.
+/// Returns how many connections fit into half of the available memory, but at least `DEFAULT_MIN`. The
+/// available memory is the machine's, or the lowest limit of this process's control group and its
+/// ancestors. `root` is the directory that contains `proc` and `sys`.
 fn fitting_memory(root: &Path) -> usize {
     let read = |file: &Path| read_to_string(root.join(file)).unwrap_or_default();
     let machine = read(Path::new("proc/meminfo")).lines().find_map(|line| {

@@ -1,4 +1,5 @@
-//! Where a request comes from: this machine, an address, or somewhere behind a proxy.
+//! Determines the client IP address of a request, which may come from this machine, directly from a
+//! remote client, or through a proxy.
 
 use std::net::{IpAddr, SocketAddr};
 
@@ -13,8 +14,9 @@ use crate::limit::rate::RateLimits;
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ClientAddress {
     pub(crate) ip: IpAddr,
-    /// Whether this is the address of a local proxy that hides its clients' addresses, so that they all
-    /// share it. Rate limits on it must not throttle a sale.
+    /// Whether this is the address of a local proxy that hides its clients' addresses. All buyers then
+    /// appear to have this one address, so a per-address rate limit must not be allowed to throttle a
+    /// sale.
     pub(crate) is_shared: bool,
 }
 
@@ -31,8 +33,9 @@ impl RateLimits {
         let ip = peer.ip.to_canonical();
         let is_stranger = match peer.bare_proxy {
             BareProxy::Yes => true,
-            // The request may come from the shop's own server instead of a proxy, so treat it as remote
-            // only on routes for passwords, mail and metrics.
+            // The request may have come through a proxy that hides client addresses, or from the shop's
+            // own server on this machine. So treat it as remote only on routes for passwords, mail and
+            // metrics.
             BareProxy::Maybe => budget.is_auth() || budget == Budget::Unbounded,
             BareProxy::No => false,
         };

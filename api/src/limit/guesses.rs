@@ -1,8 +1,8 @@
-//! The rate limit on wrong access codes, by account and by address.
+//! The rate limits on wrong presale access codes, per account and per IP address.
 //!
-//! Over the limit, a correct code is refused too; otherwise the response would still reveal which
-//! codes are correct. There is one exception, because a stranger can use up the limit of a campus
-//! or a mobile network: an account without a recent wrong code gets one try from any address.
+//! Over the limit, a correct code is refused too; otherwise the response would still reveal which codes
+//! are correct. However, one stranger could use up the limit of an address that a whole campus or mobile
+//! network shares. So an account without a recent wrong code always gets one try, from any address.
 
 use std::net::IpAddr;
 

@@ -12,7 +12,8 @@ use std::time::Duration;
 
 use tokio::sync::Semaphore;
 
-/// How many handshakes begin in one round of the scheduler: about a millisecond of work.
+/// How many TLS handshakes may begin in one round of the async scheduler. Together they take about a
+/// millisecond of CPU time.
 const PER_ROUND: usize = 8;
 /// How long a client may take to begin its handshake, and how long to finish it.
 const STEP_TIME: Duration = Duration::from_secs(5);
@@ -20,8 +21,8 @@ const STEP_TIME: Duration = Duration::from_secs(5);
 /// queueing.
 const CROWDED_STEP_TIMES: usize = 12;
 
-/// Lets handshakes begin in order of arrival, a few in each round of the scheduler. A handshake that has
-/// begun holds nothing here, so a slow client delays nobody.
+/// Lets TLS handshakes begin in order of arrival, a few in each round of the async scheduler. A
+/// handshake holds no permit once it has begun, so a slow client delays nobody.
 #[derive(Debug)]
 pub(crate) struct Handshakes {
     turns: Arc<Semaphore>,

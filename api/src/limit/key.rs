@@ -52,8 +52,9 @@ impl Client {
         caller.key.map_or(Self::Account(caller.id), |key| Self::ApiKey(key.id))
     }
 
-    /// Returns the limit key of one kind of request about one e-mail address, from one IP address.
-    /// Known and unknown devices get different keys.
+    /// Returns the rate-limit key for a combination of request kind (`budget`), e-mail address and IP
+    /// address. A device that has signed in with that e-mail address before gets a different key from
+    /// one that has not.
     pub(super) fn repeat(
         budget: Budget,
         (email, device): (EmailIndex, Device),
@@ -69,7 +70,8 @@ impl Client {
         )
     }
 
-    /// Returns the limit key of an e-mail address. Known and unknown devices get different keys.
+    /// Returns the rate-limit key of an e-mail address. A device that has signed in with that address
+    /// before gets a different key from one that has not.
     pub(super) fn email(email: EmailIndex, device: Device) -> Self {
         Self::Email(email.head(), device == Device::Known)
     }

@@ -1,4 +1,5 @@
-//! The kinds of requests. Each kind has its own concurrency budget and its own rate limits.
+//! The kinds of requests. Each kind has its own concurrency limit, called its budget, and its own rate
+//! limits.
 
 /// Which budget a route draws from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -12,11 +13,13 @@ pub(crate) enum Budget {
     StateHash,
     /// Catalogue and stock.
     PublicRead,
-    /// Pictures. A page has many, and they must not use up the limits for reading a sale.
+    /// Requests for pictures. A page loads many, so they are counted separately and cannot use up the
+    /// limits for reading a sale.
     Image,
     /// Placing an order.
     Purchase,
-    /// Paying, which may wait for a provider: a slow one must not hold up purchases.
+    /// Payment requests, which may wait for a payment provider. They have their own slots, so that a
+    /// slow provider does not hold up purchases.
     Payment,
     /// Callbacks from payment providers.
     Callback,
@@ -24,7 +27,8 @@ pub(crate) enum Budget {
     Customer,
     /// Sign-up, login and the steps before them. Passwords are hashed in a separate pool.
     Auth,
-    /// Requests for a mailed code. They share the slots of `Auth`, but not its rate limits.
+    /// Requests to have a sign-in code sent by e-mail. They share the concurrency slots of `Auth`, but
+    /// have their own rate limits.
     SignIn,
     /// Requests that submit a mailed code. They are counted separately from requests for a code, so that
     /// typing errors do not use up the limit on mails.
@@ -36,8 +40,8 @@ pub(crate) enum Budget {
     Admin,
     /// Files that staff upload. Each is held in memory while it is processed.
     Import,
-    /// Slots reserved for the pages of staff and of buyers who have won an order, in place of the
-    /// budgets that a crowd can exhaust.
+    /// Concurrency slots reserved for page loads by staff and by buyers who have an order. These
+    /// requests use them instead of the regular slots, which a crowd can exhaust.
     Reserved,
 }
 

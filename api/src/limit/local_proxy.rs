@@ -51,8 +51,9 @@ pub struct LocalProxies {
     /// When a bare proxy (one that hides client addresses) last sent a request whose `Host` was not this
     /// machine.
     bare_named: [LastSeen; STYLES],
-    /// For each request [`style`], whether a proxy was detected that only the headers of browser
-    /// requests reveal. This never expires, because a whole night may pass without a browser request.
+    /// For each request [`style`] (HTTP version and `Connection` header), whether a proxy was seen that
+    /// adds no headers of its own. Only the headers that a browser sends through such a proxy reveal it.
+    /// The flag never expires, because a whole night may pass without a browser request.
     silent: [AtomicBool; STYLES],
     /// When a local proxy last sent a request with `X-Forwarded-For`.
     forwarding: LastSeen,
@@ -99,8 +100,8 @@ impl LocalProxies {
         let style = style(request);
         let now = self.born.elapsed().as_secs();
         if headers.contains_key(X_FORWARDED_FOR) {
-            // This header does not prove that the proxy reports client addresses: a bare proxy passes on
-            // any `X-Forwarded-For` that its client sent.
+            // `X-Forwarded-For` does not prove that the proxy reports client addresses. A proxy that
+            // never sets the header still passes on whatever its client sent in it.
             let is_known =
                 self.bare_local[style].is_recent(now) || self.silent[style].load(Ordering::Relaxed);
             if self.bare_named[style].is_recent(now)

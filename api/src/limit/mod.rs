@@ -1,7 +1,8 @@
-//! Limits on what clients can take: connections, request rates, requests in flight, and turns on the threads.
+//! Limits on the resources that clients can use: connections, request rates, requests in flight, and CPU
+//! time.
 //!
-//! One rule covers all of them: a single client never gets all of anything. [`pool`] applies it to
-//! request slots and memory, [`turns`] to CPU time, and [`connections`] to connections.
+//! The common principle is that a single client never gets all of a resource. [`pool`] enforces it for
+//! request slots and memory, [`turns`] for CPU time, and [`connections`] for connections.
 
 pub(crate) mod budget;
 pub(crate) mod capacity;

@@ -126,8 +126,8 @@ impl Pool {
         Some(Lease { _units: units, _share: share })
     }
 
-    /// Returns the client that uses the most of its share, if more than two thirds of the pool are
-    /// in use. Units leased while less than a quarter was in use count against no share.
+    /// Returns the client that has leased the most of this pool, if more than two thirds of the pool are
+    /// in use. Leases taken while less than a quarter was in use are not attributed to any client.
     pub(super) fn largest_holder_if_short(&self) -> Option<Client> {
         if 3 * self.used() <= 2 * self.size {
             return None;

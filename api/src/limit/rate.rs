@@ -1,8 +1,8 @@
-//! Rate limits: how many requests a client may send per period, by address and by account.
+//! Rate limits: how many requests a client may send per period, by IP address and by account.
 //!
-//! Each limit is the generic cell rate algorithm of the `governor` crate over a bounded map, on
-//! this node alone. When the map is full it evicts an old client, which refills that client's
-//! bucket; clients that sent more than others stay longer. The header fields are those of
+//! Each limit uses the generic cell rate algorithm of the `governor` crate, and keeps its state in a
+//! bounded map on this node alone. When the map is full, an old client is evicted, which resets that
+//! client's limit. Clients that have sent more than others are kept longer. The response headers follow
 //! draft-ietf-httpapi-ratelimit-headers.
 
 use std::collections::{HashMap, VecDeque};
@@ -35,21 +35,22 @@ const RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy"
 /// Clients that one limit remembers: about 10 MB.
 const CLIENTS_MAX: usize = 100_000;
 
-/// The limits on pictures and callbacks, as a multiple of the limit on public reads: a page has
-/// many pictures, and Stripe calls three times for each of its 25 payments a second.
+/// The rate limits on pictures and on payment providers' callbacks, as a multiple of the limit on public
+/// reads. A page has many pictures, and Stripe sends three callbacks per payment, at up to 25 payments a
+/// second.
 const PER_READ: u32 = 4;
 
-/// The rate limit of an IPv6 /48, as a multiple of that of each /64 in it. A single customer of an
-/// internet provider may control all 65 536 of those /64 networks, but they may also belong to a mobile
-/// carrier's phones.
+/// The rate limit of an IPv6 /48, as a multiple of that of each /64 in it. It is a compromise: all 65
+/// 536 of those /64 networks may belong to one customer of an internet provider, or to as many phones at
+/// a mobile carrier.
 const PER_NETWORK: u32 = 16;
 
 /// The limit on renewing one session, as a multiple of the limit on logins. Each open tab may renew it.
 const PER_LOGIN: u32 = 6;
 
-/// How often one IP address may request a mailed code for one e-mail address, and how often it may
-/// submit one. That is more than the domain rules allow per mailbox, and a tenth of the IP address's
-/// default limit.
+/// How often one IP address may request a mailed code for one e-mail address and, separately, how often
+/// it may submit one. This is higher than the domain crate's limit per e-mail address, and a tenth of
+/// the default overall limit per IP address.
 const REPEATS: Rate = Rate::new(60, Duration::from_hours(1));
 
 const TEN_SECONDS: Duration = Duration::from_secs(10);
@@ -86,8 +87,8 @@ impl Rate {
 /// The limits of a node. `None`: no limit.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RateLimits {
-    /// Catalogue and stock, per address. Pictures and the callbacks of payment providers each have a
-    /// limit of their own, four times as high.
+    /// The rate limit per IP address on reading the catalogue and stock. Pictures and the callbacks of
+    /// payment providers each have a limit of their own, four times as high.
     pub public_read_ip: Option<Rate>,
     /// Orders, per address.
     pub purchase_ip: Option<Rate>,
@@ -101,13 +102,15 @@ pub struct RateLimits {
     pub customer_account: Option<Rate>,
     /// Requests of staff, per account.
     pub admin_account: Option<Rate>,
-    /// Sign-up, login and the steps before them, per address. A session may be renewed six times as often.
+    /// The rate limit per IP address on sign-up, login and the steps before them. The limit on renewing
+    /// one session is six times as high.
     pub auth_ip: Option<Rate>,
     /// Sign-up, login and the steps before them, per e-mail address.
     pub auth_account: Option<Rate>,
     /// Mails with a code or a link, per address.
     pub verification_ip: Option<Rate>,
-    /// Requests for sign-in codes, per address. Wrong codes have a separate limit of the same size.
+    /// The rate limit per IP address on requests for sign-in codes. Submitting wrong codes has a
+    /// separate limit of the same size.
     pub sign_in_ip: Option<Rate>,
     /// Wrong access codes, per address.
     pub access_code_ip: Option<Rate>,
@@ -183,11 +186,12 @@ impl RateLimits {
     }
 }
 
-/// Checks whether a request that failed with `code` should not count against its rate limits. That
-/// holds for `auth_busy`, and for authentication requests that met an overloaded or unavailable
-/// node. The login limits are so tight that a few retries would use them up. It also holds for a request
-/// about a code whose fields are invalid, or that comes too soon or too often, because that neither sends
-/// a mail nor guesses a code.
+/// Checks whether a request that failed with the error `code` should not count against its rate limits.
+/// This is true for `auth_busy`, and for authentication requests that met an overloaded or unavailable
+/// node, because a few retries would use up the tight login limits.
+///
+/// It is also true if a request to send or submit a mailed code has invalid fields, or comes too soon or
+/// too often. Such a request neither sends a mail nor makes a guess.
 pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
     let is_unavailable = matches!(code, Code::Overloaded | Code::NoQuorum | Code::NotReady);
     let is_about_code = matches!(budget, Budget::SignIn | Budget::CodeUse);
@@ -197,7 +201,8 @@ pub(crate) fn is_refunded(budget: Budget, code: Code) -> bool {
         || (is_about_code && (is_invalid || is_repeated_code(code)))
 }
 
-/// Checks whether a request for a code was refused because of earlier requests for the same mailbox.
+/// Checks whether the error `code` means that a request for a mailed code was refused because of earlier
+/// requests for the same e-mail address.
 pub(crate) const fn is_repeated_code(code: Code) -> bool {
     matches!(code, Code::EmailCodeTooSoon | Code::EmailCodeTooMany)
 }
@@ -218,9 +223,10 @@ struct BucketMap {
 }
 
 impl BucketMap {
-    /// Removes one client's rate-limit bucket to make room, normally the oldest. Up to `SPARED_MAX`
-    /// buckets that refill later than a new client's (`full_at`) are moved to the back of the queue
-    /// instead. Otherwise a flood of addresses would reset a heavy client's limit.
+    /// Evicts one client's rate-limit bucket from the full map, normally the oldest. Eviction resets the
+    /// client's limit, so a flood of new addresses could otherwise reset that of a heavy client. To
+    /// prevent this, first moves up to `SPARED_MAX` heavily used buckets to the back of the queue: those
+    /// that will be full again later than `full_at`, the time for a new client's bucket.
     fn forget_one(&mut self, full_at: Nanos) {
         for _ in 0..SPARED_MAX {
             let oldest = self.order.front().and_then(|oldest| self.full_at.get(oldest));
@@ -405,7 +411,8 @@ pub(crate) struct Limits {
 impl Limits {
     pub(crate) fn new(limits: &RateLimits) -> Self {
         let limit = |name, rate: Option<Rate>| Limit::new(name, rate?, CLIENTS_MAX);
-        // Only anonymous routes are also limited per IPv6 /48. Signed-in buyers have their own limits.
+        // Only routes for anonymous callers get an additional limit per IPv6 /48. Signed-in buyers are
+        // limited per account instead.
         let anonymous = |name, rate: Option<Rate>| Limit::by_address(name, rate?, PER_NETWORK);
         let wider = |rate: Rate| rate.times(PER_READ);
         Self {
@@ -468,10 +475,10 @@ impl Limits {
         Some(self.invalid_token_ip.as_ref()?.check_address(address))
     }
 
-    /// Counts a request for, or with, a mailed code against the limit for this pair of IP address and
-    /// e-mail address. If that is exceeded, undoes the count against the IP address's general limit, so
-    /// that one broken script does not use up the allowance of others there. Returns `None` if the limit
-    /// is disabled.
+    /// Counts a request to send or submit a mailed code against the rate limit for this pair of IP
+    /// address and e-mail address. If that limit is exceeded, takes the request back out of the IP
+    /// address's overall count, so that one broken script does not lock out others at the same IP
+    /// address. Returns `None` if the limit is disabled.
     pub(crate) fn check_repeat(
         &self,
         budget: Budget,
@@ -569,9 +576,9 @@ impl Limits {
         }
     }
 
-    /// Counts an anonymous request against the limit of the e-mail address that it names. Known
-    /// devices have a separate bucket, so strangers cannot use up the owner's limit. Returns `None`
-    /// if the limit is disabled.
+    /// Counts an anonymous request against the rate limit of the e-mail address in it. Devices that have
+    /// signed in with that address before have a separate bucket, so strangers cannot use up the owner's
+    /// limit. Returns `None` if the limit is disabled.
     pub(crate) fn check_email(&self, email: EmailIndex, device: Device) -> Option<Checked<'_>> {
         Some(self.auth_account.as_ref()?.check(Client::email(email, device)))
     }

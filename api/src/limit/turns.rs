@@ -1,8 +1,9 @@
-//! Fair queueing of CPU time: a client that sends more than its share takes turns with everybody else.
+//! Fair sharing of CPU time: a client that sends more than its share of requests takes turns with
+//! everybody else.
 //!
-//! Everything that is ready to run waits in one queue, so a thousand requests of one client would stand
-//! in front of the next buyer. Beyond its share, a client may start only a few requests in each round of
-//! the scheduler. Nothing is refused, and on an otherwise idle node the rounds are quick.
+//! The async scheduler keeps all runnable tasks in one queue, so a thousand requests from one client
+//! would delay the next buyer. A client over its share may therefore start only a few requests in each
+//! round of the scheduler. Nothing is refused, and on an otherwise idle node the rounds are quick.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -18,8 +19,8 @@ use crate::limit::rate::{Limit, Rate};
 const SHARE: Rate = Rate::new(100, Duration::from_secs(1));
 /// The request rate that an IPv6 /48 may have without queueing, as a multiple of that of a /64.
 const NETWORK_FACTOR: u32 = 4;
-/// The maximum rate at which one client's requests count towards load shedding. It is too low to look
-/// like a crowd, so no single client can get other visitors refused.
+/// The maximum rate at which one client's requests count towards the load that triggers load shedding.
+/// The rate is too low for a single client to trigger shedding and get other visitors refused.
 const AS_LOAD: Rate = Rate::new(4, Duration::from_millis(40));
 /// How many requests a client over its share may start in one scheduler round.
 const PER_ROUND: usize = 4;
@@ -60,16 +61,16 @@ impl Turns {
         self.share.as_ref().is_some_and(|it| it.check(Client::Account(user)).is_over())
     }
 
-    /// Counts a request against the client's allowance, and returns whether it is within that
-    /// allowance. Only such requests count as load, so that one client's flood does not trigger
-    /// load shedding for everyone.
+    /// Counts a request against the client's `AS_LOAD` rate, and returns whether it is within that rate.
+    /// Only such requests count as load, so that one client's flood does not trigger load shedding for
+    /// everyone.
     pub(crate) fn is_load(&self, client: Client) -> bool {
         self.as_load.as_ref().is_none_or(|it| !it.check(client).is_over())
     }
 
-    /// Throttles an address that is over its share: waits for one of its few permits, then yields
-    /// to other tasks. An IPv6 client queues in its /64 before its /48, so that it cannot starve
-    /// its neighbours.
+    /// Throttles an IP address that exceeds its share of CPU time: waits for one of the address's few
+    /// permits, then yields to other tasks. An IPv6 client needs a permit of its /64 before it queues
+    /// for one of its /48, so that it cannot starve other clients in that /48.
     pub(crate) async fn wait_at(&self, address: IpAddr) {
         let _own = self.lanes.take(Client::at(address), 1).await;
         let _network = match Client::network_of(address) {
@@ -80,8 +81,8 @@ impl Turns {
         tokio::task::yield_now().await;
     }
 
-    /// Throttles an account that is over its share: waits for one of its few permits, then yields
-    /// to other tasks.
+    /// Throttles an account that exceeds its share of CPU time: waits for one of the account's few
+    /// permits, then yields to other tasks.
     pub(crate) async fn wait_as(&self, user: UserId) {
         let _own = self.lanes.take(Client::Account(user), 1).await;
         tokio::task::yield_now().await;

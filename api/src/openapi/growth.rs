@@ -18,9 +18,9 @@ pub(super) fn or_other(known: Value) -> Vec<Value> {
     ]
 }
 
-/// Lets every named enum that these response schemas refer to, directly or indirectly, also have
-/// other values. The enums themselves keep their names and values, so that generated clients still
-/// have constants for them.
+/// Makes the given response schemas accept unknown values wherever they refer to a named enum, directly
+/// or indirectly. The enum schemas themselves keep their names and values, so that generated clients
+/// still have constants for them.
 pub(super) fn open_enums(schemas: &mut Map<String, Value>, mut responses: Vec<String>) {
     let enums: BTreeSet<_> = schemas
         .iter()
@@ -37,7 +37,8 @@ pub(super) fn open_enums(schemas: &mut Map<String, Value>, mut responses: Vec<St
     }
 }
 
-/// Lets each enum that one schema refers to accept any string, and adds its other references to `found`.
+/// Changes each reference to an enum within `schema` so that it also accepts any other string. Adds the
+/// names of the other referenced schemas to `found`.
 fn open(schema: &mut Value, enums: &BTreeSet<String>, found: &mut Vec<String>) {
     let is_nullable = schema["oneOf"][1]["type"] == "null";
     let inner = if is_nullable { &schema["oneOf"][0] } else { &*schema };

@@ -1,5 +1,5 @@
-//! The OpenAPI 3.1 document, built from the specs that serve the routes: no route can be served
-//! without being described.
+//! The OpenAPI 3.1 document. It is built from the same route specs that the server uses to serve the
+//! routes, so every route is described.
 
 mod growth;
 mod headers;
@@ -180,8 +180,8 @@ fn responses(spec: &Spec, schemas: &Schemas) -> Value {
         Success::List(of) => ("A page of the list.", Some(json_content(&list_name(of), schemas))),
     };
     let mut success = json!({ "description": text, "headers": headers::of_success(spec) });
-    // Do not add the event stream as a second media type: every generated client would treat the list as
-    // a union of both.
+    // Some list routes can also respond with an event stream. Do not declare it as a second media type,
+    // because generated clients would then type the response as a union of the list and the stream.
     if let (Success::List(_), Some(message)) = (spec.operation.success, streams::message_of(spec)) {
         success["description"] =
             json!(format!("{text} With `Accept: {}`, a stream of `{message}`.", stream::MEDIA));

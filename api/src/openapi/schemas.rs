@@ -1,5 +1,6 @@
-//! The schemas of the document. `utoipa` derives them from the types of bodies and responses; this adds
-//! what the conventions of the API say about every field: patterns of ids, times, and an example.
+//! The schemas of the OpenAPI document. `utoipa` derives them from the request and response types. This
+//! module adds what the API's conventions imply for each field: id patterns, time formats and an
+//! example.
 
 use std::collections::BTreeMap;
 
@@ -195,8 +196,8 @@ impl Schemas {
         }
     }
 
-    /// Returns all schemas by name, together with `more`, which have no Rust type. A schema in
-    /// `more` replaces one of the same name.
+    /// Returns all schemas by name, after adding those in `more`, which are not derived from a Rust
+    /// type. A schema in `more` replaces one of the same name.
     pub(super) fn with<'n>(
         mut self,
         more: impl IntoIterator<Item = (&'n str, Value)>,
@@ -322,7 +323,8 @@ pub(super) fn describe(name: &str, schema: &mut Value) {
     }
 }
 
-/// Returns the pattern and an example for the kind of id that `word` names.
+/// Returns the regex pattern and an example for one kind of id. `word` selects the kind, and is looked
+/// up in `IDS`.
 pub(super) fn id_of(word: &str) -> Option<(String, String)> {
     let (prefix, _) = IDS.iter().find(|(_, words)| words.contains(&word))?;
     let one = prefix.trim_start_matches('(').get(..3)?;

@@ -1,4 +1,4 @@
-//! Route specs: what serves a route also documents it.
+//! Route specs: one definition per route, used both to serve it and to document it.
 //!
 //! No route exists without its [`Spec`], so each has a permission and appears in the OpenAPI document.
 
@@ -18,7 +18,8 @@ pub(crate) const JSON_BYTES_MAX: usize = 64 * 1024;
 /// What a route does with an `Idempotency-Key`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum KeyRule {
-    /// Ignored, because the route only reads, or is a sign-in with its own retry rules.
+    /// The idempotency key is ignored, because the route only reads, or is a sign-in that handles
+    /// retries in its own way.
     Unused,
     /// Optional. A retry with the same key gets the same response.
     Accepted,
@@ -27,8 +28,9 @@ pub(crate) enum KeyRule {
     /// The key is optional, and a retry with the same key gets the same response. A malformed key is not
     /// refused, because releases before 0.5.0 ignored the header on these routes.
     Lenient,
-    /// The key is optional and never refused as malformed, and the whole response is stored for retries
-    /// once the request has succeeded. For routes whose response is not the outcome of one command.
+    /// The idempotency key is optional, and a malformed one is not refused. Once the request has
+    /// succeeded, its whole response is stored for retries. Used for routes whose response cannot be
+    /// rebuilt from the result of a single command.
     Stored,
 }
 
@@ -144,7 +146,8 @@ pub(crate) struct Spec {
     /// Whether an empty body counts as `{}`.
     pub(crate) body_optional: bool,
     pub(crate) status: u16,
-    /// Error codes of the route, in addition to those that the other fields imply.
+    /// The error codes that the route can return, in addition to those implied by the other fields of
+    /// this spec.
     pub(crate) codes: &'static [Code],
     /// Whether any cache may keep the response briefly, as for the public catalogue.
     pub(crate) is_cacheable: bool,
@@ -203,9 +206,9 @@ impl Spec {
         }
     }
 
-    /// Returns whether the route's connections are exempt from eviction when they stall. Idle ones
-    /// can still be evicted. That covers purchases, payments, provider callbacks, and reading a
-    /// draw in order to verify it.
+    /// Returns whether a connection that uses this route is protected from eviction while it is stalled.
+    /// This is true for purchases, payments, payment provider callbacks, and reading a sale's random
+    /// draw in order to verify it. Such a connection can still be evicted once it is idle.
     pub(crate) fn is_protected(&self) -> bool {
         matches!(self.budget, Budget::Purchase | Budget::Payment | Budget::Callback)
             || self.operation.name == op::get_draw::OPERATION.name

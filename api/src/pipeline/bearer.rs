@@ -1,4 +1,5 @@
-//! Bearer tokens: read from a request, and verified as ours or as a configured issuer's.
+//! Reads the bearer token from a request, and verifies that this cluster or a configured external issuer
+//! issued it.
 
 use firstcome_secrets::keys::Keys;
 use firstcome_secrets::token::access::{Bearer, TokenError, now, verify_at};

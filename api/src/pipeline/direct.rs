@@ -1,8 +1,8 @@
-//! The hot routes, which are matched without the router.
+//! The busiest routes, which are matched directly instead of through Axum's router.
 //!
-//! Axum's router clones and boxes services and fills extensions for each request. These routes pass
-//! through the same [`serve`] with the same [`Spec`], and the router has them too, for any other
-//! spelling of their paths.
+//! The router clones and boxes services and fills extensions for each request, which this avoids. These
+//! routes still go through the same [`serve`] with the same [`Spec`] as all others. They are also
+//! registered in the router, which handles any other spelling of their paths.
 
 use std::sync::Arc;
 

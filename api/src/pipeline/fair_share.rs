@@ -1,5 +1,6 @@
-//! Counts every external request against its client's fair share before it is routed. So throttling also
-//! covers pages, static files, unknown paths and routes that are added later.
+//! Counts every external request against its client's fair share of CPU time. This happens before
+//! routing, so that throttling also covers pages, static files, unknown paths and routes that are added
+//! later.
 
 use axum::body::Body;
 use axum::response::Response;
@@ -12,10 +13,11 @@ use crate::limit::key::Client;
 use crate::limit::kind::Budget;
 use crate::server::startup_gate;
 
-/// Serves an external request, first throttling its client if that exceeds its fair share. Once an
-/// address is over its share, its signed-in users are judged by their own accounts. Probes, and
-/// addresses that are exempt or known to be shared, are never throttled. Throttling only delays a
-/// request, and never refuses it. Also decides whether the request counts towards load shedding.
+/// Serves an external request, first delaying it if its client exceeds its fair share of CPU time.
+/// Requests are never refused here. If an IP address is over its share, signed-in users at that address
+/// are throttled per account instead. Health probes are never throttled, and neither are addresses that
+/// are exempt or known to be shared by many clients. Also decides whether the request counts towards
+/// load shedding.
 pub(crate) async fn respond(endpoints: &Endpoints, request: Request<Body>) -> Response {
     let counted = endpoints.app.as_deref().and_then(|app| {
         let peer = *request.extensions().get::<PeerAddress>()?;

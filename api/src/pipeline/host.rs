@@ -44,7 +44,8 @@ const METRICS_BYTES_MAX: usize = 4 << 20;
 
 /// A node that has heard from its leader within this time is about as current as the leader.
 const IN_TOUCH: Duration = Duration::from_secs(2);
-/// How long a page waits for this node to catch up, before it asks the leader.
+/// How long a web page waits for this node to apply a given log entry, before it falls back to asking
+/// the leader.
 const CATCH_UP_WAIT: Duration = Duration::from_secs(1);
 /// The lifetime of a token that a page uses on a buyer's behalf. It is longer than any page waits
 /// for the API.
@@ -202,8 +203,8 @@ impl Host for NodeHost {
     fn defaults(&self) -> ShopDefaults {
         let options = &self.app.options;
         let PaymentOptions { toss, stripe, external, .. } = options.payments.options();
-        // The last number in each row is how many requests one payment counts against that rate limit:
-        // one at Toss, one per endpoint at Stripe, and two at an external shop.
+        // The last number in each row is how many of one payment's requests count against that rate
+        // limit: one at Toss, one per endpoint and two in total at Stripe, and two at an external shop.
         let rates = [
             (Provider::Toss, "Toss Payments", "payments.toss.rate", toss.limits.rate, 1),
             (Provider::Stripe, "Stripe", "payments.stripe.rate", stripe.limits.rate, 1),
@@ -235,8 +236,8 @@ impl Host for NodeHost {
         Box::pin(async move {
             let url = &WebUrl::parse(url)?;
             let tls = if url.is_encrypted { TLS.as_ref() } else { None };
-            // Verify the TLS certificate against the shop's DNS name: one from ACME does not include the
-            // member's own name.
+            // Verify the other node's TLS certificate against the shop's DNS name, because a certificate
+            // from ACME does not include that node's own host name.
             let name = self.app.options.site.address();
             let mut connection = Connection::open_as(url, name.as_deref(), tls).await.ok()?;
             let response = connection.send(url, Request::default()).await.ok();

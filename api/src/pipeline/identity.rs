@@ -1,7 +1,8 @@
-//! The caller: a verified token, checked against the session and user rows of this node.
+//! Identifies the caller of a request, by checking a verified token against the sessions and users
+//! stored on this node.
 //!
-//! Closed sessions, blocked users and changed roles take effect as soon as this node has applied
-//! them. `decide` checks the same rows again for every change of state.
+//! Closed sessions, blocked users and changed roles take effect as soon as this node has applied them.
+//! The domain crate's `decide` repeats these checks for every change of state.
 
 use std::net::IpAddr;
 use std::time::Duration;
@@ -25,7 +26,8 @@ use crate::problem::{Code, Problem};
 
 /// How long a request waits for this node to apply the log entry that opened its session.
 const OPENED_WAIT: Duration = Duration::from_millis(500);
-/// After this long without a leader, a node no longer knows which sessions are open.
+/// How long a node may be without a leader before it no longer trusts its own record of which sessions
+/// are open.
 const SILENCE_MAX: Duration = Duration::from_secs(10);
 
 /// Returns `caller` if they have the route's permission. Otherwise fails with
@@ -86,8 +88,9 @@ fn of_issuer(app: &App, External { id, issued_at, claim }: External) -> Result<C
     Ok(Caller { claim, is_new, ..Caller::new(id, Role::Customer) })
 }
 
-/// Fails with `stale_node` if this node has had no contact with a quorum for [`SILENCE_MAX`], because its rows
-/// could then show a closed session or a revoked key as valid. A shorter gap, such as an election, is allowed.
+/// Fails with `stale_node` if this node has had no contact with a quorum for [`SILENCE_MAX`], because
+/// its local state could then show a closed session or a revoked API key as valid. A shorter gap, such
+/// as an election, is allowed.
 fn require_fresh(app: &App) -> Result<(), Problem> {
     let is_fresh = app.node.had_quorum_within(SILENCE_MAX);
     if is_fresh { Ok(()) } else { Err(Problem::new(Code::StaleNode)) }
@@ -103,9 +106,9 @@ async fn of_session(app: &App, claim: SessionClaim) -> Result<Caller, Problem> {
     if epoch == claim.epoch { Ok(caller) } else { Err(Problem::new(Code::TokenRevoked)) }
 }
 
-/// Returns the session's user as a caller with their current role, and the session's revocation
-/// epoch. Staff who must still set up a second factor get the customer role. Fails if the session
-/// is no longer valid.
+/// Returns the session's user as a caller with their current role, and the user's `token_epoch` from
+/// when the session was opened. Staff who must still set up a second factor get the customer role. Fails
+/// if the session is no longer valid.
 pub(super) fn in_session(
     app: &App,
     id: UserId,
@@ -181,8 +184,8 @@ fn refused(refusal: &Refusal) -> Problem {
     Problem::new(if is_blocked { Code::UserBlocked } else { Code::TokenRevoked })
 }
 
-/// Revalidates a caller's API key, session or user against the current rows, and returns the
-/// updated caller.
+/// Checks again that a caller's API key, session or user is valid in this node's current state, and
+/// returns the updated caller.
 pub(crate) fn again(app: &App, caller: Caller) -> Result<Caller, Problem> {
     match (caller.key, caller.session) {
         (Some(key), _) => with_key(app, key.id),

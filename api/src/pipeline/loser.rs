@@ -1,9 +1,9 @@
-//! Refuses a click on Buy for a sold-out item without calling the API. In a rush, most clicks are for
-//! sold-out items.
+//! A fast path that refuses a click on Buy for a sold-out item without calling the API. In a rush, most
+//! clicks are for sold-out items.
 //!
-//! The domain rules evaluate the click as if it were an order. A retry of a successful click, a buyer at
-//! their purchase limit and a closed session are all left to the API. The click is rate-limited and
-//! counted like an order.
+//! The click is evaluated with the same business logic as a real order, and is rate-limited and counted
+//! like one. Other cases are left to the API, including a retry of a successful click, a buyer at their
+//! purchase limit and a closed session.
 
 use std::time::Instant;
 
@@ -26,15 +26,15 @@ pub(super) async fn refuse(orders: &DirectRoute, click: Click<'_>) -> Option<()>
     let DirectRoute { app, spec, slot, .. } = orders;
     let since = Instant::now();
     let bearer = bearer::verify(&app.keys, &app.options.issuers, click.token).ok();
-    // Leave external issuers' tokens to the API: they may carry an identity claim, which has its own
-    // purchase limit.
+    // Leave tokens from external issuers to the API. They may identify the person across accounts, and a
+    // separate purchase limit applies to that identity.
     let bearer = bearer.filter(|it| matches!(it, Bearer::Session(_)))?;
     let caller = identity::caller(app, bearer, || None).await.ok()?;
     let scope = idempotency::scope(caller.id.to_string().as_bytes(), spec, click.key.as_bytes());
     let command = Command {
         actor: caller.actor(Role::Customer),
-        // The fingerprint is a dummy. If this idempotency key has any stored outcome, the API handles
-        // the click, whatever the original request was.
+        // The request fingerprint is a dummy, because it does not matter here: if any result is stored
+        // under this idempotency key, the click is left to the API.
         receipt: Some(ReceiptKey { scope, fingerprint: [0; 32] }),
         newcomer: None,
         if_version: None,

@@ -12,8 +12,8 @@ use crate::app::App;
 use crate::openapi::spec::{MasterKey, Spec};
 use crate::problem::{Code, Problem};
 
-/// How long to wait for a leader before assuming an outage. A shorter gap is an election or this node's
-/// startup.
+/// How long to wait for a leader before assuming an outage. A shorter time without a leader is probably
+/// just an election or this node's startup.
 const ELECTION_MAX: Duration = Duration::from_secs(2);
 
 /// Checks that a production node may accept a master key token for this route: either the route

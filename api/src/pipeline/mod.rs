@@ -118,8 +118,8 @@ pub(crate) async fn serve(
         call.require_features().await?;
         if matches!(route.key, KeyRule::Lenient | KeyRule::Stored) && call.has_malformed_if_match()
         {
-            // A request with a malformed `If-Match` cannot be a retry of a
-            // successful one, so ignore its key.
+            // A request with a malformed `If-Match` cannot be a retry of a successful one, so ignore its
+            // idempotency key.
             call.key = None;
         }
         if let Some(key) = call.key.take_if(|_| route.key == KeyRule::Stored) {
@@ -157,8 +157,8 @@ pub(crate) async fn serve(
 struct ResponseContext<'a> {
     caller: Option<Caller>,
     limits: RateLimits<'a>,
-    /// Whether the request has top priority, because it is for a page of staff or of a buyer who has won
-    /// an order.
+    /// Whether the request has top priority, because it was made to render a page for staff or for a
+    /// buyer who has an order.
     is_first: bool,
     /// Whether the request is a poll from a waiting client that is connected directly to this node,
     /// without a proxy.
@@ -167,7 +167,8 @@ struct ResponseContext<'a> {
     leaves_body: bool,
 }
 
-/// Marks a write's internal error as possibly executed: the command may already be decided.
+/// Marks an internal error on a write request as "possibly executed", because the command may have been
+/// committed before the error occurred.
 fn in_doubt(problem: Problem, verb: Verb) -> Problem {
     if problem.code() == Code::Internal && verb != Verb::Get {
         problem.executed(Executed::Maybe)
@@ -305,7 +306,8 @@ async fn admit<'a>(
     if !has_keyring && route.operation.verb != Verb::Get {
         Box::pin(app.keyring.ensure()).await?;
     }
-    // Take the memory first, so that no slot is held while waiting for it.
+    // Reserve the body's memory first, so that the request holds no concurrency slot while it waits for
+    // memory.
     let room = app.budgets.room(body_size, holder).await?;
     let place = app.budgets.enter(route.budget.reserved_if(known.is_first), holder).await?;
     let call = Call {
@@ -327,10 +329,10 @@ async fn admit<'a>(
     Ok((call, place, room))
 }
 
-/// Applies load shedding to a direct API request (one not made to render a page): delays it if
-/// necessary and returns its priority, or fails with `overloaded`. Only anonymous reads are
-/// refused. Polls from waiting pages are not, nor are reads whose cookies show a higher priority,
-/// such as a buyer's pictures.
+/// Applies load shedding to an API request that was not made to render a page: delays it if necessary
+/// and returns its priority, or fails with `overloaded`. Only anonymous reads are refused. Even among
+/// those, polls from visitors waiting for a sale are exempt, and so are reads whose cookies show a
+/// higher priority, such as a buyer loading pictures.
 async fn shed(
     app: &App,
     route: &Spec,
@@ -454,8 +456,8 @@ fn respond(
     if !headers.contains_key(header::CACHE_CONTROL) || !is_public {
         headers.insert(header::CACHE_CONTROL, const { HeaderValue::from_static("no-store") });
     }
-    // Close the connection if the body is unread or the node is drained. A drained node's client then
-    // reconnects, and its load balancer picks another node.
+    // Close the connection if the request body was left unread, or an operator has drained this node. In
+    // the second case, the client reconnects and its load balancer picks another node.
     if known.leaves_body || app.node.is_in(Mode::Drained) {
         headers.insert(header::CONNECTION, HeaderValue::from_static("close"));
     }
@@ -528,8 +530,8 @@ fn log(
     }
 }
 
-/// Returns the request id that the client sent, or else `seed` in hex, or else a random id. All
-/// retries with one idempotency key have the same `seed`.
+/// Returns the request id that the client sent, or else `seed` in hex, or else a random id. All retries
+/// with one idempotency key have the same `seed`, and so get the same id.
 fn request_id(sent: &RequestHead, seed: Option<u128>) -> HeaderValue {
     if let Some(id) = &sent.request_id {
         return id.clone();
@@ -579,8 +581,8 @@ fn success(
     if answer.is_cacheable {
         let control = const { HeaderValue::from_static("public, max-age=1") };
         headers.insert(header::CACHE_CONTROL, control);
-        // Shared caches must vary by these headers: staff see more than the public, and a client that
-        // has written must not get an older copy.
+        // Shared caches must vary by these headers. Staff (`Authorization`) see more than the public,
+        // and a client that sends `Min-Revision` after a write must not get an older copy.
         firstcome_http::vary_by(headers, "authorization, min-revision");
     }
     let for_good = answer.immutable_tag.as_ref().map(|_| "public, max-age=31536000, immutable");

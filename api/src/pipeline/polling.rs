@@ -1,6 +1,7 @@
 //! How often clients should poll a sale: the value of `X-Poll-Interval`.
 //!
-//! Caches share a response, so each client adds its own jitter, of up to a quarter either way.
+//! A cache serves the same response to many clients, so the server cannot vary the interval per client.
+//! Each client adds its own jitter, of up to 25 % either way.
 
 use firstcome_domain::Millis;
 use firstcome_http::{BareProxy, PeerAddress};
@@ -10,19 +11,20 @@ use crate::app::App;
 use crate::limit::local_proxy::X_FORWARDED_FOR;
 
 const SECONDS_MIN: u32 = 2;
-/// The longest poll interval. Even with jitter and a cached response, a paused sale or a new opening
-/// time shows within a minute. It is also below the default idle timeout, so a poll finds its connection
-/// open.
+/// The longest poll interval. Even with jitter and a cached response, clients learn of a paused sale or
+/// a new opening time within a minute. The interval is also below the default idle timeout, so
+/// connections stay open between polls.
 const SECONDS_MAX: u32 = 45;
 /// The target rate of polls over all of a node's connections. It costs a few percent of one core.
 const POLLS_PER_SECOND: usize = 1000;
-/// The seconds added to the poll interval at full load. Load matters because, behind a proxy, the number
-/// of connections says little about the crowd's size.
+/// The seconds added to the poll interval when the node is fully loaded. The interval depends on load as
+/// well as on open connections, because behind a proxy their number says little about how many clients
+/// are polling.
 const LOAD_SECONDS: u32 = 20;
 
-/// Returns how many seconds a waiting client should pause between polls, from the time until the
-/// opening, the crowd's size and the load. The waitlist length `in_line` estimates the crowd when a
-/// proxy hides its connections.
+/// Returns how many seconds a waiting client should pause between polls, based on the time until the
+/// sale opens, the number of clients and the node's load. The number of clients is the number of open
+/// connections, or the waitlist length `in_line` if that is larger, as it may be behind a proxy.
 pub(super) fn interval_seconds(app: &App, opens_at: Option<Millis>, in_line: u32) -> u32 {
     let ahead_ms = opens_at.map_or(0, |at| ms_until(app, at));
     let crowd = app.options.connections.open().max(in_line as usize);
@@ -38,19 +40,19 @@ pub(super) fn is_direct(app: &App, peer: Option<PeerAddress>, headers: &HeaderMa
     peer.is_some_and(is_client) && !headers.contains_key(X_FORWARDED_FOR)
 }
 
-/// If connections are scarce, reserves a reconnection time for a polling client, which must
-/// disconnect, and returns the seconds until then. The wait is capped if the sale has a waitlist of
-/// `in_line` people, who need to be back near `opens_at`. Returns `None` if the client may stay
-/// connected.
+/// Schedules when a polling client may reconnect if connections are scarce, and returns the seconds
+/// until then. The client must disconnect. If the sale's waitlist is not empty (`in_line` is its
+/// length), the wait is capped so that clients are back around `opens_at`. Returns `None` if the client
+/// may stay connected.
 pub(super) fn without_connection(app: &App, opens_at: Millis, in_line: u32) -> Option<u32> {
     let wait = app.options.connections.book_reconnection(app.options.max_connections)?;
     let seconds = u32::try_from(wait.as_secs()).unwrap_or(u32::MAX);
     Some(seconds.min(longest_wait(ms_until(app, opens_at), in_line)))
 }
 
-/// Returns the maximum poll interval in seconds, `ahead_ms` before a sale opens. If anybody is in
-/// line, that is 80 % of the time left, so that clients are back by the opening despite jitter, but
-/// at least `SECONDS_MAX`. Otherwise it is `u32::MAX`.
+/// Returns the maximum poll interval in seconds for a sale that opens in `ahead_ms`. If the waitlist (of
+/// length `in_line`) is empty, there is no maximum, and the result is `u32::MAX`. Otherwise it is 80 %
+/// of the time left, so that clients are back by the opening despite jitter, but at least `SECONDS_MAX`.
 fn longest_wait(ahead_ms: i64, in_line: u32) -> u32 {
     let until_opening = u32::try_from(ahead_ms.max(0) / 1250).unwrap_or(u32::MAX);
     if in_line == 0 { u32::MAX } else { until_opening.max(SECONDS_MAX) }

@@ -1,8 +1,8 @@
-//! Request priorities on a busy node.
+//! Request priorities for load shedding on a busy node.
 //!
-//! A page is admitted once, as a whole, and its API calls carry its [`Priority`] as a request
-//! extension, which no client can send. Top priority requires a valid session, and either a staff
-//! role or an order in this node's rows.
+//! Load shedding decides once per web page. The API calls that render the page then carry its
+//! [`Priority`] as a request extension, which no client can forge. Top priority requires a valid
+//! session, and either a staff role or an order in this node's local state.
 
 use firstcome_domain::order::row::UnpaidOrders;
 use firstcome_domain::session::Session;
@@ -20,14 +20,15 @@ use crate::limit::kind::Budget;
 
 /// How long a buyer keeps top priority after their order is paid or ended, to see the result.
 const AFTER_ORDER_MS: i64 = 10 * 60_000;
-/// How long a buyer has purchase priority after joining a waitlist, so that they can load the
-/// confirmation page.
+/// How long a buyer's requests get the same load-shedding priority as a purchase after they join a
+/// waitlist, so that they can load the confirmation page.
 const AFTER_ENTRY_MS: i64 = 60_000;
 /// How many of a buyer's newest orders are checked to decide their priority.
 const ORDERS_MAX: usize = 3;
 
-/// Waits in the queues that admit a purchase or waitlist entry under load. Having an order gives no
-/// priority here, so this hot path only needs to verify the token's signature.
+/// Waits in the queues that a submitted purchase or request to join a waitlist must pass under load.
+/// Buyers who already have an order get no extra priority here, so this hot path only needs to verify
+/// the token's signature.
 pub(super) async fn purchase(app: &App, tokens: &BrowserTokens) -> Turn {
     let has_session = verified(app, tokens).is_some() || caller_of(app, tokens).await.is_some();
     let mut permit = None;
@@ -48,8 +49,9 @@ pub(super) async fn form(app: &App, tokens: &BrowserTokens) -> Priority {
     }
 }
 
-/// Waits in the load shedder's queue before a form is handled, and returns the form's priority:
-/// that of a purchase with a session, or else that of an anonymous reader.
+/// Waits in the load shedder's queue before a submitted form is handled, and returns the form's
+/// priority. A signed-in visitor gets the priority of a purchase, and anybody else that of an anonymous
+/// reader.
 async fn queue_form(app: &App, has_session: bool) -> Priority {
     let shedder = &app.options.shedder;
     request_state::count_load(app);
@@ -71,8 +73,8 @@ pub(super) async fn page(app: &App, tokens: &BrowserTokens) -> Option<Priority> 
     let mut priority = rank(app, caller);
     let mut is_shed = false;
     if priority == Priority::Watcher && shedder.refuses_watcher() {
-        // Catch up before refusing a signed-in buyer: this node may not have applied the order that
-        // gives them priority yet.
+        // Catch up with the cluster before refusing a signed-in buyer. They may have just placed an
+        // order that gives them priority, but that this node has not applied yet.
         if caller.is_some() && app.linearize().await.is_ok() {
             priority = rank(app, caller);
         }
@@ -97,8 +99,8 @@ pub(super) async fn cached_page(app: &App, tokens: &BrowserTokens) {
     if !shedder.slows_watchers() {
         return;
     }
-    // Grant top priority only within the user's rate limit, so that having one order does not let a
-    // buyer flood the node with page loads.
+    // Grant top priority only within the user's rate limit. Otherwise a buyer who has top priority
+    // because of an order could flood the node with page loads.
     let is_first = matches!(priority_of(app, tokens).await, Priority::First(user)
         if app.limits.check_own_reads(Budget::PublicRead, user).is_none_or(|it| it.refusal().is_none()));
     if !is_first {
@@ -142,9 +144,9 @@ async fn caller_of(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     refreshed(app, tokens)
 }
 
-/// Returns the caller whom a browser's refresh token names. Returns `None` if the token is missing,
-/// invalid or older than the session's previous token, or if the session has ended. Issues no new
-/// token.
+/// Returns the caller that a browser's refresh token identifies, without issuing a new token. Returns
+/// `None` if the token is missing or invalid, if it has been rotated more than once since it was issued,
+/// or if the session has ended.
 fn refreshed(app: &App, tokens: &BrowserTokens) -> Option<Caller> {
     let token = RefreshToken::parse(tokens.refresh.as_ref()?)?;
     app.keyring.follow().ok()?;

@@ -1,4 +1,5 @@
-//! Counts one request against the rate limits: an API call, or a click on Buy for a sold-out sale.
+//! Applies the rate limits to one request, which is either an API call or a click on Buy that is refused
+//! as sold out without an API call.
 
 use std::net::IpAddr;
 
@@ -24,10 +25,11 @@ pub(super) struct RateLimits<'a> {
 }
 
 impl<'a> RateLimits<'a> {
-    /// Counts the request against the rate limit of the client's address, and fails if that is
+    /// Counts the request against the rate limit of the client's IP address, and fails if that is
     /// exceeded. Exempt clients are not counted, and purchases and payments are left to
-    /// [`Self::check_caller`]. A public read counts against its user instead if it belongs to a
-    /// top-priority page, or if the address is over its limit and the user is signed in.
+    /// [`Self::check_caller`]. A public read is counted per user instead in two cases: it renders a page
+    /// that has top priority in load shedding, or the address is over its limit and the user is signed
+    /// in.
     pub(super) fn check_client(
         &mut self,
         app: &'a App,
@@ -57,10 +59,10 @@ impl<'a> RateLimits<'a> {
         self.enforce(checked)
     }
 
-    /// Counts the request against the rate limit of the caller's account or API key, and a purchase or
-    /// payment then against that of its address. Fails if one is exceeded. `caller` is `None` for a
-    /// request without a valid token. Call it after [`Self::check_client`]: clients that are exempt there
-    /// are exempt here too.
+    /// Counts the request against the rate limit of the caller's account or API key. A purchase or
+    /// payment is then also counted against the limit of the client's IP address. Fails if either limit
+    /// is exceeded. `caller` is `None` for a request without a valid token. Call it after
+    /// [`Self::check_client`]: clients that are exempt there are exempt here too.
     pub(super) fn check_caller(
         &mut self,
         app: &'a App,
@@ -85,8 +87,9 @@ impl<'a> RateLimits<'a> {
         self.enforce(checked).inspect_err(|_| limits.refund(budget, None, caller))
     }
 
-    /// Refunds the request to its address and account rate limits if it failed with `auth_busy`, or
-    /// if it is an authentication request that met an overloaded or unavailable node.
+    /// Undoes the request's count against the rate limits of its IP address and account, if it failed
+    /// for a reason that should not count (see `is_refunded`). Examples are `auth_busy`, and an
+    /// authentication request that met an overloaded or unavailable node.
     pub(super) fn refund(
         &mut self,
         app: &App,
@@ -108,9 +111,10 @@ impl<'a> RateLimits<'a> {
         refusal.map_or(Ok(()), Err)
     }
 
-    /// Returns the IP address to rate-limit the request by. If all clients share that address because a
-    /// proxy hides theirs, returns `None` except on routes that check passwords or send mail. Limiting
-    /// the other routes would let a stranger lock out logged-in users and payment callbacks.
+    /// Returns the IP address to rate-limit the request by. If a proxy hides client addresses, so that
+    /// all clients share one, returns `None` except on routes that check passwords or send mail. On
+    /// other routes, one stranger could use up the shared limit and lock out logged-in users and payment
+    /// callbacks.
     fn limited_address(&self, budget: Budget) -> Option<IpAddr> {
         self.address.filter(|it| !it.is_shared || budget.is_auth()).map(|it| it.ip)
     }

@@ -21,8 +21,9 @@ struct RequestState {
     is_protected: Cell<bool>,
 }
 
-/// Marks a response whose connection is not evicted, however slowly the client reads. It is for
-/// purchases, buyers who have won an order, staff, payment providers and clients that verify a draw.
+/// Marks a response whose connection is not evicted, however slowly the client reads. Used for
+/// purchases, buyers who have an order, staff, payment providers, and clients that verify a sale's
+/// random draw.
 #[derive(Clone, Copy)]
 pub(crate) struct Protected;
 
@@ -50,9 +51,10 @@ pub(super) fn protect() {
     CURRENT.try_with(|it| it.is_protected.set(true)).ok();
 }
 
-/// Returns how the current request's slots and memory are charged: to which IPv4 address or IPv6
-/// /48, and whether the request has a token. The result never identifies the caller's account.
-/// Staff, and clients that are exempt from fair sharing, are charged to no network.
+/// Returns whom the current request's concurrency slots and memory are charged to: the client's network
+/// (an IPv4 address or an IPv6 /48), and whether the request has a token. The result never identifies
+/// the caller's account. It has no network for staff, or for clients that are exempt from per-client
+/// limits.
 pub(crate) fn holder(caller: Option<Caller>) -> Holder {
     let network = CURRENT.try_with(|it| it.network).ok();
     Holder {

@@ -26,7 +26,9 @@ use crate::problem::{Code, Problem};
 use crate::request::json::Json;
 use crate::response::success::ApiResponse;
 
-/// How long to wait for the leader, before and after the handler. Some of these routes must work without one.
+/// How long to wait for the leader when looking up a stored response before the handler runs, and when
+/// storing one afterwards. The wait is bounded because some routes that store their responses must work
+/// without a leader.
 const LEADER_WAIT: Duration = Duration::from_secs(2);
 
 #[derive(Serialize, Deserialize)]
@@ -37,11 +39,12 @@ struct StoredResponse {
     revision: Option<Revision>,
 }
 
-/// Returns the response that is stored under the client's key, or runs the handler and tries to
-/// store its response. Errors and oversized responses are not stored, and nothing is without a
-/// leader or `Feature::StoredResponses`. A retry then runs the handler again. Concurrent requests
-/// with the same key wait for each other on this node. Fails with `idempotency_key_reused` if the
-/// stored response belongs to a different request.
+/// Returns the response that is stored under the client's idempotency key, or runs the handler and tries
+/// to store its response. Concurrent requests with the same key wait for each other on this node. Fails
+/// with `idempotency_key_reused` if the stored response belongs to a different request.
+///
+/// Errors and oversized responses are not stored. Nothing is stored if there is no leader, or the
+/// cluster lacks `Feature::StoredResponses`. In those cases, a retry runs the handler again.
 pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     call: Call,
     key: String,
@@ -59,8 +62,8 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
         return Ok(response);
     }
     let response = handler(call).await?;
-    // Expect a leader if there was one before the handler ran: the request itself may have transferred
-    // leadership to a node that this one has not heard from yet.
+    // Also try to store the response if a leader was known only before the handler ran. The request
+    // itself may have transferred leadership to a node that this one has not heard from yet.
     let expects_leader = had_leader || app.node.leader_name().is_some();
     if app.node.level().has(Feature::StoredResponses) && expects_leader {
         // Failing to store the response is not an error, because the request itself has already
@@ -76,9 +79,10 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     Ok(response)
 }
 
-/// Computes the scope and fingerprint under which the response for this idempotency key is stored.
-/// The scope covers the caller, the route, the query and the key. Without a caller it covers the
-/// fingerprint instead, so that different anonymous requests cannot collide.
+/// Computes the key under which the response is stored for retries. It consists of a fingerprint of the
+/// request, and a scope that hashes the caller, the route, the query and the idempotency key. For an
+/// anonymous request, the fingerprint takes the caller's place in the scope, so that different anonymous
+/// requests cannot collide.
 fn receipt_key(call: &Call, key: &str) -> Result<ReceiptKey, Problem> {
     let mut mac = call.fingerprint_key()?;
     let body = serde_json::from_slice(&call.body).unwrap_or_else(|_| {
@@ -87,8 +91,9 @@ fn receipt_key(call: &Call, key: &str) -> Result<ReceiptKey, Problem> {
         Json::Null
     });
     let fingerprint = call.fingerprint_with(mac, &body);
-    // Clients without a token must not collide, so each of their requests has its own scope. The query is
-    // part of the scope too, so that a dry run does not use up the key of its import.
+    // Anonymous clients may pick the same idempotency key, so use the request's fingerprint in place of
+    // a user id to keep them apart. Include the query too, so that an import's dry run and its real run
+    // can use the same key.
     let owner = call.caller.map_or_else(|| hex::encode(fingerprint), |it| it.id.to_string());
     let principal = format!("{owner}?{}", call.query.encoded());
     Ok(ReceiptKey {
@@ -123,8 +128,8 @@ fn find(call: &Call, key: ReceiptKey, secret: &[u8; 32]) -> Result<Option<ApiRes
     }))
 }
 
-/// Encrypts a response and replicates it in a receipt under `key`. Returns `None` if the response
-/// is too large or was not committed in time.
+/// Encrypts a response and stores it in the cluster under `key`, so that a retry of the request can get
+/// the same response. Returns `None` if the response is too large or was not committed in time.
 async fn store(
     app: &App,
     key: ReceiptKey,

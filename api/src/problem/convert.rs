@@ -1,4 +1,5 @@
-//! Problems for the errors of other crates: keys, tokens, passwords and the order archive.
+//! Converts errors from other crates to error responses: errors about keys, tokens, passwords and the
+//! order archive.
 
 use firstcome_secrets::keyring::KeyringError;
 use firstcome_secrets::password::pool::HashError;

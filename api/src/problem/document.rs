@@ -33,8 +33,8 @@ struct Inner {
 }
 
 impl Problem {
-    /// Creates an error response with this code, marked as not executed. A 503 gets a `Retry-After`
-    /// of one second.
+    /// Creates an error response with this code, which tells the client that its request was not
+    /// executed. A 503 gets a `Retry-After` of one second.
     pub(crate) fn new(code: Code) -> Self {
         Self(Box::new(Inner {
             code,
@@ -145,7 +145,8 @@ impl Problem {
         self
     }
 
-    /// Sets `Retry-After` to the seconds from `now` until `at`, rounded up. Both are log times.
+    /// Sets `Retry-After` to the seconds from `now` until `at`, rounded up. Both times are on the clock
+    /// of the replicated log.
     #[must_use]
     pub(crate) fn retry_from(self, at: Millis, now: Millis) -> Self {
         let wait_ms = at.get().saturating_sub(now.get()).max(0).unsigned_abs();

@@ -10,8 +10,8 @@ use serde::Serialize;
 pub(crate) struct FieldError {
     #[serde(flatten)]
     pub(crate) invalid: Invalid,
-    /// A handler's custom message, in English. Without one, the catalogue supplies a message for
-    /// the code and the limits.
+    /// A custom error message from the route handler, in English. If it is `None`, a translated message
+    /// is looked up by the error code and filled in with the field's limits.
     pub(crate) detail: Option<String>,
 }
 
@@ -29,7 +29,8 @@ impl From<Invalid> for FieldError {
     }
 }
 
-/// Returns the message for this code and field, or else the general one for the code.
+/// Returns the translated message for an invalid field. Prefers a message written for both the error
+/// code and the field's name, and falls back to the general one for the code.
 fn detail(invalid: &Invalid, locale: Locale) -> String {
     if let Some(code) = invalid.code_point {
         let line = invalid.line.unwrap_or(0);

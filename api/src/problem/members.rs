@@ -84,7 +84,8 @@ pub(crate) const MEMBERS: &[(&str, Shape, &str)] = &[
     ("wrapped_keys", Number, "For `key_version_in_use`: the cluster's keys that it wraps."),
 ];
 
-/// Returns whether the table has a member of this name whose type fits the value.
+/// Returns whether `MEMBERS`, the table of extra JSON fields in error responses, has a field called
+/// `name` whose type matches `value`.
 pub(super) fn is_described(name: &str, value: &Value) -> bool {
     let Some((_, shape, _)) = MEMBERS.iter().find(|(known, ..)| *known == name) else {
         return false;

@@ -1,5 +1,5 @@
-//! Error responses for refusals, where a domain rule rejected the command, and for failures, where the
-//! command has no outcome.
+//! Builds the error responses for commands that the business rules refused, and for commands that failed
+//! without producing a result.
 
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::words::payment_word;
@@ -17,8 +17,9 @@ use super::document::Problem;
 use super::text::Text;
 
 impl Problem {
-    /// Converts a domain refusal to a problem, with its log revision as `ticket`. An `early`
-    /// refusal was decided from applied state without a log entry, so it gets `revision` instead.
+    /// Builds the error response for a command that the business rules refused. Its `ticket` field is
+    /// the index of the command's log entry. If `early` is set, the command was refused without being
+    /// logged, so the response instead has `revision`, the log index of the state that was checked.
     pub(crate) fn refused(refusal: &Refusal, decided: Stamp, early: bool) -> Self {
         let problem = of_refusal(refusal, decided.now).at(decided.revision);
         if early {

@@ -49,8 +49,8 @@ pub(crate) fn clean_except_phone(
     }
 }
 
-/// Encrypts an address with its owner's key. If it is too long, the error names the JSON pointer
-/// `at`.
+/// Encrypts an address with its owner's key. If the address is too long, fails with a validation error
+/// for the request field at the JSON pointer `at`.
 pub(crate) fn seal_address(
     owner: &DataKey,
     address: &DeliveryAddress,
@@ -64,8 +64,8 @@ pub(crate) fn seal_address(
     })
 }
 
-/// Decrypts an address with its owner's key. If the key is missing or decryption fails, logs the
-/// row id `of` and fails.
+/// Decrypts an address with its owner's key. If the key is missing or decryption fails, returns an error
+/// and logs `of`, the id of the record that holds the address.
 pub(crate) fn open_address(
     owner: Option<&DataKey>,
     sealed: &Sealed,

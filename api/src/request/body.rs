@@ -53,8 +53,9 @@ async fn in_time(
     })
 }
 
-/// Reads the whole body of a request that holds a budget slot. If the body does not arrive at once,
-/// releases the slot and takes a new one from `enter` when the body is complete.
+/// Reads the whole body of a request that holds `place`, a slot of a concurrency limit. If the body does
+/// not arrive at once, releases the slot while waiting, and calls `enter` for a new one when the body is
+/// complete.
 pub(crate) async fn read_in_place<P, F>(
     body: Body,
     bytes_max: usize,
@@ -127,8 +128,8 @@ fn too_large(bytes_max: usize) -> Problem {
     Problem::new(Code::BodyTooLarge).detail(detail).member("limit_bytes", bytes_max)
 }
 
-/// Deserializes a body and, on success, passes its tree to `show`. With `may_be_empty`, an empty
-/// body counts as `{}` and is passed as `null`.
+/// Deserializes a JSON body and, on success, calls `show` with the parsed JSON value. If `may_be_empty`
+/// is set, an empty body is deserialized as `{}`, and `show` gets `null`.
 pub(crate) fn parse<T: DeserializeOwned>(
     headers: &HeaderMap,
     body: &[u8],

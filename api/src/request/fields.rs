@@ -33,7 +33,8 @@ const LISTED_MAX: usize = 100;
 pub(crate) struct Fields {
     errors: Vec<FieldError>,
     unlisted: usize,
-    /// The JSON pointer and the length as typed of each text that normalisation made longer.
+    /// The text fields that normalisation made longer. Each entry has the field's JSON pointer and the
+    /// length of the text as the user typed it.
     grown: Vec<(String, usize)>,
 }
 

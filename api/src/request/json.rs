@@ -1,9 +1,9 @@
-//! One JSON value, parsed once: deserialized for the handler, and hashed for the fingerprint of a
-//! request with an `Idempotency-Key`.
+//! Parses a JSON request body once, for two uses: deserializing it for the handler, and hashing it to
+//! check that a retry with the same `Idempotency-Key` has the same content.
 //!
-//! A body becomes a tree that borrows from its text. The deserializer is stricter than that of
-//! `serde_json`: a struct must be an object, never an array, and an enum must be a string. A
-//! repeated member stays in the tree, so that it is refused.
+//! The parsed tree borrows from the body's text. The deserializer is stricter than that of `serde_json`:
+//! a struct must be an object, never an array, and an enum must be a string. Duplicate keys are kept in
+//! the tree, so that deserialization can reject them.
 
 use std::borrow::Cow;
 use std::fmt;

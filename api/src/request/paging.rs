@@ -1,8 +1,8 @@
-//! Cursors: where the next page of a list begins, opaque to clients.
+//! Pagination cursors: opaque strings that tell where the next page of a list begins.
 //!
-//! A cursor is the position of the last row with a MAC over the list's name, its filters, its
-//! direction and that position, in base64url. It is therefore valid only for the list, filters
-//! and direction it was made for. Positions are fixed-width numbers.
+//! A cursor holds the position of the previous page's last row and a MAC, encoded in base64url. The MAC
+//! covers that position and the list's name, filters and sort direction, so the cursor is valid only for
+//! the same query. Positions are fixed-width numbers.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

@@ -105,8 +105,8 @@ pub(crate) fn apply(change: ShopChange, profile: &mut Profile) -> Result<(), Pro
     errors.finish_with(profile.check(), ORDER)
 }
 
-/// Keeps a field that was not sent, removes one that is `null`, and otherwise stores the result of
-/// `read`.
+/// Applies one optional field of a PATCH request to `kept`. An absent field leaves it unchanged, `null`
+/// clears it, and any other value is converted with `read` and stored.
 #[expect(clippy::option_option, reason = "absent, null and a value are three things in a PATCH")]
 fn merge<S, T>(kept: &mut Option<T>, sent: Option<Option<S>>, read: impl FnOnce(S) -> Option<T>) {
     if let Some(sent) = sent {

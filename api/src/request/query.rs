@@ -1,7 +1,8 @@
-//! Query parameters: only those that the route declares, each at most once unless it is repeatable.
+//! Parses query parameters. A route accepts only the parameters that it declares, each at most once
+//! unless it is repeatable.
 //!
-//! A blank value is refused like any other invalid one: a filter that lost its value must not list
-//! everything.
+//! A blank value is rejected as invalid. Otherwise a client that sent an empty filter by mistake would
+//! get the whole list.
 
 use std::str::FromStr;
 
@@ -52,8 +53,9 @@ impl Query {
             {
                 return Err(wrong(&name, "duplicate_field", "this parameter is sent twice"));
             }
-            // Do not trim these: any character may distinguish an issuer's customers, and a
-            // trailing space ends a word in a search.
+            // Do not trim these two parameters. `external_subject` is a customer's id at an external
+            // identity provider, where every character counts. In the search text `q`, a trailing space
+            // marks the end of a word.
             let is_literal = matches!(&*name, "external_subject" | "q");
             let value = if is_literal { &*value } else { blank::trim(&value) };
             let value = tidy::value(&name, value).into_owned();

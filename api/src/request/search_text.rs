@@ -6,7 +6,8 @@ use firstcome_domain::{OrderId, PaymentId};
 use unicode_normalization::UnicodeNormalization as _;
 use unicode_normalization::char::is_combining_mark;
 
-/// The lengths of an order number without its suffix, for up to 34 billion log entries.
+/// The possible lengths of an order number, not counting its optional suffix. The number encodes the
+/// index of the log entry that placed the order, and this range covers 34 billion entries.
 const NUMBER_CHARS: std::ops::RangeInclusive<usize> = 6..=8;
 /// The minimum length for matching part of a reference or a phone number. Shorter texts would match by
 /// chance.
@@ -14,7 +15,8 @@ const PART_CHARS_MIN: usize = 6;
 /// How many final digits of a phone number are compared. They are the same with and without its country
 /// code.
 const PHONE_DIGITS: usize = 8;
-/// Letters that Unicode does not split into a letter and an accent, and the way banks write umlauts.
+/// Replacements that make different spellings compare equal. They cover letters that Unicode does not
+/// decompose into a base letter and an accent, and the `ae`, `oe` and `ue` that banks write for umlauts.
 const SPELLINGS: [(&str, &str); 12] = [
     ("ß", "ss"),
     ("æ", "a"),
@@ -66,8 +68,8 @@ impl SearchText {
             .collect();
         let domain = plain.trim().to_lowercase();
         if domain.starts_with('@') {
-            // Staff may cancel every order found, so `@domain` must match only
-            // e-mail addresses, not names or numbers.
+            // A search that starts with `@` must match only e-mail domains, not names or numbers. Staff
+            // may cancel all the orders that a search finds, so a false match would do harm.
             return Self { domain, ..Self::default() };
         }
         Self { ids, tokens, compact: words.concat(), words, domain }
@@ -106,10 +108,12 @@ impl SearchText {
             .filter(|it| it.contains(|c: char| c.is_ascii_digit()))
     }
 
-    /// Calls `find` for each order number in the text, and collects the results. Banks drop spaces
-    /// and add line breaks, so if no whole word matches, substrings are tried too, except those
-    /// followed by a digit, which are more likely part of a tracking number. The check letter keeps
-    /// chance matches rare.
+    /// Calls `find` for each order number in the text, and collects the results.
+    ///
+    /// The text may be a transfer reference in which a bank dropped spaces or added line breaks, so if
+    /// no whole word finds an order, substrings are tried too. Substrings followed by a digit are
+    /// skipped, because they are more likely part of a tracking number. Chance matches are rare, because
+    /// an order number includes a check letter.
     pub(crate) fn find_by_numbers<T>(&self, find: impl Fn(OrderNumber) -> Option<T>) -> Vec<T> {
         let found = |texts: Vec<&str>| {
             let mut numbers: Vec<OrderNumber> =

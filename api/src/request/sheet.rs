@@ -23,8 +23,8 @@ pub(crate) const MEDIA: &str = "text/csv";
 /// The media type of .xlsx.
 pub(crate) const WORKBOOK_MEDIA: &str =
     "application/vnd.openxmlformats-officedocument.spreadsheetml.sheet";
-/// Other media types that clients send for such files. Windows labels CSV as Excel, so the content
-/// decides.
+/// Other media types that are accepted for an uploaded table. The file's format is detected from its
+/// content, because Windows labels CSV files as Excel.
 const OTHER_MEDIA: [&str; 7] = [
     "application/xml",
     "text/xml",
@@ -86,8 +86,8 @@ pub(crate) async fn read_with<T: Send + 'static>(
     }
 }
 
-/// Attaches the uploaded file's columns and sheets to a problem as `file`, so that staff can
-/// correct the mapping.
+/// Adds the uploaded file's columns and sheets to an error response, as its `file` field. Staff need
+/// them to correct which column is imported as which field.
 pub(crate) fn refusal(problem: Problem, file: &ImportedFile) -> Problem {
     problem.member("file", serde_json::json!(file))
 }

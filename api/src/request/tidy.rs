@@ -1,7 +1,8 @@
-//! Normalises every JSON body and query: pasted codes and ids, and blank optional fields.
+//! Normalises JSON bodies and query parameters: cleans up pasted codes and ids, and treats blank
+//! optional fields as `null`.
 //!
-//! A field's name determines its kind of value, in every route. Values are tidied before the
-//! fingerprint of a request is taken, so every spelling of an id is the same request.
+//! A field's name determines how it is normalised, in every route. This happens before the request is
+//! hashed for its idempotency key, so a retry that spells an id differently counts as the same request.
 
 use std::borrow::Cow;
 

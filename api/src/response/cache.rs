@@ -1,7 +1,8 @@
-//! Caches public responses at the newest revision, so that a crowd costs as much as one reader.
+//! Caches public responses, so that many identical reads cost as much as one.
 //!
-//! A response is reused only where building it again would give the same bytes: at the same revision,
-//! and before any sale in it opens or closes. So nothing here can disagree with the rows.
+//! A response is reused only if building it again would give the same bytes: no log entry has been
+//! applied since, and no sale that it shows has opened or closed. So a cached response always agrees
+//! with the stored data.
 
 use std::cell::Cell;
 use std::hash::{BuildHasher as _, RandomState};
@@ -16,12 +17,13 @@ use crate::response::success::{ApiResponse, SharedResponse};
 
 /// The number of cache slots. Each request maps to one slot, and its response evicts whatever was there.
 const SLOTS: usize = 256;
-/// The largest response body that is cached, which fits a default page of long descriptions. Together
-/// with `SLOTS`, it bounds the cache's memory. A body that is cached as a Rust value has no length to
-/// check, so its handler must keep it small.
+/// The size of the largest response body that is cached. It is enough for a list page of default length
+/// whose items have long descriptions. Together with `SLOTS`, it bounds the cache's memory. A body that
+/// is cached as a Rust value is not checked against this limit, so its handler must keep it small.
 const BODY_BYTES_MAX: usize = 128 << 10;
 
-/// The time of a read, which also tracks how long the result stays valid.
+/// The time at which a response is built, and the time until which that response may be served from the
+/// cache.
 pub(crate) struct ReadTime {
     now: Millis,
     until: Cell<Millis>,

@@ -1,5 +1,5 @@
-//! Adds the fields of an order response that come from other rows. Only reads have them, because the
-//! response to a write is built from its stored outcome alone.
+//! Adds the fields of an order response that are not stored in the order itself. Only responses to reads
+//! have them, because the response to a write is built solely from the command's stored result.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::rfc3339;
@@ -32,12 +32,12 @@ pub(crate) fn add_actions(
     now: Millis,
     body: &mut OrderBody,
 ) {
-    // Use an arbitrary high revision for this simulation. It only has to be later than any in the stored
-    // rows.
+    // The possible actions are found by simulating commands, which needs a log index. Any index works if
+    // it is higher than all those in the stored data.
     let stamp = Stamp { revision: Revision::new(u64::MAX / 4), now };
     let mut possible = actions::possible(view, order, reader, actor, stamp);
-    // Do not offer the buyer to cancel an order that is being packed. At feature level 6 the domain
-    // rules would allow it, but the route refuses it.
+    // Do not offer the buyer the cancel action once the order is being packed. In a cluster at feature
+    // level 6 the business rules would still allow it, but the cancel endpoint refuses it.
     if reader == Reader::Buyer && label::packed_at(view, order).is_some() {
         possible.retain(|action| *action != OrderAction::Cancel);
     }

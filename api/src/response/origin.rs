@@ -2,8 +2,8 @@
 
 use std::str::FromStr;
 
-/// Standard URL schemes from which no page sends requests. Any other scheme is accepted, because it may
-/// be an app's custom scheme.
+/// Standard URL schemes that cannot be the origin of a cross-origin request. Any other scheme is
+/// accepted in an allowed origin, because it may be an app's custom scheme.
 const NOT_OF_APPS: [&str; 14] = [
     "about",
     "blob",
@@ -25,8 +25,8 @@ const NOT_OF_APPS: [&str; 14] = [
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(super) struct OriginPattern {
     text: String,
-    /// Why no origin can match this entry, if that is the case. Earlier releases accepted such entries,
-    /// so they are not refused.
+    /// The reason why this pattern can never match an origin, or `None` if it can match. Such patterns
+    /// are still accepted, because earlier releases accepted them.
     defect: Option<&'static str>,
 }
 

@@ -1,8 +1,10 @@
-//! Computes and caches the signed outcomes of draws. Computing one reads all of the draw's places, so a
-//! node does it at most once a second, however many clients ask.
+//! Computes and caches the signed results of draws (lotteries for a sale's units). Computing a result
+//! reads every entrant's record, so a node does it at most once a second per draw, however many clients
+//! ask.
 //!
-//! The first request that needs a newer revision waits until that second is over, and concurrent
-//! requests get the cached outcome meanwhile. A single client therefore never sees a stale outcome.
+//! The first request that finds the cached result outdated waits until it may be recomputed. Concurrent
+//! requests get the cached result meanwhile. So a client that is the only one asking never sees a stale
+//! result.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -20,13 +22,14 @@ use parking_lot::Mutex;
 use tokio::time::{Instant, sleep_until};
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// The maximum number of cached draw outcomes, which is more than one sale has variants. Each place in a
-/// draw takes only two bytes.
+/// The maximum number of draws whose results are cached. Each variant of a sale can have its own draw,
+/// and this is more than a sale can have variants. A cached result takes only two bytes per entrant.
 const DRAWS_MAX: usize = 256;
-/// The number of a draw's places that are read from storage at a time.
+/// How many entrants' results are read from storage at a time when a draw's outcome is computed.
 const PAGE_ROWS: u32 = 1_000;
 
-/// A draw's signed outcome and the results of its places, all read at the same revision.
+/// The signed summary of a draw, and the result for each position in its shuffled order. Both are read
+/// from the same version of the stored state.
 pub(crate) struct SignedOutcome {
     pub(crate) body: OutcomeBody,
     /// The quantity and the status of each place.
@@ -73,8 +76,8 @@ pub(crate) struct Outcomes(Mutex<BTreeMap<SaleId, Arc<Slot>>>);
 #[derive(Default)]
 struct Slot {
     last: Mutex<Option<Arc<SignedOutcome>>>,
-    /// When the last computation of the outcome began. The request that runs the next one holds this
-    /// lock.
+    /// When the latest computation of this draw's outcome began. A request holds this lock while it
+    /// recomputes the outcome.
     began: tokio::sync::Mutex<Option<Instant>>,
 }
 

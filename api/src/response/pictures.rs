@@ -1,7 +1,9 @@
-//! The chunks of the pictures that were served last. A crowd asks for the same few, and reading one
-//! from storage copies and verifies it. A chunk never changes, so none is ever stale.
+//! An in-memory cache of recently served pictures, in the chunks in which they are stored. Many clients
+//! request the same few pictures, and each read from storage has to copy and verify the chunk. Chunks
+//! never change, so the cache is never stale.
 //!
-//! All readers of a chunk share its memory, so slow clients cost nothing more and nobody waits for them.
+//! All responses that send a chunk share one copy of it, so slow clients use no extra memory and block
+//! nobody.
 
 use std::collections::{HashMap, VecDeque};
 use std::sync::Arc;

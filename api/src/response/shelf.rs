@@ -1,5 +1,6 @@
-//! Adds `unshipped` and `on_hand` to the stock that staff read. Counting takes time in proportion to the
-//! unshipped orders, so the responses that a crowd reads leave them out.
+//! Adds the counts `unshipped` and `on_hand` to the stock figures in responses to staff. Public
+//! responses leave them out, because counting takes time in proportion to the number of unshipped
+//! orders.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
@@ -22,7 +23,8 @@ pub(crate) fn count_sale(view: &ReadView, sale: &mut SaleBody) {
         sale.variants.iter().map(|it| it.stock.unshipped).chain([sale.stock.unshipped]).sum();
 }
 
-/// Fills in `unshipped` for one pool, and `on_hand` if the pool is a product's general stock.
+/// Fills in `unshipped`, the sold units that have not left yet, in the stock of one product or sale. For
+/// a product, also fills in `on_hand`, the units that should physically be in stock.
 pub(crate) fn count(view: &ReadView, stock: &mut StockBody) {
     let product = stock.product_id.as_ref().and_then(|id| id.parse().ok());
     let sale = stock.sale_id.as_ref().and_then(|id| id.parse().ok());

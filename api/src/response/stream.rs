@@ -3,8 +3,9 @@
 //!
 //! A client that reconnects sends the `id` of its last event as `Last-Event-ID`.
 //!
-//! A stream holds its connection indefinitely, so streams get only a share of the connections: half
-//! for watchers, and a tenth for staff, whose downloads count as well. The rest is left to buyers.
+//! A stream holds its connection indefinitely, so streams may use only part of the node's connection
+//! limit: half for visitors' streams, and a tenth for staff streams and downloads. The rest is kept free
+//! for buyers' requests.
 
 use std::collections::HashMap;
 use std::net::IpAddr;
@@ -48,8 +49,8 @@ enum Client {
     Account(UserId),
     /// The anonymous clients at an address.
     Anonymous(IpAddr),
-    /// All visitors' streams from one IP address. They share that address's connection limit with the
-    /// buyers there.
+    /// Counts the streams of all non-staff clients at one IP address. They are limited because they use
+    /// up the same per-address connection limit as purchases from that address.
     Address(IpAddr),
     /// All visitors' streams from one IPv6 /48, which has its own connection limit.
     Network(key::Client),
@@ -101,8 +102,9 @@ impl Streams {
         Self { open: Arc::new(Mutex::new(open)), address_max, network_max }
     }
 
-    /// Takes a slot for an event stream or download, or fails if a limit is reached. Local clients
-    /// have no per-client limit, and those whose address a proxy hides are limited only by account.
+    /// Takes a slot for an event stream or download, or fails if a limit is reached. Per-client limits
+    /// do not apply to local clients. A client whose IP address is hidden by a proxy is limited per
+    /// account, but not per address.
     pub(crate) fn enter(
         &self,
         caller: Option<Caller>,
@@ -196,8 +198,8 @@ pub(crate) fn event_of_json(id: &str, name: &str, data: &str) -> String {
     ["id: ", id, "\nevent: ", name, "\ndata: ", data, "\n\n"].concat()
 }
 
-/// Returns the heartbeat comment followed by a `heartbeat` event, because scripts cannot see
-/// comments.
+/// Returns a heartbeat for an event stream: a comment line, followed by an event named `heartbeat`. The
+/// event is needed because browsers do not pass comment lines to scripts.
 pub(crate) fn heartbeat_event() -> String {
     format!("{}event: heartbeat\ndata: {{}}\n\n", heartbeat())
 }
@@ -207,8 +209,8 @@ pub(crate) fn heartbeat() -> String {
     ": still here\n\n".to_owned()
 }
 
-/// Returns a body that streams the parts that `next` yields until it returns `None`, or until `end`
-/// resolves. It holds the slot until then.
+/// Returns a response body that streams the strings that `next` yields. The body ends when `next`
+/// returns `None` or `end` resolves, and holds the stream slot `place` until then.
 pub(crate) fn body<S, F>(
     place: StreamSlot,
     end: impl Future<Output = ()> + Send + 'static,

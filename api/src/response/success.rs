@@ -127,9 +127,12 @@ impl ApiResponse {
         }
     }
 
-    /// Returns the response's `ETag`: its fixed tag, or else the object's version, or else `None`.
-    /// A cacheable response without a fixed tag gets a weak tag with any version and a hash of the
-    /// body, because the stock that it shows changes without a new version.
+    /// Returns the response's `ETag`: a tag that was set explicitly, or else the version of the returned
+    /// object, or else `None`.
+    ///
+    /// A cacheable response without an explicit tag gets a weak tag made of the version, if any, and a
+    /// hash of the body. The version alone would not do, because stock figures change without changing
+    /// it.
     pub(crate) fn tag(&self) -> Option<HeaderValue> {
         let tag = match (&self.immutable_tag, self.version, self.is_cacheable) {
             _ if self.known_tag.is_some() => return self.known_tag.clone(),
@@ -156,7 +159,8 @@ impl ApiResponse {
         self
     }
 
-    /// Copies a write's revision, and whether it was replayed, from `reply` to the response.
+    /// Copies two facts about a write from `reply` to the response: the index of its log entry, and
+    /// whether the result was replayed from an earlier request with the same idempotency key.
     #[must_use]
     pub(crate) fn decided(mut self, reply: &Reply) -> Self {
         self.replayed = reply.replayed;

@@ -1,5 +1,6 @@
-//! Adds the pictures of variants to products, sales and orders in responses to reads. The response to a
-//! write lacks them, because it is built from the stored outcome alone.
+//! Adds the pictures of product variants to responses that show products, sales and orders. Only
+//! responses to reads have them, because the response to a write is built solely from the command's
+//! stored result.
 
 use std::sync::Arc;
 

@@ -30,8 +30,8 @@ pub fn idempotency_key(sent: &[&[u8]]) -> Option<Result<Option<String>, &'static
     )
 }
 
-/// Computes the idempotency scope and fingerprint of `POST /v1/orders` for this caller,
-/// `Idempotency-Key` and body, under a fixed test key.
+/// Computes the two hashes that identify a retry of `POST /v1/orders`: one of the caller and the
+/// `Idempotency-Key`, and one of the request's content. Uses a fixed test key.
 pub fn receipt_key(caller: u128, key: &str, body: &[u8]) -> ReceiptKey {
     let body = serde_json::from_slice(body).unwrap_or(Json::Null);
     ReceiptKey {

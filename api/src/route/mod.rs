@@ -43,7 +43,8 @@ pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
     endpoints(node, keys, options).0.router
 }
 
-/// Builds the API's endpoints for a server, and the `Host` through which pages call them.
+/// Builds the API's endpoints for the HTTP server. Also returns the `Host` through which this node's own
+/// web pages call the API in-process.
 pub fn endpoints(node: Node, keys: &Keys, options: ApiOptions) -> (Endpoints, Arc<dyn Host>) {
     let routes = routes(options.bench_routes);
     let app = Arc::new(App::new(node, keys, options, specs()));

@@ -15,8 +15,9 @@ use crate::pipeline;
 use crate::pipeline::direct::{DirectRoute, Endpoints, Pattern};
 use crate::problem::Code;
 
-/// Builds the router from `all`, and the table of hot routes that bypass it. A route's index in `all` is
-/// also the index of its metrics. Unmatched requests get an error response.
+/// Builds the router for the routes in `all`, and a table of the busiest routes, which are matched
+/// directly without the router. A route's index in `all` is also the index of its metrics. Unmatched
+/// requests get an error response.
 pub(super) fn endpoints(all: &[&'static Route], app: Arc<App>) -> Endpoints {
     let mut router = Router::new();
     let mut direct = Vec::new();

@@ -17,8 +17,9 @@ pub(super) fn respond(path: &str, site: &Site) -> Option<Response> {
     Some(answer(token, site.thumbprint()))
 }
 
-/// Responds with the key authorisation `token.thumbprint`. Returns 404 for a missing or malformed
-/// token, and 503 while the thumbprint is unknown.
+/// Responds to an ACME challenge with `token.thumbprint`, where `thumbprint` identifies the ACME
+/// account's key. Returns 404 for a missing or malformed token, and 503 while the thumbprint is not
+/// known yet.
 fn answer(token: Option<&str>, thumbprint: Option<String>) -> Response {
     // The token comes back in the response, so it must be base64url and nothing else (RFC 8555, 8.3).
     let is_token = |token: &&str| {

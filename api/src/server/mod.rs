@@ -105,9 +105,10 @@ async fn accept_all(
     let (stop, stopping) = watch::channel(false);
     loop {
         let next = async {
-            // When the node is full, leave new connections in the kernel's accept queue in two cases:
-            // the node is overloaded, and so will soon have room again, or it has no spare slot in which
-            // to tell a TLS client that it is full.
+            // At the connection limit, leave new connections in the kernel's accept queue in two cases.
+            // Either the node is overloaded, which is brief, so that there will soon be room again. Or
+            // the port uses TLS, and all the spare slots that serve to send a client a "node is full"
+            // error are taken.
             let should_wait = || gate.is_overloaded() || (!slots.has_spare() && tls().is_some());
             slots.wait_for_room(should_wait).await;
             listener.accept().await
@@ -178,8 +179,8 @@ fn configure(stream: &TcpStream) -> io::Result<()> {
 
 /// Performs the TLS handshake, then serves the connection with HTTP/2 or HTTP/1, as negotiated.
 ///
-/// The task of a connection is as large as the largest future that it ever awaits, and a crowd has one for
-/// each browser. So each phase is boxed, and takes memory only while it lasts.
+/// A task needs as much memory as the largest future that it ever awaits, and there is one task for each
+/// connected browser. So the future of each phase is boxed, and takes memory only during that phase.
 async fn encrypted(
     tls: TlsAcceptor,
     stream: TcpStream,
@@ -201,8 +202,9 @@ async fn encrypted(
     }
 }
 
-/// Performs the TLS handshake when it is this connection's turn. A client that is over its share of CPU
-/// time is delayed first. Time spent waiting for the node does not count towards the client's timeouts.
+/// Waits in the queue of TLS handshakes, then performs this connection's handshake. A client that has
+/// used more than its share of CPU time is delayed first. These waits do not count towards the client's
+/// timeouts.
 async fn shake_hands(
     tls: TlsAcceptor,
     stream: TcpStream,

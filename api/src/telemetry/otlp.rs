@@ -1,7 +1,7 @@
-//! Spans for an OpenTelemetry collector, one for each request: feature `otlp`.
+//! Exports a tracing span per request to an OpenTelemetry collector. Needs the Cargo feature `otlp`.
 //!
-//! The caller decides which requests get a span: those with a token and a `traceparent` that is
-//! marked as sampled.
+//! The HTTP client decides which requests get a span: those that are authenticated and have a
+//! `traceparent` header that is marked as sampled.
 
 use std::time::Duration;
 

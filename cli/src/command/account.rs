@@ -48,7 +48,8 @@ enum Verb {
         /// The new address.
         #[arg(long)]
         email: String,
-        /// File with your password; - is standard input. Without it, it is asked for.
+        /// File with your password; - is standard input. Without this option, you are prompted for the
+        /// password.
         #[arg(long, value_name = "FILE")]
         password_file: Option<PathBuf>,
         /// Instead of the password: a sign-in code, requested with `firstcome login --by-mail`.

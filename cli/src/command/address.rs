@@ -73,7 +73,7 @@ enum Verb {
         #[command(flatten)]
         optional: Optional,
     },
-    /// Remove an address. If it was the default, the oldest one left becomes it.
+    /// Remove an address. If it was the default, the oldest remaining address becomes the default.
     Remove {
         /// Address id (adr_...).
         #[arg(value_parser = parse::id)]

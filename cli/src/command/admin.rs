@@ -47,7 +47,8 @@ enum Verb {
         /// Phone number: digits, + and -.
         #[arg(long)]
         phone: String,
-        /// File with the password; - is standard input. Without it, it is asked for.
+        /// File with the password; - is standard input. Without this option, you are prompted for the
+        /// password.
         #[arg(long, value_name = "FILE")]
         password_file: Option<PathBuf>,
     },

@@ -54,7 +54,8 @@ enum Verb {
         /// The user whose permissions it uses [default: you].
         #[arg(long, value_name = "usr_...", value_parser = parse::id)]
         owner: Option<String>,
-        /// File with your password; - is standard input. Without it, it is asked for.
+        /// File with your password; - is standard input. Without this option, you are prompted for the
+        /// password.
         #[arg(long, value_name = "FILE")]
         password_file: Option<PathBuf>,
     },

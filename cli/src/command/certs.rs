@@ -14,8 +14,8 @@ use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format, cells, labeled, table};
 use serde_json::{Value, json};
 
-/// How long to wait for an ACME certificate order. The first one may itself wait ten minutes for the
-/// other hosts.
+/// How long to wait for an ACME certificate order. The shop's first order may itself wait ten minutes
+/// for the cluster's other hosts.
 const ORDER_TIME: Duration = Duration::from_mins(15);
 
 #[derive(clap::Args)]
@@ -64,11 +64,12 @@ five certificates a week for one name, and then refuses for more than a day.")]
 
 #[derive(clap::Args)]
 struct Issue {
-    /// Id of the node. In a new cluster that is its place in cluster.nodes, from 1; a node that
-    /// joins gets the next id that was never used.
+    /// Id of the node. In a new cluster, that is the node's position in cluster.nodes, counted from 1. A
+    /// node that joins later gets the next id that was never used.
     #[arg(long, value_name = "ID", required_unless_present_any = ["client", "api"], value_parser = value_parser!(u64).range(1..))]
     node: Option<u64>,
-    /// One certificate for the REST API of all nodes, as `firstcome init` writes it for three hosts.
+    /// Issue one certificate that all nodes share for their REST API, like the one that `firstcome init`
+    /// writes for three hosts.
     #[arg(long, conflicts_with_all = ["node", "client"])]
     api: bool,
     /// Name or IP address under which clients reach the node; may be repeated. Names given earlier are
@@ -115,10 +116,12 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Requests new ACME certificates, waits for the orders, and prints their results. Does not wait
-/// for a secondary name that has a problem and no certificate yet. With JSON output, waits for and
-/// prints only the primary name. Returns `Exit::Refused` only if the primary name has a problem,
-/// and fails if an awaited order takes longer than `ORDER_TIME`.
+/// Renews the ACME certificates of the shop's domain names, waits for the results, and prints them. Does
+/// not wait for a secondary domain that has a problem and no certificate yet, and with JSON output waits
+/// for and prints only the primary domain.
+///
+/// Returns `Exit::Refused` only if the primary domain has a problem. Fails if the wait for a certificate
+/// exceeds `ORDER_TIME`.
 async fn renew(remote: &Remote, format: Format) -> anyhow::Result<Exit> {
     let client = || remote.operator_client();
     client()?.send_ok(op::renew_certificate()).await?;

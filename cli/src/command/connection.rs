@@ -80,18 +80,20 @@ struct Options {
     /// File with the signing secret of Stripe's webhook. The previous secret stays valid for three days.
     #[arg(long, value_name = "FILE", help_heading = "Provider")]
     webhook_secret_file: Option<PathBuf>,
-    /// For Stripe: offer only cards, or every method of the account that can hold money before it is
-    /// captured. With automatic, Stripe gets the delivery address [default: card].
+    /// Stripe payment methods to offer: card for cards only, or automatic for every method of your
+    /// account that can authorise a payment and capture it later. With automatic, Stripe gets the
+    /// delivery address [default: card].
     #[arg(long, value_parser = ["card", "automatic"], help_heading = "Provider")]
     methods: Option<String>,
-    /// URL of the provider's API, if it is not the default. For external: the URL of the shop or
-    /// bridge.
+    /// URL of the provider's API, if it is not the default. For the connection named external: the URL
+    /// of your other shop, or of your own program that connects to it.
     #[arg(long, value_name = "URL", help_heading = "Provider")]
     api_url: Option<String>,
     /// For external: the kind of service at --api-url.
     #[arg(long, value_parser = ["woocommerce", "bridge"], help_heading = "Provider")]
     kind: Option<String>,
-    /// Accept a key of another account. Earlier payments can then no longer be refunded here.
+    /// Accept a key that belongs to a different account at the provider. Earlier payments can then no
+    /// longer be refunded through this shop.
     #[arg(long, help_heading = "Provider")]
     new_account: bool,
     /// Host name of the mail relay. Changing it resets all relay settings except the sender.
@@ -112,13 +114,15 @@ struct Options {
     /// Sender of the shop's mail.
     #[arg(long, value_name = "ADDRESS", help_heading = "Relay")]
     from: Option<String>,
-    /// File with the authority of the relay's certificate, if that is not a public one.
+    /// File with the CA certificate that signed the mail relay's certificate, if that CA is not a public
+    /// one.
     #[arg(long, value_name = "FILE", help_heading = "Relay")]
     relay_ca_file: Option<PathBuf>,
     /// Confirm that a mail from the shop has passed SPF, DKIM and DMARC.
     #[arg(long, help_heading = "Relay")]
     dns_checked: bool,
-    /// Maximum number of bulk mails in 24 hours. Leave room in the relay's quota for codes.
+    /// Maximum number of bulk mails in 24 hours. Keep it below the relay's quota, to leave room for
+    /// mails with sign-in and verification codes.
     #[arg(long, value_name = "COUNT", help_heading = "Relay")]
     notices_per_day: Option<u32>,
     /// Separate sender for bulk mail; "" for none.
@@ -257,10 +261,10 @@ impl Options {
     }
 }
 
-/// Prompts for the settings of connection `name` that `change` lacks. For a connection that is not
-/// stored yet (`is_new`), asks for the required settings. If no options were given (`is_bare`), also
-/// asks for common optional ones. Otherwise asks only for secrets: those that belong to a given user or
-/// key, and the secret of the `external` connection.
+/// Prompts for those settings of the external service `name` that `change` lacks. Asks for the required
+/// settings if the service is not configured yet (`is_new`), and for both required and common optional
+/// ones if the command had no options (`is_bare`). Otherwise asks only for secrets: the one for a user
+/// name or key given as an option, and the secret of the service `external`.
 fn ask(
     name: &str,
     change: &mut ConnectionChange,

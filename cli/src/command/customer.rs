@@ -65,7 +65,7 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Show e-mail address, name and phone number; who asks and why goes into the audit log.
+    /// Show a customer's e-mail address, name and phone number. The audit log records who asked and why.
     Reveal {
         /// User id (usr_...).
         #[arg(value_parser = parse::id)]

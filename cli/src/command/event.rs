@@ -96,8 +96,8 @@ async fn tail(client: &Client, after: Option<String>, format: Format) -> anyhow:
         }
         cursor = page.next_cursor;
         if cursor.is_none() {
-            // Resume after the response's revision: all events up to it have
-            // been printed, if there were any.
+            // There are no more pages, so every event up to the response's revision (its log index) has
+            // been printed. Start the next poll after that revision.
             let revision = response.headers.get("x-revision").and_then(|it| it.to_str().ok());
             revision.unwrap_or(&after).to_owned().clone_into(&mut after);
             tokio::time::sleep(PERIOD).await;

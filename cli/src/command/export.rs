@@ -45,7 +45,8 @@ enum Verb {
         /// zone, the same with an offset, or a duration before now such as -24h.
         #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
         placed_after: Option<String>,
-        /// Add addresses, and customers' names and e-mail addresses; who takes them and why goes into the audit log.
+        /// Add delivery addresses, and customers' names and e-mail addresses. The audit log records who
+        /// exported them and why.
         #[arg(long, requires = "reason")]
         addresses: bool,
         /// Why you need the addresses, 1 to 200 characters.
@@ -64,7 +65,8 @@ enum Verb {
         #[arg(long)]
         due: bool,
     },
-    /// Who has paid for a sale, with their names and the units that they have left.
+    /// A guest list for an event: the buyers who have paid in a sale, with their names and how many paid
+    /// units they still have.
     DoorList {
         /// Sale id (sal_...).
         #[arg(long, value_parser = parse::id)]
@@ -81,8 +83,8 @@ enum Verb {
         /// Only before this time.
         #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
         before: Option<String>,
-        /// Only those recorded after this revision, whatever their date. Begin with 0; each export names the
-        /// revision for the next one on standard error.
+        /// Only transactions recorded after this revision (a position in the shop's log), whatever their
+        /// date. Begin with 0; each export prints the revision for the next export on standard error.
         #[arg(long, value_name = "REVISION")]
         recorded_after: Option<u64>,
     },
@@ -94,7 +96,7 @@ enum Verb {
     },
     /// All products with their general stock.
     Products,
-    /// The entries in the line of a sale, with their places in its draw.
+    /// The entries on a sale's waitlist, with the positions that they got in the sale's draw.
     Entries {
         /// Sale id (sal_...).
         #[arg(long, value_parser = parse::id)]

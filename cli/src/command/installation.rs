@@ -36,9 +36,9 @@ const TOKEN_SECONDS: u64 = 3600;
 const HOSTS: usize = 3;
 
 /// Parses and validates new settings in a temporary folder, before anything is written to the host.
-/// `text` is the content of `cluster.toml`, and `settings` supplies the files that it names. In the
-/// returned configuration, the paths of those files lead into that folder, which is deleted by
-/// then.
+/// `text` is the content of `cluster.toml`, and `settings` supplies the files that `text` refers to. Do
+/// not open those files through the returned configuration: its paths point into the temporary folder,
+/// which has been deleted.
 pub(super) fn check(text: &str, settings: &SettingsFile) -> anyhow::Result<Config> {
     let draft = tempfile::tempdir()?;
     let paths = InstallPaths::new(Some(draft.path()))?;
@@ -106,9 +106,11 @@ impl Started {
     }
 }
 
-/// Starts the node with systemd, or prints the command for that, and waits until it is ready and
-/// `is_done` holds. Fails if the service fails, or after `READY_TIME`. Without systemd, returns
-/// `None` if the node is not running: after `START_TIME`, or at once if the output is JSON.
+/// Starts the node with systemd or, without systemd, prints the command that starts it. Then waits until
+/// the node is ready and `is_done` returns true. Fails if the service fails, or after `READY_TIME`.
+///
+/// Without systemd, returns `None` if the node is still not running after `START_TIME`. With JSON
+/// output, it does so without waiting.
 pub(super) async fn start(
     paths: &InstallPaths,
     config: &Config,

@@ -46,7 +46,8 @@ Examples:
 the master key and the settings from a member, and starts its node. If it is interrupted, run it
 again.")]
 pub(crate) struct Args {
-    /// The address at which the other hosts reach this one [default: the one that they see].
+    /// The IP address at which the other hosts reach this host [default: the address that they see it
+    /// connect from].
     #[arg(long, value_name = "IP", value_parser = parse_address)]
     address: Option<IpAddr>,
     /// Put all files into this directory, and install no user and no service.
@@ -105,16 +106,16 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Returns whether `data_dir` has a node's data, or a marker file permits it to form or join a
-/// cluster. Returns `false` for a node that was removed from its cluster, so that its host joins
-/// anew.
+/// Returns whether this host counts as a cluster member: `data_dir` holds a node's data, or a marker
+/// file allows the node to form or join a cluster. Returns `false` if the node was removed from its
+/// cluster, so that the host can join again as a new member.
 fn is_member(data_dir: &Path) -> anyhow::Result<bool> {
     Ok(permit::is_in_use(data_dir)? && !DataDir::is_removed(data_dir))
 }
 
-/// Checks that a host which has already joined matches the arguments, and returns its `config`, so
-/// that `join` can continue without a token. Fails if the host has founded a shop instead. A port
-/// argument that has its default value is not compared.
+/// Checks that a host which has already joined matches the arguments, and returns its `config`, so that
+/// `join` can continue without a token. Fails if the host created a shop of its own instead of joining
+/// one. A port argument that has its default value is not compared.
 fn resume(paths: &InstallPaths, args: &Args, config: Config) -> Result<Config, ExitError> {
     let settings = &config.settings;
     if settings.nodes.len() <= 1 {
@@ -215,9 +216,9 @@ fn read_token() -> anyhow::Result<Token> {
     Ok(text.parse().map_err(|why| ExitError::new(Exit::Refused, why))?)
 }
 
-/// Listens on the node's future peer port, and on ports 80 and 443 if possible, so that a member
-/// can test them. Fails unless the peer and API ports are free. Returns the listener tasks, which
-/// stop when dropped, and the join request without its secret.
+/// Opens test listeners on the node's future peer port, and on ports 80 and 443 if possible, so that a
+/// cluster member can check that it reaches them. Fails unless the peer and API ports are free. Returns
+/// the listener tasks, which stop when dropped, and the join request, whose `secret` is still empty.
 async fn listen(args: &Args) -> anyhow::Result<(JoinSet<()>, JoinRequest)> {
     let echo = format!("{:032x}", rand::random::<u128>());
     let mut echoing = JoinSet::new();
@@ -248,9 +249,9 @@ async fn serve_echo(listener: TcpListener, echo: String) {
     }
 }
 
-/// Sends the join request to the token's members in turn, until one admits or refuses this host.
-/// Gives up after one round, or after `RETRY_TIME` if members keep asking for a retry. Sets
-/// `may_be_used` if a failed attempt may have redeemed the invitation.
+/// Sends the join request to each cluster member listed in `token`, until one admits or refuses this
+/// host. Gives up after trying each member once, or after `RETRY_TIME` if members keep asking for a
+/// retry. Sets `may_be_used` if a failed attempt may have used up the single-use token.
 async fn request_admission(
     token: &Token,
     request: &JoinRequest,

@@ -53,7 +53,8 @@ enum Verb {
         /// Path of the key file.
         file: PathBuf,
     },
-    /// Show the versions of the master key, which nodes have them, and the keys of the cluster.
+    /// Show the versions of the master key and which nodes have them, and the cluster's other keys, such
+    /// as the one for access tokens.
     Status {
         /// Show what this node knows, even without a leader.
         #[arg(long)]
@@ -139,7 +140,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
 }
 
-/// Has the shop compare a copy of the master key with its own. The key itself is not sent.
+/// Asks the shop to check that `file` is a valid copy of its master key. Only check values derived from
+/// the key are sent, not the key itself.
 async fn check(remote: &Remote, file: &Path, format: Format) -> anyhow::Result<Exit> {
     let keys = credentials::derive(&credentials::load(file)?)?;
     // Refuse a host's own key file, which is not a separate copy. It is recognized by its name and the

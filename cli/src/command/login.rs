@@ -46,8 +46,8 @@ pub(crate) struct Args {
     /// File with the password; - is standard input.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
-    /// For an account with a second factor: the six digits that its app shows, or a recovery code;
-    /// asked for if there is a terminal.
+    /// For an account with a second factor: the six digits from the authenticator app, or a recovery
+    /// code. On a terminal, you are prompted for it if needed.
     #[arg(long)]
     code: Option<String>,
     /// For customers: have a code mailed instead of giving a password. Without a terminal, run it again

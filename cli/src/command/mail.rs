@@ -41,7 +41,8 @@ enum Verb {
         #[command(flatten)]
         paging: Paging,
     },
-    /// Put a failed mail back into the queue. A code can be resent until it expires.
+    /// Put a failed mail back into the queue. A mail that contains a code can be resent only until the
+    /// code expires.
     Resend {
         /// Mail id (eff_...), as printed by `firstcome mail list`.
         #[arg(value_parser = parse::id)]

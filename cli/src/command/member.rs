@@ -99,8 +99,9 @@ pub(super) fn tolerates(can_lose: u64) -> String {
     }
 }
 
-/// Resolves a member's name to its id. A node that is rejoining after a repair resolves to its former
-/// id. A number that matches no member's name is taken as the id.
+/// Resolves a cluster member's name to its id. For a node that has left because of damaged data and is
+/// rejoining, returns the id that it had before. A number that matches no member's name is taken as the
+/// id.
 pub(super) async fn id_of(client: &Client, member: &str) -> anyhow::Result<u64> {
     let cluster = known_cluster(client).await?;
     let members = cluster.members.iter().map(|it| (it.id, &it.name));

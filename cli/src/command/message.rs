@@ -1,4 +1,5 @@
-//! `firstcome message ...`: a mail to the people of a sale or a product.
+//! `firstcome message ...`: mails a text to the buyers of a sale or a product, or to the people on its
+//! waitlist.
 
 use clap::Subcommand;
 use firstcome_api_types::list::List;
@@ -42,8 +43,8 @@ enum Verb {
         /// Sale (sal_...), or product (prd_...) with its variants and sales.
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Recipients: buyers, line, all, or `called_off` for buyers who lost units when the sale
-        /// was called off.
+        /// Recipients: buyers, line for the people on the waitlist, all for both, or `called_off` for
+        /// buyers who lost units when the sale was called off.
         #[arg(long, value_parser = audience)]
         to: MessageAudience,
         #[command(flatten)]

@@ -171,7 +171,7 @@ enum Command {
     Webhook(webhook::Args),
     /// List mail that is not sent, resend failed mail, and send a test mail.
     Mail(mail::Args),
-    /// Write to the buyers of a sale or a product, or to those in its line.
+    /// Write to the buyers of a sale or a product, or to the people on its waitlist.
     Message(message::Args),
     /// Create products, or mark orders as shipped, from a CSV file.
     Import(import::Args),
@@ -191,7 +191,7 @@ enum Command {
     Doctor(doctor::Args),
     /// List what needs an operator.
     Alarm(alarm::Args),
-    /// Check a draw, compare the data of all nodes, or check that of a stopped one.
+    /// Check a draw, compare the data of all nodes, or check the data of a stopped node.
     Verify(verify::Args),
     /// Install a new release on this host, and finalize the upgrade.
     Upgrade(upgrade::Args),

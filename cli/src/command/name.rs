@@ -42,7 +42,7 @@ pub(crate) struct Args {
 enum Verb {
     /// Show each name, whether its addresses answer, and its certificate.
     List,
-    /// Check that a name leads to this shop, add it, and wait for its certificate.
+    /// Check that a domain name points to this shop, add the name, and wait for its TLS certificate.
     Add(New),
     /// Make a name the shop's address, for pages and for links in mails. Adds it first if needed.
     Use {
@@ -66,8 +66,8 @@ enum Verb {
 struct New {
     /// A name in DNS, such as www.shop.example.
     name: String,
-    /// Add the name even if this host cannot reach the shop under it. Some networks block that from
-    /// inside.
+    /// Add the domain name even if this host cannot reach the shop under it. Some networks do not let a
+    /// host connect to its own public address.
     #[arg(long)]
     force: bool,
 }
@@ -160,8 +160,9 @@ async fn add(
     Err(ExitError::new(Exit::Refused, message).into())
 }
 
-/// Formats the message that is printed after the shop's address has changed. If `profile_url`
-/// points elsewhere, the message says that links in mails still lead there.
+/// Formats the message that is printed after the shop's primary domain name has changed. If
+/// `profile_url`, the URL in the shop's public profile, differs from the new URL, the message says that
+/// links in mails still lead to `profile_url`.
 fn renamed(NameBody { url, .. }: &NameBody, profile_url: Option<&str>) -> String {
     let links = match profile_url {
         Some(other) if !other.starts_with(url) => {

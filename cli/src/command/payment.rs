@@ -119,7 +119,8 @@ enum Verb {
         #[arg(help = PAYMENT)]
         id: OrderName,
     },
-    /// Staff: list mails and calls to payment providers that are not done, and circuit breakers.
+    /// Staff: list unfinished mails and unfinished calls to payment providers, and show the circuit
+    /// breakers.
     Calls(Paging),
     /// Admins: ask the provider for the current status of a payment.
     Lookup {
@@ -139,8 +140,8 @@ enum Verb {
         /// How you know the outcome, for the audit log.
         #[arg(long)]
         reason: String,
-        /// For `captured`: what the provider calls the capture, the paymentKey of Toss Payments or the
-        /// PaymentIntent of Stripe (pi_...).
+        /// For `captured`: the provider's id for the captured payment, which is the paymentKey at Toss
+        /// Payments or the PaymentIntent id (pi_...) at Stripe.
         #[arg(long)]
         provider_ref: Option<String>,
         /// For `captured`: what was taken, such as 12.50 or 12.50EUR.

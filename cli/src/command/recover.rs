@@ -1,4 +1,5 @@
-//! `firstcome recover ...`: one stopped node becomes the cluster, after a majority is lost for good.
+//! `firstcome recover ...`: turns one stopped node into a one-node cluster, after a majority of the
+//! nodes is permanently lost.
 
 use std::net::{TcpStream, ToSocketAddrs as _};
 use std::path::{Path, PathBuf};
@@ -151,8 +152,9 @@ impl Plan {
         Ok(Self { survivors, chosen })
     }
 
-    /// Plans a recovery on this node, `own`. Fails if the plan picks another survivor, or if
-    /// another member still listens on its peer port. An interrupted recovery skips these checks.
+    /// Plans a recovery from the data of this node, `own`. Fails if the plan picks another of the
+    /// surviving nodes, or if another cluster member is still listening on its peer port. These checks
+    /// are skipped when an interrupted recovery is resumed.
     fn for_node(
         own: &Survivor,
         mut survivors: Vec<Survivor>,

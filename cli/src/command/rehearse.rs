@@ -38,8 +38,8 @@ pub(crate) struct Args {
     /// Number of buyers; each wants one unit.
     #[arg(long, default_value_t = 200, value_parser = parse::between::<usize>(1, 100_000))]
     buyers: usize,
-    /// Number of buyers expected at the real drop, to estimate how long the last mailed code would take
-    /// [default: --buyers].
+    /// Number of buyers expected at the real drop. Used to estimate how long the last of them would wait
+    /// for the mail with their code [default: --buyers].
     #[arg(long, value_name = "N", conflicts_with = "skip_accounts", value_parser = parse::between::<usize>(1, 100_000_000))]
     crowd: Option<usize>,
     /// Units on sale.
@@ -51,7 +51,8 @@ pub(crate) struct Args {
     /// Number of people who only keep the page of the sale open.
     #[arg(long, value_name = "N", requires = "pages", value_parser = parse::between::<usize>(0, 100_000))]
     watchers: Option<usize>,
-    /// How the sale opens. A draw is compared with a second run under first come.
+    /// How the sale opens. With a draw, the rehearsal is run a second time as first come, first served,
+    /// for comparison.
     #[arg(long, value_enum, default_value_t = Opening::FirstCome)]
     opening: Opening,
     /// Share of the buyers that are scripts and click at once; the others are people and need 0.2

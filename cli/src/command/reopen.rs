@@ -1,4 +1,5 @@
-//! `firstcome reopen`: shows what a restore has lost and stopped, asks, and opens the shop.
+//! `firstcome reopen`: opens the shop again after a restore. It first shows what the restore has lost
+//! and paused, and asks for confirmation.
 
 use std::time::Duration;
 
@@ -36,9 +37,9 @@ pub(crate) struct Args {
     /// may be repeated.
     #[arg(long, value_name = "sal_...", value_parser = parse_sale)]
     draw: Vec<SaleId>,
-    /// Open the shop even if payments have no order or are unchecked, or the backup bucket has newer
-    /// orders. With --refund-unknown, also refund if the bucket cannot be read, or if this shop is a
-    /// copy for a rehearsal.
+    /// Open the shop even if a provider has payments that match no order, payments could not be checked,
+    /// or the backup bucket has orders that the restored data lacks. With --refund-unknown, also refund
+    /// if the bucket cannot be read, or if this shop is a copy for a rehearsal.
     #[arg(long)]
     force: bool,
     #[command(flatten)]
@@ -86,7 +87,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         _ => "Open the shop?".to_owned(),
     })?;
-    // A node of release 0.6.0, whose plan has no `bucket`, does not accept `provider_refs`.
+    // Send `provider_refs` only if the node's response has the field `bucket`. A node of release 0.6.0
+    // lacks that field, and does not accept `provider_refs`.
     let provider_refs = (args.refund_unknown && plan.bucket.is_some()).then_some(shown);
     let choices = NewReopening {
         refund_unknown: args.refund_unknown,
@@ -98,9 +100,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         .await
 }
 
-/// Returns the ids of the sales whose draws go ahead although they may already have run before the
-/// restore. These are the sales named by `--draw`, and those that the operator confirms at a prompt.
-/// Without a prompt, an unnamed draw goes ahead only if it must give the same result.
+/// Returns the ids of the sales whose random draw is to be run, although it may already have run before
+/// the restore. These are the sales named by `--draw`, and those that the operator confirms at a prompt.
+/// If no prompt is shown, any other sale is included only if repeating its draw is certain to give the
+/// same result.
 fn chosen_draws(args: &Args, draws: &[DoubtfulDraw]) -> anyhow::Result<Vec<String>> {
     let mut chosen: Vec<String> = args.draw.iter().map(ToString::to_string).collect();
     for DoubtfulDraw { sale_id, title, same_result, .. } in draws {

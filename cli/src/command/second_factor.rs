@@ -41,9 +41,11 @@ pub(crate) struct Args {
 enum Verb {
     /// Show whether you have a second factor, and how many recovery codes are left.
     Show,
-    /// Get a key for your authenticator app. On a terminal, it then asks for the first code.
+    /// Get a key for your authenticator app. On a terminal, you are then asked for the first code that
+    /// the app shows.
     Add {
-        /// File with your password; - is standard input. Without it, it is asked for.
+        /// File with your password; - is standard input. Without this option, you are prompted for the
+        /// password.
         #[arg(long, value_name = "FILE")]
         password_file: Option<PathBuf>,
     },
@@ -71,7 +73,8 @@ enum Verb {
 
 #[derive(clap::Args)]
 struct BothFactors {
-    /// File with your password; - is standard input. Without it, it is asked for.
+    /// File with your password; - is standard input. Without this option, you are prompted for the
+    /// password.
     #[arg(long, value_name = "FILE")]
     password_file: Option<PathBuf>,
     /// The six digits that the app shows, or a recovery code; asked for if there is a terminal.

@@ -43,9 +43,9 @@ pub(crate) struct Args {
     /// created DIR.join, the node joins a cluster instead.
     #[arg(long)]
     form_once: bool,
-    /// For containers: if the data directory is empty, ask the nodes in cluster.nodes. Form a new shop
-    /// if they are all empty too. Otherwise join their shop, or replace its lost member of the same
-    /// name.
+    /// For containers: if the data directory is empty, ask the nodes in cluster.nodes whether they have
+    /// data. If none does, form a new shop. Otherwise join their shop, replacing a lost member that has
+    /// this node's name, if there is one.
     #[arg(long, requires = "config", conflicts_with_all = ["bootstrap", "form_once"])]
     form_or_join: bool,
     /// Refuse to start with anything that is for development only.

@@ -28,8 +28,8 @@ pub(crate) struct Args {
     /// Time until the token expires.
     #[arg(long, value_name = parse::DURATION, default_value = "1d", value_parser = parse::seconds)]
     ttl: u64,
-    /// Version of the master key that signs [default: the oldest one in the file, because every
-    /// node has that, while a newer one may still be on its way to some].
+    /// Version of the master key to sign with [default: the oldest in the key file, because a newer
+    /// version may not have reached every node yet].
     #[arg(long, value_name = "N", value_parser = clap::value_parser!(u32).range(1..))]
     key_version: Option<u32>,
     /// Print this many tokens, one per line, each for a new user.

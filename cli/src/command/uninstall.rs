@@ -1,7 +1,7 @@
 //! `firstcome uninstall`: takes this host out of its shop, and removes what `init` or `join` has set up.
 //!
-//! The node leaves the cluster first, so a refusal changes nothing. The settings go last, so the command can be
-//! repeated after an interruption.
+//! The node leaves the cluster first, so nothing is changed if the cluster refuses to remove it. The
+//! settings are deleted last, so that the command can be repeated after an interruption.
 
 use std::fs;
 use std::io::ErrorKind;
@@ -66,8 +66,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let paths = InstallPaths::new(args.dir.as_deref())?;
     let config = paths.installed()?;
     let kept = kept_paths(&paths, config.as_ref());
-    // Without a settings file, continue only for `--purge` and if the master key file exists. With
-    // `--dir`, that file is the only proof that the folders `data` and `backups` belong to firstcome.
+    // Without a settings file, continue only if `--purge` was given and the master key file exists. In a
+    // directory given with `--dir`, the key file is then the only proof that the folders `data` and
+    // `backups` belong to firstcome.
     if config.is_none() && !(args.purge && paths.key_file().exists()) {
         let why = format!(
             "there is nothing to uninstall: {} does not exist",
@@ -135,7 +136,8 @@ fn kept_paths(paths: &InstallPaths, config: Option<&Config>) -> Vec<PathBuf> {
     let is_ours = |name: &str| name.starts_with(KEY_FILE) || name.starts_with("cluster.toml.old");
     let beside = fs::read_dir(paths.dir()).into_iter().flatten().flatten();
     let keys = beside.filter(|it| it.file_name().to_str().is_some_and(is_ours)).map(|it| it.path());
-    // `data` records the path of a data directory kept elsewhere, so delete that directory before `data`.
+    // A file inside `data` records the path of `own_data`, a data directory kept elsewhere. List
+    // `own_data` first, so that it is deleted before that record is.
     [own_data, Some(data), backups]
         .into_iter()
         .flatten()
@@ -204,9 +206,9 @@ fn listed<'a>(paths: impl IntoIterator<Item = &'a PathBuf>) -> String {
     paths.into_iter().map(|it| it.display().to_string()).collect::<Vec<_>>().join(", ")
 }
 
-/// Tries to drain this host's node, removes it from the cluster, and waits up to `EXIT_TIME` for it
-/// to record that in its data directory. Succeeds without that record if the cluster has confirmed
-/// the removal. If the removal fails, tries to undo the drain.
+/// Removes this host's node from the cluster, after trying to drain it, and waits up to `EXIT_TIME` for
+/// the node to mark its data directory as removed. Succeeds without that mark if the cluster has
+/// confirmed the removal. If the removal fails, tries to undo the drain.
 async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> anyhow::Result<()> {
     let own = shop.members.iter().find(|it| it.name == shop.node);
     let id = &own.context("the node is not among the members of its cluster")?.id.to_string();
@@ -244,9 +246,9 @@ async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> any
     Err(ExitError::new(Exit::Refused, message).into())
 }
 
-/// Stops and removes the systemd service, the program saved for rollbacks and, unless a package
-/// owns it, the service's user. Root becomes the owner of a removed user's `kept` files. Does
-/// nothing for an installation with `--dir`.
+/// Stops and removes the systemd service, and deletes the earlier program that was saved for rollbacks.
+/// Unless the program comes from a package, also deletes the service's system user, after giving that
+/// user's files in `kept` to root. Does nothing for an installation with `--dir`.
 fn remove_service(paths: &InstallPaths, config: &Config, kept: &[PathBuf]) -> anyhow::Result<()> {
     if !paths.is_system {
         return Ok(());

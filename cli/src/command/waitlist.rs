@@ -35,7 +35,7 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Take a place in line, or enter a draw; at its turn, it becomes an unpaid order.
+    /// Join a waitlist, or enter a draw. When it is your turn, your entry becomes an unpaid order.
     Join {
         /// Sale (sal_...) that is sold out or has a draw. If it has variants, use the variant's own sale
         /// id.
@@ -56,8 +56,8 @@ enum Verb {
         /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
         #[arg(long)]
         reserve: bool,
-        /// Reserve with an early deadline that applies until you commit to the order, as the storefront
-        /// does.
+        /// Reserve the units with a shorter deadline, which applies until you make the order binding.
+        /// The storefront does the same.
         #[arg(long)]
         short_hold: bool,
         /// Access code, for a sale that needs one.

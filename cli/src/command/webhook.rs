@@ -105,8 +105,8 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Resend everything after the given event, with the same ids. Naming an event ahead of the
-    /// webhook's position skips those in between.
+    /// Resend all events after the given one, with their original ids. If the webhook has not reached
+    /// that event yet, the unsent events up to it are skipped.
     Replay {
         /// Webhook id (whk_...).
         #[arg(value_parser = parse::id)]
@@ -146,7 +146,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             show(&client, op::rotate_webhook_secret(&id, &body), format, with_secret).await
         }
         Verb::Test { id } => {
-            // The node first writes to the audit log, and then waits for the endpoint.
+            // Allow a longer timeout: the node first writes to the audit log, and then waits for the
+            // webhook's endpoint to respond.
             let client = client.with_min_timeout(TIME_MAX * 2);
             let response = client.send_ok(op::test_webhook(&id)).await?;
             let delivery: DeliveryBody = response.parse()?;

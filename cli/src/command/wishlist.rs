@@ -62,8 +62,8 @@ enum Verb {
         /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
         #[arg(long)]
         reserve: bool,
-        /// Reserve with an early deadline that applies until you commit to the order, as the storefront
-        /// does.
+        /// Reserve the units with a shorter deadline, which applies until you make the order binding.
+        /// The storefront does the same.
         #[arg(long)]
         short_hold: bool,
         /// Access code, for a sale that needs one.

@@ -1,7 +1,9 @@
-//! The settings of a host as its backups carry them, so that `init --from` needs no old `cluster.toml`.
+//! The host settings that are attached to each backup, so that `init --from` can restore without the old
+//! `cluster.toml`.
 //!
-//! They are what `join` gives a new host, including the secrets that the settings name. The backup seals
-//! them with the master key. This JSON is a stored format, so a new field needs a default.
+//! These are the same settings that `join` gives a new host, including the secrets that they refer to.
+//! In the backup, they are encrypted with the master key. This JSON is a stored format, so a new field
+//! needs a default.
 
 use firstcome_config::Config;
 use firstcome_raft::BackupAttachment;

@@ -145,9 +145,9 @@ impl InstallPaths {
         Err(ExitError::new(Exit::Refused, message))
     }
 
-    /// Fails if a node has data in a directory directly below `self.data`. New settings or another
-    /// key would make it unreadable. The data of a removed node does not count, because that node
-    /// never starts again.
+    /// Fails if a directory directly below `self.data` holds a node's data, which new settings or
+    /// another master key would make unreadable. Ignores the data of a node that was removed from its
+    /// cluster, because such a node never starts again.
     pub(crate) fn require_no_data(&self) -> anyhow::Result<()> {
         let mut dirs = fs::read_dir(&self.data).into_iter().flatten().flatten().map(|it| it.path());
         let Some(dir) =
@@ -186,8 +186,9 @@ impl InstallPaths {
         Path::new(dir).join("node.json").exists().then(|| (name.to_owned(), dir.into()))
     }
 
-    /// Writes the master key and the files that the settings name, readable only by their owner. A
-    /// different existing master key is first renamed, with a warning.
+    /// Writes the master key, and the files that the settings refer to, so that only their owner can
+    /// read them. If the host already has a different master key, its file is first renamed, with a
+    /// warning.
     pub(crate) fn write_files(
         &self,
         settings: &SettingsFile,
@@ -205,8 +206,8 @@ impl InstallPaths {
                 kept.display()
             ));
         }
-        // If the key file still exists, it holds the same key. Keep its text, because its comments
-        // record which version numbers were used.
+        // If the key file was not renamed above, it already holds this master key. Keep the file's text,
+        // because its comments record which key version numbers have been used.
         let text = fs::read_to_string(&key).unwrap_or(text);
         self.write_private(&key, &text)?;
         settings.files.iter().try_for_each(|(name, text)| {
@@ -215,13 +216,15 @@ impl InstallPaths {
         })
     }
 
-    /// Installs a host's key, directories and settings, and for a system-wide installation also the
-    /// user, program and systemd unit. Does not start the node.
+    /// Installs a host's master key, directories and settings, and for a system-wide installation also
+    /// the service user, the program and the systemd unit. Does not start the node.
     ///
-    /// `permit` is the marker file to create, which lets the node form or join a cluster; a restored
-    /// node needs none. A different existing master key and a removed node's data directory are renamed.
-    /// Tries to delete the package's marker file for forming a new shop, and the record that `uninstall`
-    /// left.
+    /// `permit` is the path of a marker file to create, which allows the node to form or join a cluster;
+    /// a restored node needs none.
+    ///
+    /// If the host has a different master key, or the data directory of a node that was removed from its
+    /// cluster, these are moved aside. Also tries to delete two leftovers: the OS package's marker file,
+    /// which allows forming a new cluster, and the record of an earlier `uninstall`.
     pub(crate) fn install(
         &self,
         (text, config): (&str, &Config),
@@ -249,8 +252,8 @@ impl InstallPaths {
             chown(&self.dir, Some(0), Some(group))?;
             fs::set_permissions(&self.dir, Permissions::from_mode(0o750))?;
         }
-        // Take ownership only of writable directories that are missing. An existing one may be a network
-        // disk, whose owner must not be changed.
+        // Of the configured backup directories, create and take ownership of only those that do not
+        // exist yet. An existing one may be a network disk, whose owner must not be changed.
         let missing = writable.iter().map(PathBuf::as_path).filter(|dir| !dir.exists());
         let usual =
             Some(Path::new(SYSTEM_BACKUPS)).filter(|dir| self.is_system && !is_mount_point(dir));
@@ -268,7 +271,8 @@ impl InstallPaths {
         if DataDir::is_removed(&data_dir) {
             move_aside(&data_dir)?;
         }
-        // The package installs a marker file that permits forming a new shop. Remove it.
+        // The OS package installs a marker file that would allow this node to form a new cluster. Remove
+        // that file.
         drop(fs::remove_file(Path::new(&self.data).join("n1.new")));
         permit.map_or(Ok(()), |permit| self.write_private(permit, ""))?;
         replace(&self.settings_file(), text, 0o644, None)?;
@@ -276,8 +280,9 @@ impl InstallPaths {
         Ok(())
     }
 
-    /// Atomically creates or replaces a file that only its owner may read. The owner is the
-    /// service's user, or the current user with `--dir` or until the service's user exists.
+    /// Atomically creates or replaces a file that only its owner may read. The owner is the service
+    /// user. In an installation with `--dir`, or while the service user does not exist yet, the owner is
+    /// the current user.
     pub(crate) fn write_private(&self, file: &Path, text: &str) -> anyhow::Result<()> {
         replace(file, text, 0o600, self.owner().ok().flatten())
     }

@@ -17,15 +17,16 @@ pub(crate) const PREVIOUS_DIR: &str = "/usr/local/lib/firstcome/previous";
 /// The running program, even if its file was replaced or deleted meanwhile.
 pub(crate) const OWN: &str = "/proc/self/exe";
 
-/// Returns whether dpkg or rpm owns this file, and would undo or distrust a change to it.
+/// Returns whether this file belongs to a dpkg or rpm package. The package manager would overwrite a
+/// change to such a file, or report it as modified.
 pub(crate) fn is_packaged(path: &str) -> bool {
     unit::run("dpkg-query", &["--search", path]).is_ok()
         || unit::run("rpm", &["--query", "--file", path]).is_ok()
 }
 
-/// Returns the program path for a new systemd unit: this program's own path if a package owns it,
-/// and otherwise the standard install path. In both cases, fails if this program's own path cannot
-/// be used in a unit.
+/// Returns the executable path to put into a new systemd unit: the running executable's path if it
+/// belongs to an OS package, and otherwise the standard install path. In both cases, fails if the
+/// running executable's path is not safe to write into a unit file.
 pub(crate) fn service_path() -> anyhow::Result<String> {
     let own = template::program()?;
     Ok(if is_packaged(&own) { own } else { PATH.to_owned() })

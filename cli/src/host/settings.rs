@@ -22,7 +22,8 @@ pub(crate) const API_PORT: u16 = 7400;
 pub(crate) const PEER_PORT: u16 = 7410;
 
 pub(crate) const KEY_FILE: &str = "master.key";
-/// The default backup directory of a system-wide installation, and the name of the one below `--dir`.
+/// `SYSTEM_BACKUPS` is the default backup directory of a system-wide installation. An installation with
+/// `--dir` uses the subdirectory `BACKUP_DIR` of that directory instead.
 pub(crate) const SYSTEM_BACKUPS: &str = "/var/backups/firstcome";
 pub(crate) const BACKUP_DIR: &str = "backups";
 /// How long a host keeps its backups.
@@ -65,9 +66,9 @@ pub(crate) fn parse_address(text: &str) -> Result<IpAddr, &'static str> {
     address.ok_or("use the IP address of this host, such as 203.0.113.1, without a port")
 }
 
-/// Returns the `ip:port` to listen on. A loopback `address` is kept, so that several hosts can
-/// share a machine. Otherwise the IP is `[::]`, all interfaces, because a public address may be
-/// forwarded to this host.
+/// Returns the `ip:port` to listen on. If `address` is a loopback address, it is used as it is, so that
+/// several nodes can share a machine. Otherwise the IP is `[::]` (all interfaces), because `address` may
+/// be a public address that is only forwarded to this machine.
 pub(crate) fn listening_at(address: Option<IpAddr>, port: u16) -> String {
     let ip = address.filter(IpAddr::is_loopback).unwrap_or(Ipv6Addr::UNSPECIFIED.into());
     SocketAddr::new(ip, port).to_string()
@@ -133,8 +134,8 @@ impl SettingsFile {
         })
     }
 
-    /// Sets `tls.acme.name` to `name`, and `setup.url` to `url`. A setting that is missing or empty
-    /// stays so.
+    /// Sets `tls.acme.name` to `name`, and `setup.url` to `url`. Each of the two is changed only if it
+    /// already has a non-empty value.
     pub(crate) fn rename(&mut self, name: &str, url: &str) {
         for (key, value) in [("tls.acme.name", name), ("setup.url", url)] {
             if self.get(key).is_some_and(|it| !it.is_empty()) {
@@ -166,8 +167,8 @@ impl SettingsFile {
         self.over(usual)
     }
 
-    /// Turns `storage.repair` on unless it is already set. Does nothing below feature level 6, because
-    /// such a shop may still be downgraded to a release that rejects the setting.
+    /// Turns `storage.repair` on unless it is already set. Does nothing if the cluster's feature level
+    /// is below 6, because that cluster may still be downgraded to a release that rejects this setting.
     pub(crate) fn with_repair(mut self, level: Level) -> Self {
         if level.has(Feature::SelfRepair) {
             self.values.entry("storage.repair".to_owned()).or_insert_with(|| true.to_string());
@@ -175,9 +176,9 @@ impl SettingsFile {
         self
     }
 
-    /// Returns the key of the first of these settings whose value differs in `config`, or `None` if
-    /// all match. Secret and certificate files are compared by their trimmed contents. `dir` is the
-    /// directory of that configuration's file.
+    /// Compares the settings in `self` with `config`, and returns the key of the first one that differs,
+    /// or `None` if all match. Secret and certificate files are compared by their trimmed contents.
+    /// `dir` is the directory of the file that `config` was read from.
     pub(crate) fn first_difference(
         &self,
         config: &Config,
@@ -207,10 +208,10 @@ impl SettingsFile {
         self.values.insert(key.to_owned(), quote(text));
     }
 
-    /// Renders `cluster.toml` for the node `own`. `others` holds the name, REST address and peer
-    /// address of each other member, and `data` is the parent of the data directory. If `own` has
-    /// ports for browsers, the API port listens only on loopback. Settings in `self` override those
-    /// that follow from `own` and `data`.
+    /// Renders `cluster.toml` for this host's node, `own`. `others` holds the name, REST address and
+    /// peer address of each other cluster member, and `data` is the parent of the data directory. If the
+    /// node has separate ports for browsers, its API port listens only on loopback. Settings in `self`
+    /// override those derived from `own` and `data`.
     pub(crate) fn text(&self, own: &OwnNode<'_>, others: &[[String; 3]], data: &str) -> String {
         let OwnNode { name, address, api_port, peer_port, browsers } = *own;
         let at = |port| SocketAddr::new(address, port).to_string();

@@ -1,4 +1,5 @@
-//! The token that lets one host join: a secret, the members' public key, and their addresses.
+//! The token that lets one new host join the cluster. It holds a secret, the public key of the existing
+//! members, and their addresses.
 
 use std::fmt;
 use std::str::FromStr;
@@ -14,8 +15,8 @@ use firstcome_terminal::exit::ExitError;
 use sha2::{Digest as _, Sha256};
 
 const PREFIX: &str = "fcj_";
-/// The length of the token's checksum, which distinguishes a badly copied token from one that the shop
-/// refuses.
+/// The length of the join token's checksum. The checksum tells a token that was copied incorrectly from
+/// an intact one that the cluster refuses.
 const CHECKSUM_BYTES: usize = 4;
 
 #[derive(PartialEq, Eq)]
@@ -26,10 +27,10 @@ pub(crate) struct Token {
 }
 
 impl Token {
-    /// Creates an invitation for one host to join the cluster, and returns the join token and the
-    /// invitation. The cluster receives only a public key derived from the token's random secret.
-    /// Fails, with the invitation already created, if `master` lacks the key version that the
-    /// invitation names.
+    /// Asks the cluster to create an invitation for one new host, and returns the join token together
+    /// with the invitation. The token holds a random secret, and the cluster receives only a public key
+    /// derived from it. Fails if `master` lacks the master key version that the cluster's response
+    /// names; the invitation has already been created by then.
     pub(crate) async fn invite(
         client: &Client,
         master: &MasterKey,

@@ -1,4 +1,5 @@
-//! The systemd unit of a host: that of `deploy/`, with the right to use ports 80 and 443.
+//! A host's systemd unit. It is generated from the unit file in `deploy/`, and adds permission to bind
+//! ports 80 and 443.
 
 use std::path::{Path, PathBuf};
 use std::process::Command;
@@ -9,7 +10,8 @@ use firstcome_terminal::exit::{Exit, ExitError};
 
 use super::template::{Template, quoted};
 
-/// How long a restart may take. It is longer than `TimeoutStopSec` of the unit.
+/// The time limit for restarting the node's service. It is longer than the systemd unit's
+/// `TimeoutStopSec`.
 const RESTART_TIME: Duration = Duration::from_secs(90);
 
 pub(crate) const FILE: &str = "/etc/systemd/system/firstcome@.service";
@@ -96,8 +98,8 @@ pub(crate) fn stop(name: &str) -> anyhow::Result<()> {
 pub(crate) fn restart(name: &str) -> anyhow::Result<()> {
     let unit = format!("firstcome@{name}");
     run("systemctl", &["daemon-reload"])?;
-    // Clears an earlier failure, which would be mistaken for a failure of this start. The command fails
-    // harmlessly if there was none.
+    // Clear the unit's failed state from an earlier run, which would otherwise look like a failure of
+    // this restart. If there is no such state, `reset-failed` may fail, which is harmless.
     drop(run("systemctl", &["reset-failed", &unit]));
     let before = property(name, "InvocationID");
     let since = Instant::now();

@@ -49,9 +49,12 @@ pub(super) fn announce(
     }
 }
 
-/// Logs the storefront's URL, if the node serves the storefront. That is `shop_url` if it is known
-/// and browsers are not meant to use the address `api`, or cannot. A standalone development node
-/// with the default data directory also prints commands to try next, if it runs on a terminal.
+/// Logs the storefront's URL, if the node serves the storefront. The URL is `shop_url` if that is known
+/// and either the node has a separate HTTPS port or `api` is a wildcard address. Otherwise it is built
+/// from `api`.
+///
+/// On a terminal, a standalone development node with the default data directory also prints example
+/// commands to try next.
 pub(super) fn welcome(
     settings: &Settings,
     scheme: &str,
@@ -66,7 +69,8 @@ pub(super) fn welcome(
             _ => tracing::info!("the shop is at {url}/"),
         }
     }
-    // Print example commands only for the default data directory, where they find the master key.
+    // Print example commands only if the node uses the default data directory, because that is where
+    // those commands look for the master key.
     let is_default = settings.own_entry().is_none() && settings.data_dir() == Path::new("data");
     if !is_default || settings.is_production() || !io::stderr().is_terminal() {
         return;

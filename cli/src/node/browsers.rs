@@ -16,17 +16,18 @@ use super::listen::{Server, listen};
 pub(super) const SETTING: &str = "node.listen.https";
 
 const PERIOD: Duration = Duration::from_millis(50);
-/// How often a node polls its peers while it cannot sell, or retries binding an HTTPS port that was in
-/// use.
+/// How often a node that cannot serve purchases checks whether its peers can. Also the interval between
+/// attempts to bind an HTTPS port that was in use.
 const SLOW_PERIOD: Duration = Duration::from_millis(500);
 
-/// How long a node that can sell may keep the port closed before that raises an alarm. A node that has
-/// just started needs a moment to load its certificate.
+/// How long the HTTPS port may stay closed on a node that is able to serve purchases, before an alarm is
+/// raised. The delay gives a node that has just started time to load its certificate.
 const ALARM_AFTER: Duration = Duration::from_secs(3);
 
 pub(super) struct Browsers {
     pub(super) address: SocketAddr,
-    /// How long the node may be unable to sell before it refuses browsers (`node.step_aside_after`).
+    /// How long the node may be unable to serve purchases before it closes its HTTPS port to browsers
+    /// (`node.step_aside_after`).
     pub(super) patience: Duration,
     pub(super) gate: StartupGate,
     pub(super) options: ApiOptions,
@@ -52,12 +53,15 @@ impl Browsers {
         })
     }
 
-    /// Opens and closes the HTTPS port, and never returns. The port is closed while the node is
-    /// drained, may be a clone or has no certificate, and once it has been unable to sell for
-    /// `patience` while other nodes may serve. Raises an alarm if the port stays closed although
-    /// the node can sell and is not drained.
+    /// Opens and closes the HTTPS port as the node's state changes, and never returns.
     ///
-    /// `open` holds the running server, and `draining` those that are shutting down.
+    /// The port is closed while the node is drained (taken out of service), may be a copy of a member
+    /// that runs elsewhere, or has no certificate. It is also closed once the node has been unable to
+    /// serve purchases for `patience`, if other nodes may be able to. Raises an alarm if the port stays
+    /// closed although the node can serve purchases and is not drained.
+    ///
+    /// `open` holds the running HTTPS server, and `draining` holds earlier servers that are still
+    /// shutting down.
     async fn follow(&self, open: &mut Option<Server>, draining: &mut JoinSet<()>) {
         let mut sold_at = Instant::now();
         let mut was_fine_at = Instant::now();
@@ -78,8 +82,8 @@ impl Browsers {
                 open.is_none().then_some("the node is starting")
             } else {
                 pause = SLOW_PERIOD;
-                // If no other node can sell either, stay open: the outage page is
-                // better than a connection error.
+                // If no other node can serve purchases either, keep the port open: showing the outage
+                // page is better than a connection error.
                 self.node.others_may_serve().await.then_some("it cannot sell, and others may")
             };
             if let Some(why) = why_closed {
@@ -98,8 +102,8 @@ impl Browsers {
                     }
                 }
             }
-            // A node that is drained or cannot sell also closes the port. Other alarms report those
-            // states, so do not raise this one.
+            // The port is also closed while the node is drained or cannot serve purchases. Those states
+            // have their own alarms, so they must not raise the alarm for a closed HTTPS port.
             if open.is_some() || self.node.is_in(Mode::Drained) || !self.node.may(Activity::Serve) {
                 was_fine_at = Instant::now();
             }

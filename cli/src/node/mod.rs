@@ -48,7 +48,8 @@ use self::signals::exit_with_parent;
 use crate::host::in_backup::SavedHost;
 use crate::host::settings::{SettingsFile, browser_ports};
 
-/// How far the clock may be behind this build's commit time: a day, since clocks and time zones differ.
+/// How far the system clock may be behind the time of the commit that this program was built from. One
+/// day allows for clock and time zone differences.
 const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
 
 /// How to start a node, apart from its settings.
@@ -128,7 +129,8 @@ async fn serve(
     let options =
         setup::raft_options(launch, config, (api_address, addresses.peer), shared_key.as_ref());
     let mut peer_keys = options.peer_keys.with_certificate(services.certificates.of_node());
-    // Admit joining hosts only if no certificate files are configured, because a new host would lack them.
+    // Let new hosts join through this node only if no certificate files are configured, because a
+    // joining host would not have those files.
     let offered_key =
         shared_key.clone().filter(|_| addresses.peer.is_some() && services.certificates.is_empty());
     let admits_hosts = offered_key.is_some();
@@ -145,8 +147,8 @@ async fn serve(
     let options = Options {
         join,
         peer_keys,
-        // Attach the host's settings to backups, for `init --from`, only if a joining host could use
-        // those settings too.
+        // Include this host's settings in backups, so that `init --from` can restore them. Do so only if
+        // this node lets new hosts join, because otherwise the settings may not work on another host.
         backup_attachment: admits_hosts.then(|| SavedHost::attachment(config)).flatten(),
         awaits_original_search: true,
         idle_threads: Some(runtimes.idle_threads.clone()),
@@ -210,9 +212,9 @@ async fn serve(
     }
 }
 
-/// Starts the servers for health checks (using `gate`) and for plain HTTP (using `api`), if their ports
-/// are configured. Neither has a shutdown signal. For the HTTPS port for browsers, only tests that it
-/// can be bound; it is opened later.
+/// Starts the health check server (which uses `gate`) and the plain HTTP server (which uses `api`), if
+/// their ports are configured. Neither is given a shutdown signal. Also checks that the HTTPS port for
+/// browsers can be bound, but leaves opening it for later.
 fn open_side_ports(
     addresses: &Addresses,
     gate: &StartupGate,
@@ -229,8 +231,9 @@ fn open_side_ports(
     addresses.https.map_or(Ok(()), |address| listen(browsers::SETTING, address).map(drop))
 }
 
-/// Fails if the data directory is new and the clock is over a day before this program's commit
-/// time. A freshly booted machine's clock may not be set yet, and sales would open and end by it.
+/// Fails if the data directory is new and the clock is more than a day behind the time of the commit
+/// that this program was built from. A freshly booted machine's clock may not be set yet, and sales
+/// would then open and close at the wrong times.
 fn check_clock(launch: Launch, data_dir: &Path) -> anyhow::Result<()> {
     let built_ms = crate::Build::current().commit_time_seconds * 1000;
     let now_ms = rfc3339::now_ms() + launch.clock_offset_ms;

@@ -10,14 +10,16 @@ use firstcome_raft::{Member, MemberRole, Node};
 use tokio::time::{Instant, sleep};
 
 const PERIOD: Duration = Duration::from_millis(250);
-/// The longest time to delay this node's stop while another node repairs itself or joins. The container
-/// files allow 150 s for a stop, and the shutdown itself needs 60 s.
+/// The longest time to delay this node's shutdown while another node repairs itself or joins. The
+/// Compose and Kubernetes files in `deploy/` allow 150 s for stopping a container, and the shutdown
+/// itself needs 60 s of that.
 const REPAIR_WAIT: Duration = Duration::from_secs(90);
 /// The longest wait for a voter that is absent without a known reason. It may be restarting, or stopped
 /// for good.
 const ABSENCE_WAIT: Duration = Duration::from_secs(10);
 
-/// Returns when the shop can do without this node, or when waiting longer is unlikely to help.
+/// Waits until the cluster keeps its quorum without this node, or until waiting longer is unlikely to
+/// help.
 pub(super) async fn wait_until_spared(node: &Node) {
     let asked_at = Instant::now();
     let mut limit = Duration::ZERO;
@@ -45,8 +47,8 @@ fn wait_limit(status: &ClusterStatus, own: u64) -> Duration {
     let is_voter = |member: &Member| member.role == MemberRole::Voter;
     let has_vote = status.members.iter().any(|member| member.id == own && is_voter(member));
     let quorum = status.quorum();
-    // The only voter of a cluster does not wait: even after a second voter joined, the quorum would
-    // still need both.
+    // If this node is the cluster's only voter, waiting is pointless: even after a second voter joined,
+    // the quorum would still need this node.
     if !has_vote || quorum.voters < 2 || quorum.can_lose() != Some(0) {
         return Duration::ZERO;
     }

@@ -1,10 +1,13 @@
-//! The permit to form a cluster once: an empty file beside the data directory, such as `data/n1.new`.
+//! Marker files (permits) that allow a node to form or join a cluster once. A permit is an empty file
+//! beside the data directory, such as `data/n1.new`.
 //!
-//! A service cannot tell a new machine from one that has lost its disk. So `init` and the package leave
-//! a permit, and `serve --form-once` forms a cluster only with it. A node removes it as soon as it has
-//! data, however it was started. Deleting files can therefore never allow a second cluster.
+//! A starting service cannot tell a new machine from one that has lost its disk. So `init` and the OS
+//! package create the `.new` file, and `serve --form-once` forms a cluster only if it exists. A node
+//! deletes the file as soon as it has data, however it was started. Deleting files can therefore never
+//! cause a second cluster to be formed.
 //!
-//! `join` leaves `data/n2.join` instead. With it the node asks to become a voter, until it is one.
+//! `join` creates a file such as `data/n2.join` instead. While that file exists, the node asks to become
+//! a voter, until it is one.
 
 use std::fs::{self, File};
 use std::io::ErrorKind;
@@ -43,8 +46,9 @@ pub(crate) fn is_in_use(data_dir: &Path) -> anyhow::Result<bool> {
     Ok(is_any(data_dir) || !DataDir::is_vacant(data_dir)?)
 }
 
-/// Waits until the node is a voter, then deletes the file that permits it to join, so that a
-/// restart cannot undo a later demotion. A failure to delete it is silently ignored.
+/// Waits until the node is a voter, then deletes its `.join` marker file. If the file stayed, a node
+/// that was later demoted would ask to become a voter again when it restarts. A failure to delete the
+/// file is silently ignored.
 pub(super) async fn spend_when_joined(node: Node, data_dir: PathBuf) {
     let is_own_vote = |it: &Member| it.id == node.id() && it.role == MemberRole::Voter;
     while !node.cluster(true).await.is_ok_and(|all| all.members.iter().any(is_own_vote)) {
@@ -82,8 +86,8 @@ pub(super) fn spend(data_dir: &Path) -> anyhow::Result<()> {
     remove().with_context(|| format!("cannot remove {}", permit.display()))
 }
 
-/// Returns whether the permit to form a cluster exists. Only an empty file counts, because a
-/// restored copy of the data might have the same name.
+/// Returns whether the marker file `DIR.new`, which allows forming a cluster, exists beside the data
+/// directory. Only an empty file counts, because a restored copy of the data might have the same name.
 fn exists(data_dir: &Path) -> bool {
     path(data_dir).metadata().is_ok_and(|file| file.is_file() && file.len() == 0)
 }

@@ -6,8 +6,9 @@ use std::process::Command;
 
 use firstcome_terminal::exit::{Exit, leave};
 
-/// Replaces this process by a new run of the same command line. That closes every file and port, and
-/// keeps the process id. If it fails, exits with a code after which a supervisor restarts the node.
+/// Restarts the program by calling `exec` with the same command line, which closes every file and port
+/// but keeps the process id. If `exec` fails, exits with a code that makes a supervisor restart the
+/// node.
 pub(super) fn for_repair(reason: &str) -> ! {
     tracing::error!("starting over to repair this node: {reason}");
     // An upgrade may have replaced the file of the running program.

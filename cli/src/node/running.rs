@@ -1,7 +1,8 @@
 //! A running node and its graceful shutdown.
 //!
-//! Stop: fail `/readyz` and hand over leadership, serve on for `node.stop_grace`, stop the workers,
-//! close the REST port, finish in-flight requests, upload the end of the log, and close the files.
+//! To shut down, the node makes `/readyz` fail, hands over leadership, and keeps serving for
+//! `node.stop_grace`. It then stops the background workers, closes the REST port, finishes in-flight
+//! requests, uploads its latest log entries to the backup, and closes its files.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -22,12 +23,14 @@ use super::{needed_vote, restart, starts, systemd};
 /// In-flight requests have this long to finish before the node is closed anyway.
 const DRAIN_LIMIT: Duration = Duration::from_secs(12);
 
-/// A removed node answers in-flight requests for this long: one of them may have asked for the removal.
+/// How long a node that was removed from the cluster waits for in-flight requests before it exits. One
+/// of them may be the request for that removal.
 const LEAVE_LIMIT: Duration = Duration::from_secs(2);
 
-/// The node has this long to hand over leadership, save a checkpoint and close its files, before
-/// the process exits anyway. Together with [`DRAIN_LIMIT`], the last upload and `node.stop_grace`,
-/// this is less than the 60 s that `deploy/` gives it before it is killed.
+/// How long the node has to hand over leadership, save a checkpoint and close its files, before the
+/// process exits anyway. This limit, [`DRAIN_LIMIT`], the final log upload and `node.stop_grace` add up
+/// to less than 60 s, the time that the files in `deploy/` allow for shutting down before the process is
+/// killed.
 const CLOSE_LIMIT: Duration = Duration::from_secs(25);
 
 /// The parts of a node that has started.
@@ -42,9 +45,12 @@ pub(super) struct Running {
 }
 
 impl Running {
-    /// Serves until a stop signal arrives, then drains requests and shuts the node down. A second
-    /// signal skips the waiting. Exits the process if the node or its keyring fails, and returns an
-    /// error if a worker or the REST server ends. A container first waits while its vote is needed.
+    /// Serves until a stop signal arrives, then drains requests and shuts the node down. In a container,
+    /// the shutdown is first delayed while the cluster needs this node for its quorum. A second signal
+    /// skips all waiting.
+    ///
+    /// Exits the process if the node or its keyring fails. Returns an error if a worker or the REST
+    /// server ends unexpectedly.
     pub(super) async fn until_stopped(
         self,
         settings: &Settings,
@@ -68,8 +74,8 @@ impl Running {
             tokio::time::timeout(settings.stop_grace(), signals.next()).await.is_ok()
         };
         tokio::select! {
-            // Check for a failure of the node first. It also ends the workers, which would otherwise be
-            // reported as the cause.
+            // Poll `node.failed()` first. A node failure also ends the workers, and their exit would
+            // otherwise be reported as the cause.
             biased;
             failure = node.failed() => end_failed(&node, &mut server, failure).await,
             is_asked_twice = asked_to_stop => if is_asked_twice {
@@ -111,7 +117,8 @@ impl Running {
     }
 }
 
-/// Ends the process of a node that has failed, or starts it over if the node will repair itself.
+/// Exits the process after the node has failed. If the node is going to repair its data, restarts the
+/// program instead.
 async fn end_failed(node: &Node, server: &mut Server, (code, reason): (i32, String)) -> ! {
     if node.prepare_repair().await {
         restart::for_repair(&reason);

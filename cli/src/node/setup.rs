@@ -97,9 +97,9 @@ pub(super) fn api_options(launch: Launch, config: &Config, services: &Services) 
     }
 }
 
-/// Builds the options of the Raft node from the launch flags and the settings. A node without
-/// addresses of its own is set to form its own cluster. `shared_key` authenticates peers, if the
-/// settings allow that.
+/// Builds the options of the Raft node from the launch flags and the settings. If the settings give this
+/// node no addresses (in `cluster.nodes` or on the command line), it is set to form a cluster by itself.
+/// `shared_key` is used to authenticate peers, if the settings allow authentication with the master key.
 pub(super) fn raft_options(
     launch: Launch,
     config: &Config,
@@ -119,7 +119,8 @@ pub(super) fn raft_options(
         let accepted = shared_key.filter(|_| settings.accepts_master_key());
         options.peer_keys = accepted.map_or_default(MasterKey::peer_keys);
         options.forms_or_joins = launch.form_or_join;
-        // A node without a peer port is the only listed node, so it forms the cluster without asking others.
+        // A node has no peer port only if no other node is listed in `cluster.nodes`. It then forms the
+        // cluster without contacting any peers.
         let is_alone = launch.form_or_join && peer_listen.is_none();
         options.bootstrap = (launch.bootstrap || is_alone) && settings.listed_entry().is_some();
     } else {

@@ -23,8 +23,8 @@ const PAUSE: Duration = Duration::from_millis(250);
 
 /// Where the link leads, and how it is printed.
 pub(super) struct Link {
-    /// The base URLs for the link: the shop's address first, then the node's own. Empty if the node
-    /// serves no console.
+    /// The base URLs for the link that creates the first admin: the shop's URL first, then the node's
+    /// own. Empty if the node does not serve the admin console.
     bases: Vec<String>,
     as_json: bool,
 }
@@ -40,9 +40,9 @@ impl Link {
             api.set_ip(Ipv4Addr::LOCALHOST.into());
         }
         let mut bases: Vec<_> = settings.setup_url().iter().map(ToString::to_string).collect();
-        // Add the node's own address only if there is no other, or for plain HTTP outside a container. A
-        // browser would not trust the node's certificate at that address, and cannot reach a container's
-        // address.
+        // Offer a link to the node's own address only if no shop URL is configured, or if the node
+        // serves plain HTTP outside a container. With HTTPS, a browser would not trust the certificate
+        // at that address, and a container's address is not reachable from a browser.
         if bases.is_empty() || (scheme == "http" && !launch.form_or_join) {
             bases.push(format!("{scheme}://{api}"));
         }

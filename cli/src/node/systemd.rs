@@ -1,7 +1,8 @@
 //! Tells systemd when the node is ready, if it runs as a service with `Type=notify`.
 //!
-//! A start of the service ends when the node is ready for traffic, so that restarting one node after
-//! the other needs no other check. What it waits for is in the status line of `systemctl status`.
+//! systemd then considers the service started only once the node is ready for traffic, so a rolling
+//! restart needs no other readiness check. Until then, the status line of `systemctl status` shows what
+//! the node is waiting for.
 
 use std::convert::Infallible;
 use std::future::pending;

@@ -1,7 +1,8 @@
 //! The program's allocator, and the policy for returning memory to the kernel. This is a separate crate
 //! because it calls into C, and all other crates forbid unsafe code.
 //!
-//! `docs/internals/adr/0018-speed-what-was-kept-and-rejected.md` describes what each of the two gains.
+//! `docs/internals/adr/0018-speed-what-was-kept-and-rejected.md` describes the gains from the allocator
+//! and from the policy.
 
 use std::alloc::{GlobalAlloc, Layout};
 use std::cell::Cell;
@@ -13,14 +14,15 @@ use libmimalloc_sys::{
 };
 use mimalloc::MiMalloc;
 
-/// `MI_MAX_ALIGN_SIZE`: like `malloc`, mimalloc aligns every block of at least this size to it.
+/// mimalloc's `MI_MAX_ALIGN_SIZE`. Like `malloc`, mimalloc gives this alignment to every block of at
+/// least this many bytes.
 const NATURAL_ALIGN: usize = 16;
 
 const PURGE_DELAY_MS: c_long = 10_000;
 const UNPURGED_BYTES_MAX: usize = 1 << 20;
 
-/// The size from which a block counts as large: above any allocation of a purchase, and below a chunk of
-/// a picture.
+/// The size from which an allocation counts as large. It is above any allocation made while handling a
+/// purchase, and below the size of one chunk of an image file.
 const LARGE_BLOCK_BYTES: usize = 48 << 10;
 const UNCOLLECTED_BYTES_MAX: usize = 256 << 10;
 
@@ -34,11 +36,12 @@ const fn is_natural(size: usize, align: usize) -> bool {
     align <= NATURAL_ALIGN && align <= size
 }
 
-/// Makes the current thread return its empty pages to mimalloc after every few large allocations.
+/// Counts large allocations, and after every few makes the current thread return its empty pages to
+/// mimalloc (`mi_collect`).
 ///
-/// Each thread has its own pages, and notices blocks that other threads have freed only when it
-/// collects. By default it collects after thousands of allocations. That is too late for pictures, whose
-/// blocks are large and pass through many threads.
+/// Each thread has its own pages, and learns that other threads have freed blocks in them only during
+/// such a collection. By default, mimalloc collects after thousands of allocations. That is too rare for
+/// image buffers, which are large and pass through many threads.
 #[inline]
 #[expect(unsafe_code, reason = "mimalloc has no other way to collect")]
 fn collect_if_due(size: usize) {
@@ -100,11 +103,11 @@ unsafe impl GlobalAlloc for Allocator {
     }
 }
 
-/// Keeps freed memory for ten seconds instead of one, unless `MIMALLOC_PURGE_DELAY` says otherwise.
-/// Call it before any thread is started.
+/// Makes mimalloc keep freed memory for ten seconds instead of one before returning it to the kernel,
+/// unless `MIMALLOC_PURGE_DELAY` is set. Call this before any thread is started.
 ///
-/// Each checkpoint frees what the next second needs again. Memory that went back to the kernel in
-/// between costs a page fault for every 4 KiB.
+/// Each storage checkpoint frees memory that is needed again within the next second. If that memory went
+/// back to the kernel in between, reusing it would cost a page fault for every 4 KiB.
 #[expect(unsafe_code, reason = "mimalloc has no other way to set an option")]
 pub fn delay_purges() {
     // SAFETY: the function checks the option's number and stores an integer; no pointer is involved.

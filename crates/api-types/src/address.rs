@@ -97,11 +97,12 @@ pub struct DeliveryAddress {
     /// The recipient, 1 to 50 characters.
     #[schema(min_length = 1, max_length = 50)]
     pub recipient: String,
-    /// As people write it. Stored as its digits, `+` and `-`, with `x` before an extension. Empty if there
-    /// is none.
+    /// The phone number, in any usual notation. Only its digits, `+` and `-` are stored, with `x` before
+    /// an extension. Empty if there is none.
     #[serde(default, deserialize_with = "empty_if_null")]
     pub phone: String,
-    /// Two letters of ISO 3166-1, or AC, EA, IC, TA or XK; the country of the deployment unless sent.
+    /// The two-letter country code of ISO 3166-1, or AC, EA, IC, TA or XK. Defaults to the shop's
+    /// default country.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "KR", pattern = "^[A-Za-z]{2}$")]
     pub country: Option<String>,
@@ -127,8 +128,9 @@ pub struct DeliveryAddress {
 }
 
 impl DeliveryAddress {
-    /// Returns the lines of a parcel's label, in the order of the address's country. They include
-    /// the recipient, but not the phone number. Without `country_name`, no line names the country.
+    /// Returns the address as lines for a shipping label, laid out as is usual in the destination
+    /// country. The lines include the recipient, but not the phone number. The country is included only
+    /// if `country_name` is given.
     pub fn lines(&self, country_name: Option<&str>) -> Vec<String> {
         let country = self.country.as_deref().and_then(|code| code.parse().ok());
         let lines = country.map_or(USUAL_LAYOUT, Country::layout).split('|').map(|layout| {

@@ -1,4 +1,5 @@
-//! How a sale admits buyers: its opening, what counts as one person, and access codes.
+//! Types that describe how a sale admits buyers: who is served first when it opens, how buyers are
+//! recognised as the same person, and whether they need an access code.
 
 use firstcome_domain::draw::Randomness;
 use firstcome_domain::kernel::identity::LimitBy;
@@ -9,7 +10,8 @@ use utoipa::ToSchema;
 use crate::patch::present;
 use crate::{rfc3339, words};
 
-/// Who is served first when a sale opens. All but `mode` is `null` without a draw.
+/// How a sale decides who is served first when it opens. If the sale has no random draw, every field
+/// except `mode` is `null`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Opening)]
 pub struct OpeningBody {
@@ -61,8 +63,8 @@ pub struct NewOpening {
     /// Who is served first. `draw` also turns on the sale's `waitlist`.
     #[schema(value_type = words::OpeningMode)]
     pub mode: OpeningMode,
-    /// For a draw, the source of randomness: a round of the drand beacon, or a secret of the cluster.
-    /// The default is `local`.
+    /// For a draw, the source of randomness: a value published by drand, a public randomness beacon, or
+    /// a secret that the cluster generates (`local`). The default is `local`.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::DrawRandomness>, nullable = false)]
     pub randomness: Option<RandomnessKind>,

@@ -73,11 +73,12 @@ pub struct ApiKeyRequest {
     /// What it is for, 1 to 100 characters.
     #[schema(min_length = 1, max_length = 100, example = "web")]
     pub name: String,
-    /// Permissions of staff that it may use. No key may have `users:manage`, `apikeys:manage` or
+    /// The staff permissions that the key may use. No key may have `users:manage`, `apikeys:manage` or
     /// `keys:rotate`.
     #[schema(min_items = 1, example = json!(["orders:create", "tokens:issue"]))]
     pub scopes: Vec<String>,
-    /// Addresses and networks from which it may be used, 32 at most; from anywhere unless sent.
+    /// Up to 32 IP addresses or networks from which the key may be used. By default it may be used from
+    /// anywhere.
     #[serde(default)]
     #[schema(max_items = 32, example = json!(["203.0.113.0/24"]))]
     pub networks: Vec<String>,

@@ -76,7 +76,8 @@ pub struct OrdersRevealBody {
     pub data: Vec<OrderCustomerBody>,
 }
 
-/// The customer of an order. All but the ids is `null` once they are erased.
+/// The customer of an order. Once the customer's data has been erased, every field except the ids is
+/// `null`.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = OrderCustomer)]
 pub struct OrderCustomerBody {

@@ -61,7 +61,8 @@ pub struct LoginRequest {
     /// tried elsewhere do not delay this login.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device_token: Option<String>,
-    /// For an account with a second factor: the six digits that its app shows, or a recovery code.
+    /// For an account with a second factor: the six-digit code from the authenticator app, or a recovery
+    /// code.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "123456")]
     pub code: Option<String>,
@@ -79,8 +80,8 @@ pub struct SignInCodeRequest {
     /// 3 to 254 bytes.
     #[schema(min_length = 3, max_length = 254)]
     pub email: String,
-    /// The device token from the last sign-in on this device. It gives the device its own allowance of
-    /// codes and tries, which strangers cannot use up.
+    /// The device token from the last sign-in on this device. With it, the device has its own limits on
+    /// requesting and entering sign-in codes, so strangers cannot use up those limits and lock it out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device_token: Option<String>,
 }
@@ -93,17 +94,18 @@ pub struct CodeLoginRequest {
     /// Eight digits.
     #[schema(pattern = "^[0-9]{8}$", example = "12345678")]
     pub code: String,
-    /// The version of the shop's terms that the user accepts; recorded if this makes their account.
+    /// The version of the shop's terms that the user accepts. It is recorded if this sign-in creates the
+    /// user's account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1)]
     pub terms_version: Option<u64>,
-    /// The device token from the last sign-in on this device. It gives the device its own allowance of
-    /// codes and tries, which strangers cannot use up.
+    /// The device token from the last sign-in on this device. With it, the device has its own limits on
+    /// requesting and entering sign-in codes, so strangers cannot use up those limits and lock it out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub device_token: Option<String>,
 }
 
-/// Asks a node to prove that it belongs to the cluster of a session.
+/// Asks a node to prove that it belongs to the cluster that issued the caller's login session.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NodeProofRequest {

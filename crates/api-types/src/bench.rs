@@ -1,4 +1,5 @@
-//! What `bench` and the nodes that it starts tell each other. Not part of the API.
+//! The messages between the `bench` command and the nodes that it starts. They are not part of the
+//! public API.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! A compact summary of a sale, which open pages use to stay up to date.
+//! A compact summary of a sale, which web pages that are open in a browser use to stay up to date.
 
 use firstcome_domain::product::Product;
 use firstcome_domain::sale::Sale;
@@ -27,8 +27,8 @@ pub struct SaleBrief {
     /// What is left of each variant, in the order of the sale's `variants`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub variants: Vec<Option<Left>>,
-    /// The indexes of the variants whose free units are reserved for their waitlist. A sale without
-    /// variants uses index 0.
+    /// The indexes of the variants whose available units are kept for buyers on that variant's waitlist.
+    /// A sale without variants uses index 0.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub queued: Vec<usize>,
 }
@@ -55,8 +55,8 @@ impl Left {
 }
 
 impl SaleBrief {
-    /// Builds the public summary of a sale, even if its product is a draft. Returns `None` if a row
-    /// that it needs is missing.
+    /// Builds the public summary of a sale, even if its product is still unpublished (a draft). Returns
+    /// `None` if the product or another stored record that the summary needs is missing.
     pub fn read(view: &dyn RowSource, sale: &Sale, now: Millis) -> Option<Self> {
         let product = view.get::<Product>(sale.product)?.row.version;
         let shop = (view.shop().row.version, view.settings().pay_within_ms / 1000);
@@ -78,10 +78,12 @@ impl SaleBrief {
     }
 }
 
-/// Hashes a sale's terms, without its state and stock, so that pages can detect changes. `product`
-/// is the product's version. `shop` is the profile's version and the default seconds to pay.
-/// Whether a variant is discontinued counts as a term, but `limit_by`, `follows_product` and the
-/// reminders do not.
+/// Hashes what a sale offers, such as its price, times and limits, so that web pages can detect changes.
+/// `product` is the product's version, and `shop` holds the shop profile's version and the default time
+/// to pay, in seconds.
+///
+/// The hash covers whether each variant is discontinued. It leaves out the sale's state, stock,
+/// `limit_by`, `follows_product` and reminder counts.
 pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String {
     let SaleBody {
         title,
@@ -130,7 +132,8 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         (product, shop),
     );
     let mut bytes = serde_json::to_vec(&shown).unwrap_or_default();
-    // Hash `ships_from` only if it is set, so that other sales keep the hash that earlier releases compute.
+    // Hash `ships_from` only if it is set, so that a sale without it has the same hash as in earlier
+    // releases.
     bytes.extend(ships_from.iter().flat_map(|day| day.bytes()));
     bytes.extend(pickup_instructions.iter().flat_map(|text| text.bytes()));
     let never_stocked = sale.variants.iter().filter(|it| it.never_stocked);

@@ -53,8 +53,8 @@ pub struct MemberCertificates {
     #[schema(example = "n1")]
     pub name: String,
     pub reachable: bool,
-    /// Why the member is not using the certificates that are now in its files, or why it cannot be
-    /// reached.
+    /// Why this cluster member has not loaded the current contents of its certificate files, or why the
+    /// member cannot be reached.
     pub errors: Vec<String>,
     pub certificates: Vec<Certificate>,
 }

@@ -11,7 +11,8 @@ use crate::money::MoneyBody;
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[schema(example = json!({ "order": true }))]
 pub struct NewCheckoutTest {
-    /// Also makes a real order in the other shop, examines it, and removes it again.
+    /// Whether the test also places a real order in the seller's other shop (the one used for checkout),
+    /// examines that order, and removes it again.
     #[serde(default)]
     pub order: bool,
 }
@@ -25,8 +26,8 @@ pub struct CheckoutTestBody {
     pub object: Cow<'static, str>,
     /// `sal_...`
     pub sale_id: String,
-    /// Whether the test found no faults. That proves that buyers can pay only if `ordered` is also
-    /// true.
+    /// Whether the test found no faults. A passed test proves that buyers can pay only when it included
+    /// a real order, that is, when `ordered` is also true.
     pub passed: bool,
     /// Whether a real order was made in the other shop.
     #[serde(default)]
@@ -61,8 +62,8 @@ pub struct CheckoutFinding {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "unknown_sku")]
     pub value: Option<String>,
-    /// For `total_differs`: the other shop's total, unless it is in another currency. For
-    /// `price_differs`: the other shop's price with tax.
+    /// For the finding `total_differs`: the order total computed by the seller's other shop, unless it
+    /// is in another currency. For `price_differs`: that shop's price, including tax.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub total: Option<MoneyBody>,
     /// For `total_differs`: this shop's total. For `price_differs`: the sale's price.

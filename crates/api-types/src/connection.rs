@@ -39,8 +39,8 @@ pub struct ConnectionBody {
     /// When the connection's settings that are stored in the cluster were last changed; `null` if none
     /// are stored.
     pub stored_at: Option<String>,
-    /// In the response to a change with `new_account`: how many earlier payments this shop can no longer
-    /// refund.
+    /// In the response to a change that switched to another account at the payment provider
+    /// (`new_account`): how many earlier payments this shop can no longer refund.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub unrefundable_payments: Option<u64>,
     /// In the response to a change: what the operator should know, such as that Stripe's webhook did not
@@ -64,8 +64,9 @@ patch! {
         /// For Stripe: the signing secret of its webhook. The previous one is accepted for three more days.
         #[schema(example = "whsec_8fK2")]
         pub webhook_secret: Password,
-        /// For Stripe: `card`, which is the default, or `automatic` for every method of the account that can
-        /// hold money before it is captured. Only with `automatic` does Stripe get delivery addresses.
+        /// For Stripe: which payment methods are offered. `card` is the default. `automatic` offers
+        /// every method of the Stripe account that can authorise a payment first and capture it later.
+        /// Delivery addresses are sent to Stripe only with `automatic`.
         #[schema(example = "automatic")]
         pub methods: String,
         /// For a provider: where its API is, if not at the usual address.
@@ -74,8 +75,9 @@ patch! {
         /// For `external`: `woocommerce` or `bridge`.
         #[schema(example = "woocommerce")]
         pub kind: String,
-        /// For a payment provider: confirms a switch to another account at that provider. The new keys
-        /// are then accepted even if the shop's newest payment cannot be found with them.
+        /// For a payment provider: confirms that the new API keys belong to a different account at that
+        /// provider. The keys are then accepted even if they give no access to the shop's most recent
+        /// payment.
         pub new_account: bool,
         /// For `smtp`: the relay's host name. Changing it clears all other settings except `from`.
         #[schema(example = "smtp.example.com")]

@@ -1,8 +1,8 @@
-//! Countries, as ISO 3166-1 and carriers list them, and how each writes an address.
+//! Country codes, as ISO 3166-1 and parcel carriers list them, and each country's address format.
 //!
-//! Tables instead of a crate: the list last changed in 2011, and the names are in the message
-//! catalogue. Required fields and layouts are simplified from the address metadata of Google's
-//! libaddressinput.
+//! This module uses its own tables instead of a crate, because the list last changed in 2011 and the
+//! country names are in the message catalogue. Required fields and layouts are simplified from the
+//! address metadata of Google's libaddressinput.
 
 use std::fmt;
 use std::str::FromStr;

@@ -17,8 +17,8 @@ pub struct DiagnosisBody {
     pub quorum: QuorumBody,
     /// The checks that fail; empty if the cluster is healthy.
     pub alarms: Vec<Alarm>,
-    /// Advice on things that work, but are unwise for a real shop. It includes the advice of the
-    /// checklist.
+    /// Advice about things that work, but are unwise in production. This includes the advice from the
+    /// checklist for going live.
     pub advice: Vec<String>,
     /// The items of `GET /v1/admin/checklist`.
     #[serde(default)]
@@ -42,10 +42,12 @@ pub struct DiagnosisBody {
 pub struct DiskBody {
     #[schema(example = "n1")]
     pub node: String,
-    /// When it last finished reading all its files from the disk; `null` if it has not since it started.
+    /// When the node last finished reading all of its data files to verify them; `null` if it has not
+    /// done so since it started.
     #[schema(format = DateTime, required = true)]
     pub scrubbed_at: Option<String>,
-    /// When it last repaired itself; `null` once it has deleted the old files, or if it never did.
+    /// When the node last repaired its damaged data. `null` if it never did, or once it has deleted the
+    /// damaged files that it set aside in the repair.
     #[schema(format = DateTime, required = true)]
     pub repaired_at: Option<String>,
 }
@@ -132,7 +134,8 @@ pub struct MailTestBody {
     pub object: Cow<'static, str>,
     /// The node that sent it.
     pub node: String,
-    /// `mail.transport` of that node. With `file`, the mail was only written to its disk.
+    /// The `mail.transport` setting of the node that sent the test mail. With `file`, the mail was only
+    /// written to that node's disk.
     #[schema(example = "smtp")]
     pub transport: String,
     /// Whether the transport took the mail. A relay may still fail to deliver it.

@@ -44,8 +44,8 @@ pub struct DrawBody {
     /// With local randomness: the SHA-256 of the cluster's secret that decides the order.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub commitment: Option<String>,
-    /// The chain of drand, a public randomness beacon, that decides the draw; `null` with local
-    /// randomness.
+    /// The chain of the public randomness beacon drand that supplies the draw's randomness; `null` if
+    /// the cluster supplies the randomness itself (`local`).
     pub beacon: Option<BeaconBody>,
     /// The round of the beacon that decides the order.
     pub round: Option<u64>,
@@ -58,8 +58,8 @@ pub struct DrawBody {
     /// The Ed25519 key of the cluster, which signs roots and entries.
     #[schema(example = "9f86d081884c7d65")]
     pub public_key: String,
-    /// The cluster's signature of the frozen list of entries. It covers `sale_id`, `entries`, `root`,
-    /// `round` and `commitment`.
+    /// The cluster's signature of the draw's final list of entries, which is fixed when the sale opens.
+    /// It covers `sale_id`, `entries`, `root`, `round` and `commitment`.
     #[schema(example = "9f86d081884c7d65")]
     pub signature: Option<String>,
 }
@@ -72,8 +72,8 @@ impl DrawBody {
             Randomness::Beacon(chain) => Some(BeaconBody::of(chain)),
             Randomness::Local { .. } => None,
         });
-        // With local randomness, the draw always takes place once its list of entries is frozen, even if
-        // the sale closes.
+        // A draw that uses the cluster's own randomness instead of a beacon always takes place once its
+        // list of entries is final (`root` is set), even if the sale is closed after that.
         let is_to_come = draw.randomness.is_some() || (draw.root.is_some() && beacon.is_none());
         Self {
             closed_before_draw: sale.closed && !is_to_come,
@@ -165,8 +165,9 @@ pub struct EntryDrawBody {
 }
 
 impl EntryDrawBody {
-    /// Builds a draw entry's receipt from its index and salt (`lot`), its leaf hash and the
-    /// cluster's signature. The place and the Merkle path are left unset.
+    /// Builds a buyer's receipt for an entry in a draw, from the entry's index and salt (`lot`), its
+    /// Merkle leaf hash and the cluster's signature. The entry's position in the drawn order (`place`)
+    /// and its Merkle path are left unset.
     pub fn of(lot: Lot, leaf: [u8; 32], signature: &[u8]) -> Self {
         let leaf = hex::encode(leaf);
         let salt = hex::encode(lot.salt);
@@ -196,7 +197,8 @@ pub struct WaitlistsBody {
     pub admit_per_second: Option<u32>,
     /// One waitlist for each variant, or a single waitlist if the sale has no variants.
     pub lines: Vec<WaitlistBody>,
-    /// A summary of the whole sale, in the same form as in its brief event stream.
+    /// A compact summary of the sale and all its variants, in the same form as in the brief version of
+    /// the sale's event stream.
     #[serde(default)]
     #[schema(required = true)]
     pub brief: crate::brief::SaleBrief,
@@ -219,7 +221,8 @@ pub struct WaitlistBody {
     pub draw: Option<words::DrawState>,
     /// The number of entries in this waitlist's draw; 0 without a draw.
     pub entries: u32,
-    /// The next position in the drawn order to be served; 0 without a draw.
+    /// The position, in the order that the draw produced, of the next entry to be served; 0 if the
+    /// waitlist has no draw.
     pub cursor: u32,
     /// The number of waiting entries, including those that joined after the draw.
     pub waiting: u32,

@@ -47,8 +47,8 @@ pub struct EffectsBody {
     pub object: Cow<'static, str>,
     pub data: Vec<EffectBody>,
     pub next_cursor: Option<String>,
-    /// The circuit breakers of the node that responds. Only the leader sends mail and asks payment
-    /// providers.
+    /// The circuit breakers of the node that answered this request. Note that only the leader sends mail
+    /// and calls payment providers.
     pub breakers: Vec<BreakerBody>,
 }
 

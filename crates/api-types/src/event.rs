@@ -83,8 +83,9 @@ impl EventBody {
     }
 }
 
-/// Returns the order that a status, change, carry-over, payment or refund event is about, or `None`
-/// for other events.
+/// Returns the id of the order that an event is about, for events that report an order's status or other
+/// change, a payment or a refund. For bank transfers that were moved to another order (`CarriedOver`),
+/// this is the order that they came from. Returns `None` for all other events.
 fn order_of(fact: &Event) -> Option<OrderId> {
     match fact {
         Event::OrderStatus { order, .. } | Event::OrderChanged { order, .. } => Some(*order),

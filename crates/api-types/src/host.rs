@@ -12,7 +12,8 @@ use crate::cluster::MemberBody;
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewInvitation {
-    /// The Ed25519 public key that the host will show at the peer port, in hex.
+    /// The Ed25519 public key, in hex, that the new host will present when it connects to a member's
+    /// peer port.
     #[schema(
         pattern = "^[0-9a-f]{64}$",
         example = "3d4017c3e843895a92b70aa74d1b7ebc9c982ccf2ec4968cc0cd55f12af4660c"
@@ -20,7 +21,8 @@ pub struct NewInvitation {
     pub public_key: String,
 }
 
-/// A new invitation. The client combines it with its secret to form a join token.
+/// A new invitation for a host to join the cluster. The client combines it with the secret that the
+/// client generated, to form the join token.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Invitation)]
 pub struct InvitationBody {

@@ -41,7 +41,8 @@ pub struct ImageBody {
 pub struct ListedImageBody {
     #[serde(flatten)]
     pub image: ImageBody,
-    /// Whether a product shows it, or it is the shop's logo. Then it cannot be removed.
+    /// Whether the image is used by a product or as the shop's logo. An image that is in use cannot be
+    /// removed.
     pub in_use: bool,
     /// Whether the picture's metadata has the coordinates of where it was taken. Upload it again to get
     /// a copy without them.

@@ -10,7 +10,7 @@ use crate::money::MoneyBody;
 /// The hint appended to each error that mapping a column can fix.
 pub const MAPPING_HINT: &str = "; to say what a column is, in any language, choose it under Columns in the console, or map it with --column TITLE=FIELD (API: column)";
 
-/// The code of the note that shows the values of a column that is not read.
+/// The code of the import note that lists the values found in a column that the import ignored.
 pub const UNREAD_VALUES: &str = "unread_values";
 
 /// The result of importing a file.

@@ -9,7 +9,8 @@ use utoipa::ToSchema;
 
 use crate::{rfc3339, words};
 
-/// Which versions of the master key the cluster knows, and which keys of its own it has.
+/// The cluster's keyring: the master key versions that it knows, and its own keys, such as the one that
+/// signs access tokens.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Keyring)]
 pub struct KeyringBody {
@@ -35,7 +36,7 @@ pub struct ClusterKeyBody {
     /// The key's number among the keys with the same `name`, from 1.
     pub number: u32,
     pub state: words::ClusterKeyState,
-    /// When it enters the next state, or is removed; `null` while it is active.
+    /// When the key moves to its next `state`, or is removed; `null` while the key is active.
     #[schema(format = DateTime)]
     pub until: Option<String>,
     /// The version of the master key that wraps it.
@@ -75,8 +76,9 @@ pub struct MasterVersionBody {
     pub node_ids: Vec<u64>,
     /// How many of the cluster's keys are encrypted (wrapped) with this version of the master key.
     pub wrapped_keys: usize,
-    /// How many users have a data key that is encrypted with this version. Those keys are moved to the
-    /// active version automatically. `null` in responses to changes.
+    /// How many users have their personal data key encrypted with this version of the master key. Those
+    /// data keys are re-encrypted with the active version automatically. `null` in the response to a
+    /// change of the keyring.
     pub users: Option<u64>,
 }
 
@@ -99,7 +101,8 @@ impl KeyringBody {
     }
 }
 
-/// Shows that a copy of the master key exists, without revealing it. `firstcome keys check` makes it.
+/// Proof that a backup copy of the master key exists, which does not reveal the key.
+/// `firstcome keys check` creates this proof.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "checks": ["9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"] }))]
@@ -110,8 +113,8 @@ pub struct KeyCopyProof {
 }
 
 impl KeyCopyProof {
-    /// The label used instead of a cluster's id to compute the check values (fingerprints) of a key
-    /// copy.
+    /// The label used to compute the check values (fingerprints) of a copy of the master key. It takes
+    /// the place of the cluster id in that computation.
     pub const LABEL: &'static str = "key copy";
 }
 

@@ -39,7 +39,8 @@ pub struct PasswordRequest {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String, required = false, max_length = 128)]
     pub current_password: Option<Password>,
-    /// For customers: a code that was mailed to the account's address. It is used up.
+    /// For customers, instead of `current_password`: a one-time code that was mailed to the account's
+    /// address. This request uses it up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "12345678")]
     pub sign_in_code: Option<String>,
@@ -60,7 +61,8 @@ pub struct EmailChangeRequest {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(value_type = String, required = false, max_length = 128)]
     pub current_password: Option<Password>,
-    /// For customers: a code that was mailed to the account's address. It is used up.
+    /// For customers, instead of `current_password`: a one-time code that was mailed to the account's
+    /// address. This request uses it up.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "12345678")]
     pub sign_in_code: Option<String>,

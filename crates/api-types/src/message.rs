@@ -135,8 +135,8 @@ pub struct AudienceBody {
     /// The buyers' orders whose units are neither shipped nor handed over.
     #[schema(example = 480)]
     pub unshipped_orders: u64,
-    /// The unshipped orders that are unpaid and also have other items. Calling off the sale cancels
-    /// those items too.
+    /// How many of the `unshipped_orders` are unpaid and also contain items that are not from this sale.
+    /// Calling off the sale cancels those other items too.
     #[serde(default)]
     #[schema(required = true, example = 3)]
     pub unpaid_mixed_orders: u64,

@@ -21,8 +21,8 @@ pub const JSON: &str = "application/json";
 /// How the paths of the versioned API begin.
 pub const PREFIX: &str = "/v1/";
 
-/// The request header with which staff ask the node to refuse a write that would count as an
-/// intervention in a draw.
+/// The request header that makes the node refuse a staff write if the write could change who gets the
+/// units of a draw. Such a write is called an intervention.
 pub const INTERVENTIONS: &str = "X-Draw-Interventions";
 
 /// An HTTP method.
@@ -139,8 +139,8 @@ pub struct Call {
     pub key: Option<String>,
     /// The value of the `If-Match` header.
     pub version: Option<String>,
-    /// Whether to send the [`INTERVENTIONS`] header, so that a write that would intervene in a draw is
-    /// refused.
+    /// Whether to send the [`INTERVENTIONS`] header, which makes the node refuse the request if it could
+    /// change who gets the units of a draw.
     pub refuses_interventions: bool,
 }
 
@@ -290,11 +290,11 @@ fn escape(text: &str, into: &mut String) {
     }
 }
 
-/// Declares operations: `name(ids): Verb "path", Request => Response;`. Either type may be missing, and
-/// `as "media/type"` stands for a response that is not JSON.
+/// Declares API operations, each as `name(ids): Verb "path", Request => Response;`. The request and the
+/// response type are both optional, and `as "media/type"` declares a response that is not JSON.
 ///
-/// Each becomes a function that makes its [`Request`], and a module of the same name that has its
-/// `OPERATION`.
+/// Each declaration generates a function that builds the operation's [`Request`], and a module of the
+/// same name with the constant `OPERATION`.
 #[macro_export]
 macro_rules! operations {
     ($($(#[since($feature:ident $(: $($field:ident),+)?)])*

@@ -80,8 +80,8 @@ pub struct OrderBody {
     /// the cluster's clock (log time).
     #[schema(format = DateTime)]
     pub pay_by: Option<String>,
-    /// Present while the reservation has a short initial deadline (a short hold): the value that
-    /// `pay_by` takes once the buyer commits to the order.
+    /// The later payment deadline that replaces `pay_by` once the buyer commits to the order. Present
+    /// only while the order is a non-binding reservation with a short initial deadline (a short hold).
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub full_pay_by: Option<String>,
@@ -106,7 +106,7 @@ pub struct OrderBody {
     /// The buyer's request to cancel it while it was being packed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancellation_request: Option<CancellationRequestBody>,
-    /// What the caller may do with it now. Present when a single order is read.
+    /// The actions that the caller may take on the order now. Present only when a single order is read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub actions: Option<Vec<words::OrderAction>>,
     /// When the order entered its status.
@@ -133,8 +133,9 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "The seal was broken.")]
     pub return_rejection: Option<String>,
-    /// Whether somebody reported the order's delivery, or the order has no parcel. If this is `false` or
-    /// the order is `confirmed`, a refund after shipping scraps the units by default.
+    /// Whether somebody reported that the order was delivered, or the order needs no shipping. By
+    /// default, a refund of a shipped order scraps the units instead of restocking them if this is
+    /// `false`, or if the order's status is `confirmed`.
     #[serde(default)]
     #[schema(required = true)]
     pub arrived: bool,
@@ -156,7 +157,8 @@ pub struct OrderBody {
     /// Present if the seller's other shop may add tax to the total.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub plus_tax: bool,
-    /// Present if it is only a reservation, or ended as one: its buyer has neither paid nor committed to it.
+    /// Present if the order is only a non-binding reservation, or was one when it ended. That means that
+    /// its buyer has neither paid for it nor committed to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reservation: bool,
     /// When its buyer committed to the reservation, if they did so without paying.
@@ -165,12 +167,13 @@ pub struct OrderBody {
     /// Present if its buyer was shown how to pay by transfer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub transfer_asked: bool,
-    /// Present when an order is read or listed whose buyer may have sent a bank transfer: they were shown
-    /// the bank details, or it is binding and the shop takes transfers.
+    /// Present if the buyer may have sent a bank transfer for the order: either the buyer was shown the
+    /// bank details, or the order is binding and the shop accepts transfers. Included only when an order
+    /// is read or listed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub transfer_possible: bool,
-    /// Present if the order's parcel changed or was canceled when a shipping label may already have been
-    /// made.
+    /// Present if the order's shipment was changed or canceled after a shipping label may already have
+    /// been made for it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub changed_after_label: bool,
     /// Present if the shop offered the withdrawal function when it was placed.
@@ -179,13 +182,15 @@ pub struct OrderBody {
     /// The buyer's statements of withdrawal, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub withdrawals: Vec<WithdrawalBody>,
-    /// When the goods arrived, and when the period for a withdrawal ends or ended.
+    /// When the goods arrived, and when the buyer's legal period for withdrawing from the purchase ends
+    /// or ended.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub withdrawal_period: Option<PeriodBody>,
     /// The reasons why the order needs the attention of staff.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub attention: Vec<words::OrderConcern>,
-    /// Its lines as they were paid for, if an exchange has changed them since.
+    /// The order's lines as they were when it was paid. Present only if units have since been exchanged
+    /// for another variant.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paid_lines: Vec<LineBody>,
     /// The seller's details at the time of payment, if the shop's profile now names another seller.
@@ -268,8 +273,8 @@ pub struct LineBody {
     pub options: Options,
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
-    /// The current main picture of its product or variant. Present when an order with one is read or
-    /// listed.
+    /// The current main picture of the line's product or variant, if it has one. Included only when an
+    /// order is read or listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image_url: Option<String>,
     /// The tax rate that its price includes: 1900 is 19 %.
@@ -318,7 +323,8 @@ pub struct LineBody {
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub returning_quantity: u32,
-    /// The number of units in a withdrawal that awaits a decision by staff. Otherwise absent.
+    /// The number of units for which the buyer has withdrawn from the purchase, while that withdrawal
+    /// waits for staff to accept or reject it. Otherwise absent.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = 1)]
     pub withdrawn_quantity: Option<u32>,
@@ -467,8 +473,8 @@ impl OrderBody {
         self.number.as_ref().unwrap_or(&self.id)
     }
 
-    /// Returns whether a withdrawal or a cancellation request awaits a decision by staff, who should
-    /// make it before packing the order.
+    /// Returns whether staff have yet to accept or reject the buyer's withdrawal from the purchase, or
+    /// request to cancel the order. They should do so before packing the order.
     pub fn waits_for_decision(&self) -> bool {
         use words::OrderConcern::{CancellationRequested, Withdrawal};
         self.attention.iter().any(|it| matches!(it, Withdrawal | CancellationRequested))
@@ -498,15 +504,17 @@ pub struct NewOrderFor {
     /// `usr_...`
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub customer_id: Option<String>,
-    /// The issuer of `external_subject`: one of `auth.issuers`. Optional if exactly one is configured.
-    /// If none is, the issuer is `self`.
+    /// The token issuer that `external_subject` belongs to, which must be listed in the setting
+    /// `auth.issuers`. Optional if that setting lists exactly one issuer. If it lists none, the issuer
+    /// is `self`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     /// The customer's id in the shop's own login system.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 255)]
     pub external_subject: Option<String>,
-    /// 1 to 20 lines, ordered together or not at all. Lines with the same target are added up.
+    /// 1 to 20 lines, which are ordered together or not at all. Lines for the same product or sale are
+    /// added up.
     #[schema(min_items = 1, max_items = 20)]
     pub lines: Vec<NewLine>,
     /// A saved address of the customer, instead of `address`.
@@ -555,7 +563,8 @@ pub struct PaidOutside {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub amount: Option<i64>,
-    /// When the money arrived, up to 366 days ago; by default now. Revenue counts it on that day.
+    /// When the money arrived, up to 366 days ago; by default now. The payment counts towards the
+    /// revenue of that day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub received_at: Option<String>,
     /// Accepts an `amount` that differs from what is due. An underpayment is waived, and an overpayment
@@ -568,7 +577,8 @@ pub struct PaidOutside {
     pub late: bool,
 }
 
-/// The shipment. In a correction, a field that is left out keeps its value.
+/// The tracking number and carrier of a shipped order. When correcting them later, a field that is left
+/// out keeps its value.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "tracking_no": "1Z999" }))]
@@ -609,7 +619,8 @@ pub struct DeliveryReport {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct ReturnRejection {
-    /// Shown and mailed to the customer. It stays with the order, so leave personal data out.
+    /// The reason, which is shown and mailed to the customer. It is stored with the order, so do not
+    /// include personal data.
     #[schema(min_length = 1, max_length = 200, example = "The seal was broken.")]
     pub reason: String,
 }
@@ -619,8 +630,8 @@ pub struct ReturnRejection {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "restock": true }))]
 pub struct ReturnReceipt {
-    /// Whether the units can be sold again; otherwise they are scrapped. Required, unless each of
-    /// `lines` has its own.
+    /// Whether the returned units go back into stock; otherwise they are scrapped. Required, unless
+    /// every item of `lines` has its own `restock`.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub restock: Option<bool>,
@@ -665,8 +676,8 @@ pub struct NewWithdrawal {
     /// The name of the person who withdraws.
     #[schema(min_length = 1, max_length = 100, example = "Ann Lee")]
     pub name: String,
-    /// The units to withdraw from; by default all that are left. An unpaid order always ends as a
-    /// whole.
+    /// The units for which the buyer withdraws from the purchase; by default all that remain in the
+    /// order. An unpaid order is always canceled in full.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,
@@ -686,7 +697,8 @@ pub struct Acknowledgement {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "restock": false }))]
 pub struct NewCancellation {
-    /// Whether they can be sold again, as they are by default; otherwise they are scrapped.
+    /// Whether the canceled order's units go back into stock, which is the default. With `false`, they
+    /// are scrapped.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub restock: Option<bool>,
@@ -715,9 +727,9 @@ pub struct NewExchange {
     pub to: String,
     #[schema(minimum = 1, maximum = 100)]
     pub quantity: u32,
-    /// If the order's own sale lacks the units, take them from another sale of the product. That sale
-    /// must be open, have no draw and nobody waiting, and ship no later. The order keeps its sale and
-    /// its price.
+    /// If the sale that the order was placed in has too few units left, takes them from another sale of
+    /// the same product. That other sale must be open, have no draw and an empty waitlist, and ship no
+    /// later than the original sale. The order keeps its price, and still belongs to the original sale.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub from_other_sale: bool,
 }
@@ -727,9 +739,9 @@ pub struct NewExchange {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "from_other_sale": false }))]
 pub struct Reinstatement {
-    /// If the order's own sale lacks the units, take them from another sale of the product. That sale
-    /// must be open, have no draw and nobody waiting, and ship no later. The order keeps its sale and
-    /// its price.
+    /// If the sale that the order was placed in has too few units left, takes them from another sale of
+    /// the same product. That other sale must be open, have no draw and an empty waitlist, and ship no
+    /// later than the original sale. The order keeps its price, and still belongs to the original sale.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub from_other_sale: bool,
 }
@@ -738,7 +750,8 @@ pub struct Reinstatement {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewOrder {
-    /// 1 to 20 lines, ordered together or not at all. Lines with the same target are added up.
+    /// 1 to 20 lines, which are ordered together or not at all. Lines for the same product or sale are
+    /// added up.
     #[schema(min_items = 1, max_items = 20)]
     pub lines: Vec<NewLine>,
     /// A saved address, instead of `address`.
@@ -750,11 +763,13 @@ pub struct NewOrder {
     /// Holds the units without an address. The address must be added before paying.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
-    /// Only reserves: the order binds its buyer once they pay or commit to it.
+    /// Places the order as a non-binding reservation. It becomes binding once the buyer pays or commits
+    /// to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
-    /// Makes the reservation a short hold, and implies `reserve`. It expires after `commit_within_seconds`, unless
-    /// its buyer commits to it.
+    /// Places the order as a reservation with a short deadline, so it implies `reserve`. The order
+    /// expires after the time in the setting `commit_within_seconds`, unless the buyer commits to it
+    /// before then.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub short_hold: bool,
     /// The total the buyer saw, with shipping. If it differs, the order is refused with `price_changed`.

@@ -18,8 +18,9 @@ pub const ORDERS_MAX: usize = 100;
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "action": "ship", "orders": [{ "id": "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA", "version": 3 }] }))]
 pub struct NewOrderBatch {
-    /// `print` returns what packing slips show, and `export` the courier's file. Both mark the orders as
-    /// being packed, and need `pii:reveal`.
+    /// What to do with the orders. `print` returns the data for packing slips, and `export` returns a
+    /// file for the carrier. These two actions mark the orders as being packed, and need the permission
+    /// `pii:reveal`.
     pub action: BatchAction,
     #[schema(min_items = 1, max_items = 100)]
     pub orders: Vec<SeenOrder>,
@@ -81,11 +82,12 @@ pub struct BatchResult {
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["being_packed"]))]
     pub warnings: Vec<String>,
-    /// Why it was left out: see `/manual/reference/order-rules#batches`. It is `null` if the action was done.
+    /// Why the action skipped this order, or `null` if it did not.
+    /// `/manual/reference/order-rules#batches` lists the reasons.
     #[schema(example = "changed")]
     pub left_out: Option<String>,
-    /// In a dry run: the kinds of staff intervention that the action would add to the public outcome of
-    /// a draw.
+    /// In a dry run: how the action would affect who gets the units of a draw. The draw's public report
+    /// would show each of these as an intervention by staff.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(example = json!(["removed_by_shop"]))]
     pub interventions: Vec<String>,

@@ -15,8 +15,9 @@ pub const TEXT_CHARS_MAX: usize = 200;
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "text": "Order K0F3QZ thanks" }))]
 pub struct NewOrderSearch {
-    /// Any text that contains an order number, or else a name, a phone number, a street, a mail domain such
-    /// as `@example.com`, a tracking number or the reference of a payment.
+    /// The text to search for. This is either any text that contains an order number, or one of these: a
+    /// name, a phone number, a street, a mail domain such as `@example.com`, a tracking number or a
+    /// payment reference.
     #[schema(min_length = 1, max_length = 200, example = "Order K0F3QZ thanks")]
     pub text: String,
     /// To continue an earlier search with older orders, send its `continue_before` here.

@@ -28,25 +28,27 @@ pub struct OutcomeBody {
     pub terms: DrawTermsBody,
     /// Each change of the terms while entrants waited, up to 1,000.
     pub changes: Vec<DrawChangeBody>,
-    /// The product's earlier draws in which units bypassed the entrants (`past_entrants` is above 0), up
-    /// to 1,000.
+    /// The ids of up to 1,000 earlier draws of the same product in which an entrant could have had units
+    /// that went elsewhere (`past_entrants` is above 0).
     #[schema(example = json!([]))]
     pub earlier_draws: Vec<String>,
-    /// Interventions by staff that the other fields do not already count, oldest first. For a draw
-    /// that was frozen below feature level 4, absent until there is one.
+    /// The staff actions that could affect who gets the draw's units and that no other field counts,
+    /// oldest first. If the draw's list of entries was fixed while the cluster was below feature level
+    /// 4, this field is absent until the first such action.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acts: Option<Vec<DrawActBody>>,
     pub units: UnitsBody,
     /// How many places (positions in the drawn order) have had their turn.
     pub reached: u32,
     pub fates: FatesBody,
-    /// How many of the places in `fates.removed_by_shop` had an unpaid order that was closed in the
-    /// seller's other shop, where either staff or the buyer may have closed it. Absent if there are
-    /// none.
+    /// How many of the entrants counted in `fates.removed_by_shop` had an unpaid order that was closed
+    /// in the seller's other shop (the one used for checkout). Either staff or the buyer may have closed
+    /// it there. Absent if there are none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, minimum = 1)]
     pub closed_elsewhere: Option<u32>,
-    /// The RFC 9162 Merkle tree hash of the places that have had their turn, in hex.
+    /// The RFC 9162 Merkle tree hash, in hex, over the results of all positions in the drawn order that
+    /// have been reached so far.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub places_root: String,
     /// The signature over the draw's Merkle root and all other fields of this outcome, in hex. It is
@@ -56,8 +58,9 @@ pub struct OutcomeBody {
 }
 
 impl OutcomeBody {
-    /// Builds the API representation of a draw's outcome, without the signature. `closed_elsewhere`
-    /// counts the places whose orders were closed in the external shop.
+    /// Builds the API representation of the report on a draw's results, without the signature.
+    /// `closed_elsewhere` is the number of entrants whose unpaid order was closed in the seller's other
+    /// shop.
     pub fn of(
         row: &DrawReport,
         acts: Option<&DrawActs>,
@@ -96,8 +99,9 @@ impl OutcomeBody {
         }
     }
 
-    /// Counts the shop's interventions in the draw: removed places, units that bypassed entrants,
-    /// changes, earlier draws and other staff actions.
+    /// Counts the ways in which the shop may have affected who got the draw's units. Adds up the
+    /// entrants that it removed, the units that entrants could have had but did not get, the changes to
+    /// the sale's terms, the draws in `earlier_draws`, and the other staff actions in `acts`.
     pub fn interventions(&self) -> u64 {
         let listed = (self.changes.len() + self.earlier_draws.len()) as u64;
         let counts =
@@ -105,8 +109,8 @@ impl OutcomeBody {
         counts.into_iter().fold(listed, u64::saturating_add)
     }
 
-    /// Splits `removed_by_shop` into the number of places that the shop itself removed, and the
-    /// number whose orders were closed in the external shop.
+    /// Splits the count `fates.removed_by_shop` into two: the entrants whom this shop removed, and those
+    /// whose unpaid order was closed in the seller's other shop.
     pub fn removed_and_closed(&self) -> (u32, u32) {
         let closed = self.closed_elsewhere.unwrap_or(0).min(self.fates.removed_by_shop);
         (self.fates.removed_by_shop - closed, closed)
@@ -127,7 +131,8 @@ pub struct DrawActBody {
     #[schema(example = "2026-11-22T01:00:00.000Z")]
     pub at: String,
     pub kind: words::DrawActKind,
-    /// The number of units, for kinds that affect units; otherwise the number of commands.
+    /// How many units were affected, if this `kind` of intervention affects units. Otherwise, how many
+    /// times staff did it.
     pub count: u64,
 }
 
@@ -147,8 +152,8 @@ pub fn canonical(mut outcome: Value) -> String {
     outcome.to_string()
 }
 
-/// The terms of the sale that a draw's entrants are waiting for, either when the list of entries was
-/// frozen or after a change.
+/// A sale's terms, such as its price and limit per customer, as they applied to the entrants of its
+/// draw. They are recorded when the list of entries is fixed, and again after a change.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawTerms)]
 pub struct DrawTermsBody {
@@ -217,7 +222,8 @@ pub struct UnitsBody {
     pub past_entrants: u64,
 }
 
-/// The places of a draw that have had their turn, counted by what became of them.
+/// The results for the entrants whose position in the drawn order has been reached so far. Each field
+/// counts the entrants with one kind of result.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawFates)]
 pub struct FatesBody {
@@ -233,7 +239,8 @@ pub struct FatesBody {
     pub over_limit: u32,
     /// Places that were passed over and are still waiting.
     pub waiting: u32,
-    /// Places that lost their turn, or any of their units, because of staff or a setting.
+    /// The number of entrants who lost their chance to buy, or any of their units, because of a staff
+    /// action or a setting.
     pub removed_by_shop: u32,
 }
 
@@ -258,7 +265,8 @@ pub struct PlacesBody {
 pub struct PlaceBody {
     /// The position in the drawn order. 0 is served first.
     pub place: u32,
-    /// The number of units that the entrant got or, without an order, asked for.
+    /// The number of units that the entrant got. If the entrant got no order, this is the number that
+    /// they asked for.
     pub quantity: u32,
     pub fate: words::Fate,
 }

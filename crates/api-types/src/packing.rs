@@ -21,8 +21,8 @@ pub struct NewPacking {
 #[schema(as = CancellationRequest)]
 pub struct CancellationRequestBody {
     pub requested_at: String,
-    /// `null` while it waits for staff. Canceling the order grants it, and shipping the order rejects it
-    /// without a reason.
+    /// The staff's answer to the cancellation request; `null` until they have decided. Canceling the
+    /// order grants the request, and shipping the order rejects the request without a reason.
     pub decision: Option<DecisionBody>,
 }
 
@@ -38,7 +38,8 @@ impl CancellationRequestBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct CancellationRejection {
-    /// Shown and mailed to the customer. It stays with the order, so leave personal data out.
+    /// The reason, which is shown and mailed to the customer. It is stored with the order, so do not
+    /// include personal data.
     #[schema(min_length = 1, max_length = 200, example = "The parcel has already left.")]
     pub reason: String,
 }

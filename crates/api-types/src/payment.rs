@@ -66,14 +66,16 @@ pub struct PaymentBody {
     /// The money that the shop still has to pay back. Absent while there is none.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owed_back: Option<MoneyBody>,
-    /// The part of `owed_back` that is an overpayment recorded through `settlements`. A single refund of
-    /// exactly this amount is treated as returning the overpayment, so it does not increase `owed_back`.
+    /// The part of `owed_back` that the buyer overpaid in a payment that staff recorded through the
+    /// `settlements` endpoint. A single refund of exactly this amount counts as returning that
+    /// overpayment, so it does not add to `owed_back` as other refunds do.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub surplus: Option<MoneyBody>,
     /// The bank transfers that staff have recorded, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub transfers: Vec<TransferBody>,
-    /// Present while transfers have paid only a part of an unpaid order: what is still to be paid.
+    /// The amount that is still to be paid. Present while bank transfers cover only a part of an unpaid
+    /// order's total.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub missing: Option<MoneyBody>,
     /// Present if staff have waived a part of the total.
@@ -82,8 +84,8 @@ pub struct PaymentBody {
     /// Providers that have refused this payment for good. Do not offer them again.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refusals: Vec<RefusalBody>,
-    /// The data that the buyer's browser needs to pay at the provider. Present only when the buyer reads
-    /// the payment itself, and while it can be paid.
+    /// The data that the buyer's browser needs to pay at the provider. Present only when the buyer
+    /// requests this payment directly, rather than as part of an order, and only while it can be paid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkout: Option<CheckoutBody>,
     /// Its order in the seller's other shop, once there is one.
@@ -105,19 +107,20 @@ pub struct ExternalBody {
     /// The host of that shop.
     #[schema(example = "shop.example")]
     pub shop: Option<String>,
-    /// Whether the order's payment link in the other shop is being closed. The order in this shop then
-    /// ends, unless it turns out to be paid.
+    /// Whether this shop is closing the order's payment link in the seller's other shop. Once the link
+    /// is closed, the order in this shop ends, unless the buyer turns out to have paid.
     pub closing: bool,
-    /// Whether the order was paid too late in the other shop, and staff have to review it.
+    /// Whether the buyer paid in the seller's other shop after the order had already ended in this shop,
+    /// so that staff have to review the payment.
     pub paid_late: bool,
-    /// Whether the order is on hold in the other shop until the buyer's money arrives, that is, `hold`
-    /// is `transfer` or `other`.
+    /// Whether the seller's other shop has put the order on hold until the buyer's money arrives. This
+    /// is the case if the field `hold` is `transfer` or `other`.
     #[serde(default)]
     #[schema(required = true)]
     pub awaiting_transfer: bool,
-    /// Present while the order is on hold in the other shop: for a bank transfer, an authorised payment
-    /// that is not captured yet, or another payment such as a cheque. Meanwhile `state` is `open`, and
-    /// there is no payment link.
+    /// Present while the seller's other shop has the order on hold, and says what that shop is waiting
+    /// for: a bank transfer, the capture of an authorised payment, or another payment such as a cheque.
+    /// During that time `state` is `open`, and the buyer is offered no payment link.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub hold: Option<words::LinkHold>,
     /// Present if the buyer may have been charged without getting the order, because the order ended or
@@ -132,13 +135,13 @@ pub struct ExternalBody {
     #[serde(default)]
     #[schema(required = true)]
     pub total_differs: bool,
-    /// Whether the order in this shop is ending or has ended because staff or the buyer closed it in the
-    /// other shop.
+    /// Whether the order in this shop is ending or has ended because staff or the buyer closed the
+    /// corresponding order in the seller's other shop.
     #[serde(default)]
     #[schema(required = true)]
     pub closed_elsewhere: bool,
-    /// The order's page in the other shop, once it is paid or on hold there. Shown only when the buyer
-    /// reads the payment itself.
+    /// The URL of the order's page in the seller's other shop, once the order is paid or on hold there.
+    /// Shown only when the buyer requests this payment directly, rather than as part of an order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "https://shop.example/checkout/order-received/1042/?key=wc_order_x")]
     pub url: Option<String>,
@@ -196,8 +199,8 @@ pub struct RefundBody {
     /// The provider's reason for a failure.
     #[schema(example = "expired_or_canceled_card")]
     pub failure_code: Option<String>,
-    /// Why the refund is pending. Present while the provider holds it back until the shop's balance
-    /// covers it.
+    /// Why the refund is pending. Present while the payment provider delays the refund because the
+    /// shop's balance with that provider is too low.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "insufficient_funds")]
     pub pending_reason: Option<String>,
@@ -211,7 +214,8 @@ pub struct DisputeBody {
     pub status: words::DisputeStatus,
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
-    /// Present for an inquiry, which has taken no money yet. A refund ends it without a fee.
+    /// Present if the dispute is only an inquiry, for which the provider has not yet taken any money
+    /// back. Refunding the buyer ends an inquiry without a fee.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub inquiry: bool,
     /// While the dispute is open: the deadline for the shop's response.
@@ -273,7 +277,8 @@ pub struct PaymentDetailsBody {
     pub owed: MoneyBody,
     /// Why staff have to look at the payment. Until they have, its order is not shipped.
     pub review: Option<words::PaymentReview>,
-    /// For a review of a payment in the other shop: what to do in each shop, in English.
+    /// If staff must review a payment that was made in the seller's other shop: instructions, in
+    /// English, on what to do in this shop and in that one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "To free its units, cancel the order here.")]
     pub review_remedy: Option<String>,
@@ -465,8 +470,8 @@ pub struct NewPayment {
     /// One of the available providers of `/v1/payment-methods`.
     #[schema(example = "sandbox")]
     pub provider: String,
-    /// For the sandbox, what is to happen: `ok`, `declined`, `timeout_then_ok`, `unknown`,
-    /// `late_webhook` or `duplicate_webhook`. Default `ok`.
+    /// For the sandbox provider, the result to simulate: `ok`, `declined`, `timeout_then_ok`, `unknown`,
+    /// `late_webhook` or `duplicate_webhook`. The default is `ok`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "ok")]
     pub token: Option<String>,

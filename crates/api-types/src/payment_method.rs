@@ -47,7 +47,8 @@ pub struct MethodBody {
     pub provider: words::PaymentProvider,
     /// Whether an order can be paid with it now.
     pub available: bool,
-    /// Whether the provider is set up but has recently refused the shop's account. Absent if `false`.
+    /// Whether the payment provider is set up, but has recently rejected requests because of a problem
+    /// with the shop's account there. Absent if `false`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub suspended: bool,
     /// For Stripe: `automatic` if it offers other payment methods besides cards.

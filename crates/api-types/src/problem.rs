@@ -6,7 +6,8 @@ use crate::code::Code;
 use crate::import::ImportedFile;
 use crate::money::MoneyBody;
 
-/// The body of every error response, with the extension members that our clients act on.
+/// The body of every error response, with the additional fields (the problem details' extension members)
+/// that this project's clients use.
 #[derive(Clone, Default, Debug, Deserialize)]
 pub struct ProblemBody {
     #[serde(default)]
@@ -38,9 +39,9 @@ pub struct ProblemBody {
     /// For `price_changed`: what the order would cost now.
     #[serde(default, deserialize_with = "crate::lenient::optional_money")]
     pub total: Option<MoneyBody>,
-    /// For the error `orders_open`: `open_orders`, `money_owed`, or both. For the error
-    /// `draw_intervention`: the names of the counters in the draw's public outcome that the request
-    /// would increase.
+    /// Details of two errors. For `orders_open`: `open_orders`, `money_owed`, or both. For
+    /// `draw_intervention`, which refuses a request that could change who gets a draw's units: the names
+    /// of the counters in the draw's public report that the request would increase.
     #[serde(default)]
     pub causes: Vec<String>,
     /// For a refused import: how the file was interpreted.
@@ -67,8 +68,8 @@ pub struct FieldErrorBody {
     pub min: Option<i64>,
     /// If the field violated a limit: the maximum value, or the maximum number of characters or items.
     pub max: Option<i64>,
-    /// For a text with the code `invalid`: `hidden_characters` if it has control characters or no
-    /// visible characters.
+    /// If a text field was rejected with the code `invalid`: `hidden_characters` when the reason is that
+    /// the text has control characters or no visible characters.
     pub cause: Option<String>,
     /// The Unicode code point of the first forbidden character in the text.
     pub code_point: Option<u32>,

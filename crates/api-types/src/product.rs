@@ -33,7 +33,8 @@ pub struct ProductBody {
     pub description: Option<String>,
     /// The `url` of the first of `images`, or else the image URL that staff entered.
     pub image_url: Option<String>,
-    /// Uploaded pictures, in order. A variant without its own has those of its parent.
+    /// The product's uploaded pictures, in order. A variant that has no pictures of its own shows those
+    /// of its parent product.
     #[serde(default)]
     #[schema(required = true)]
     pub images: Vec<ProductImageBody>,
@@ -92,7 +93,8 @@ pub struct ProductBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub last_sale_id: Option<String>,
-    /// How many buyers have asked to hear of its next sale; only when staff read a single product.
+    /// How many buyers have asked to be notified of the product's next sale. Present only when staff
+    /// read a single product.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 120)]
     pub next_drop_requests: Option<u32>,
@@ -173,7 +175,8 @@ impl ProductBody {
         !self.sale_only && !self.draft && self.status != words::Availability::Discontinued
     }
 
-    /// Returns the first day of shipping for an order of this product, in `sale` if it is given.
+    /// Returns the first day of shipping for an order of this product: the date of `sale` if it is given
+    /// and has one, and otherwise the product's date, if any.
     pub fn ships_from_in<'a>(&'a self, sale: Option<&'a SaleBody>) -> Option<&'a str> {
         sale.and_then(|it| it.ships_from.as_deref()).or(self.ships_from.as_deref())
     }
@@ -255,7 +258,8 @@ pub struct NewProduct {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub parent_id: Option<String>,
-    /// Of a variant: 1 to 3 options, with names and values of 1 to 50 characters.
+    /// For a variant: the 1 to 3 options that distinguish it, such as its size. Names and values have 1
+    /// to 50 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<BTreeMap<String, String>>, example = json!({ "Size": "42" }))]
     pub options: Option<Options>,
@@ -295,7 +299,8 @@ patch! {
         pub sku: Option<String>,
         pub draft: bool,
         pub sale_only: bool,
-        /// All its pictures, in order. With an empty list, a variant shows its parent's again.
+        /// The complete new list of the product's pictures, in order. An empty list makes a variant show
+        /// its parent product's pictures again.
         #[schema(max_items = 8)]
         pub images: Vec<NewProductImage>,
         /// The new tax rate; `null` uses the shop's rate. Existing orders keep their rate.

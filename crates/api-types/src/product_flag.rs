@@ -13,8 +13,8 @@ pub struct ProductFlag {
     pub set: fn(&mut ProductUpdate, bool),
 }
 
-/// All product flags. Add new ones only at the end, because the ids of imported products depend on this
-/// order.
+/// All product flags. Add new ones only at the end: an import derives a product's id from a hash of its
+/// fields, which includes the flags in this order.
 #[rustfmt::skip]
 pub const PRODUCT_FLAGS: &[ProductFlag] = &[
     flag("no_shipping", |it| it.no_shipping, |it, on| it.no_shipping = Some(on)),

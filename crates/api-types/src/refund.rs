@@ -14,8 +14,8 @@ use crate::patch::present;
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "amount": 5000, "reason": "The box was dented." }))]
 pub struct NewRefund {
-    /// The amount to refund, in minor units. Without `lines`, no units are taken back, unless this is
-    /// all the money of an order that is not shipped.
+    /// The amount to refund, in minor units. Without `lines`, the buyer keeps all units, except that a
+    /// full refund of an unshipped order also takes its units back.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1, nullable = false)]
     pub amount: Option<i64>,
@@ -29,7 +29,8 @@ pub struct NewRefund {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub restock: Option<bool>,
-    /// Shown and mailed to the customer. It stays with the order, so leave personal data out.
+    /// The reason, which is shown and mailed to the customer. It is stored with the order, so do not
+    /// include personal data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reason: Option<String>,

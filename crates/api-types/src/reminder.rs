@@ -19,8 +19,8 @@ pub struct ReminderBody {
     pub object: Cow<'static, str>,
     /// The sale, or for a variant its parent sale: `sal_...`.
     pub sale_id: String,
-    /// The sale of the variant for which the reminder was booked. The mail shows that variant and links
-    /// to it.
+    /// If the reminder was booked for one variant of the product: the id of that variant's sale. The
+    /// mail shows that variant and links to it.
     #[schema(example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub variant_sale_id: Option<String>,
     /// When the sale opens.

@@ -14,12 +14,14 @@ pub struct PlanBody {
     /// Always `reopening_plan`.
     #[schema(example = "reopening_plan")]
     pub object: Cow<'static, str>,
-    /// The time that the data was restored to; `null` if the shop is open, so that nothing is to be done.
+    /// The point in time that the shop's data was restored to; `null` if the shop is already open and
+    /// needs no reopening.
     #[schema(example = "2026-12-01T09:30:00.000Z")]
     pub restored_to: Option<String>,
     /// The sales that the restore paused, and that would be resumed.
     pub sales: Vec<StoppedSale>,
-    /// The products and variants that the restore withdrew, and that would be offered again.
+    /// The products and variants that were taken off sale by the restore, and that reopening the shop
+    /// would put on sale again.
     pub products: Vec<StoppedProduct>,
     /// The draws that may already have taken place after the time that the data was restored to.
     pub draws: Vec<DoubtfulDraw>,
@@ -29,8 +31,9 @@ pub struct PlanBody {
     /// not prevent the reopening.
     #[serde(default)]
     pub authorized_payments: Vec<UnknownPayment>,
-    /// Whether the backup bucket could be read: `read`, `unread`, or `none` without a bucket; `null` if
-    /// the shop is open. While it is `unread`, a reopening with `refund_unknown` also needs `force`.
+    /// Whether the backup bucket could be read: `read`, `unread` (it could not), or `none` (the shop has
+    /// no bucket); `null` if the shop is already open. While this is `unread`, a request to reopen the
+    /// shop with `refund_unknown` must also set `force`.
     #[schema(example = "read")]
     pub bucket: Option<Cow<'static, str>>,
     /// The changes in the backup bucket that are newer than the restored data; `null` if there is no
@@ -143,8 +146,9 @@ pub struct NewReopening {
     pub provider_refs: Option<Vec<String>>,
     /// Reopen in spite of obstacles.
     pub force: bool,
-    /// The sales in the plan's `draws` whose draw may go ahead. The other sales in that list stay paused
-    /// and are not drawn.
+    /// The ids of the sales whose draw may go ahead, chosen from `draws` in the reopening plan, which
+    /// lists the draws that may already have taken place. The other sales in that list stay paused, and
+    /// their draws are not held.
     pub draw_sale_ids: Vec<String>,
 }
 

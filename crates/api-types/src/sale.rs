@@ -46,10 +46,12 @@ pub struct SaleBody {
     pub closes_at: Option<String>,
     /// When staff called it off.
     pub called_off_at: Option<String>,
-    /// The first day of shipping for its orders; `null`: that of the product, if it has one.
+    /// The first day of shipping for the sale's orders. `null` means that the product's date applies, if
+    /// it has one.
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
-    /// Where and when its buyers get an item that is not shipped; `null`: as the shop's profile says.
+    /// Where and when the sale's buyers collect an item that is not shipped. `null` means that the
+    /// instructions in the shop's profile apply.
     #[schema(example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
     /// Whether only staff see the sale, although its product may be public.
@@ -84,8 +86,8 @@ pub struct SaleBody {
     #[serde(default)]
     #[schema(required = true)]
     pub variants: Vec<SaleVariantBody>,
-    /// For a variant's sale: the id of the parent sale, which sets the opening and closing times and the
-    /// limit per customer.
+    /// If this is the sale of one variant: the id of the parent sale, which groups the sales of all
+    /// variants. The parent sale sets the opening and closing times and the limit per customer.
     #[schema(example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub parent_id: Option<String>,
     /// How many buyers have booked a reminder of the sale, over all its variants. Present only when
@@ -97,9 +99,9 @@ pub struct SaleBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub reminders_missed: Option<u32>,
-    /// For a draft: the units that the sale will take from the product's general stock when it is
-    /// published, if that many are left. Until then, they can still be bought from general stock. Shown
-    /// only to staff.
+    /// For an unpublished (draft) sale: how many units it will take from the product's general stock
+    /// when it is published, if that many are left. Until then, those units can still be bought outside
+    /// the sale. Shown only to staff.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub units_to_take: Option<u64>,
@@ -163,7 +165,8 @@ impl SaleContext<'_> {
 pub fn phase(context: &SaleContext<'_>) -> Phase {
     let of_variants = context.variants.iter().map(Variant::available);
     let available = of_variants.fold(context.pool.balances.available, u64::saturating_add);
-    // Never show a draft as sold out: it may get its units only when it is published.
+    // Never show an unpublished (draft) sale as sold out, because its units may be moved into it only
+    // when it is published.
     let available = available.max(context.sale.extra.is_draft.into());
     context.sale.phase(context.discontinued, available, context.now)
 }
@@ -209,8 +212,8 @@ pub struct SaleVariantBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub units_to_take: Option<u64>,
-    /// Its own pictures, when the sale is read. Absent if it shows its parent's, and in the response
-    /// to a write.
+    /// The variant's own pictures. Absent if the variant shows its parent product's pictures, and in
+    /// responses to requests that create or change the sale.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub images: Vec<ProductImageBody>,
 }
@@ -310,7 +313,7 @@ pub struct NewSale {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 1_000_000_000, nullable = false)]
     pub units: Option<u64>,
-    /// For a product with variants: those that are on sale, each with its units.
+    /// For a product with variants: the variants to offer in this sale, each with its number of units.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 100, nullable = false)]
     pub variants: Option<Vec<NewSaleVariant>>,
@@ -328,7 +331,7 @@ pub struct NewSale {
     #[serde(default = "one")]
     #[schema(minimum = 1, maximum = 100)]
     pub per_customer_limit: u32,
-    /// How long an order may stay unpaid, 60 to 1209600; default: the setting of the cluster.
+    /// How long an order may stay unpaid: 60 to 1209600 seconds. Defaults to the shop-wide setting.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 60, maximum = 1_209_600)]
     pub pay_within_seconds: Option<i64>,
@@ -357,11 +360,13 @@ pub struct NewSale {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::SaleAccess>, nullable = false)]
     pub access: Option<Access>,
-    /// Makes its orders pre-orders with this first day of shipping; default: that of the product.
+    /// The first day of shipping, which makes the sale's orders pre-orders. Defaults to the product's
+    /// first day of shipping.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
-    /// Where and when buyers get an item that is not shipped; default: as the shop's profile says.
+    /// Where and when buyers collect an item that is not shipped. Defaults to the instructions in the
+    /// shop's profile.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 1000, example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
@@ -412,7 +417,8 @@ pub struct AddedSaleVariant {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct SaleCancellation {
-    /// Mailed to the sale's buyers and waitlist. It stays with their orders, so leave personal data out.
+    /// The reason, which is mailed to the sale's buyers and to the people on its waitlist. It is stored
+    /// with the buyers' orders, so do not include personal data.
     #[schema(min_length = 1, max_length = 200, example = "The factory cannot deliver.")]
     pub reason: String,
 }
@@ -444,8 +450,9 @@ patch! {
     pub struct SaleChange {
         #[schema(min_length = 1, max_length = 100)]
         pub title: String,
-        /// The new price. It can change only before the sale opens, or while it is paused. For a
-        /// variant's sale, no other field can be changed.
+        /// The new price. It can change only before the sale opens, or while the sale is paused. In the
+        /// sale of a single variant, which belongs to a parent sale, the price is the only field that
+        /// can be changed.
         pub price: MoneyBody,
         /// The new opening time, accepted only before the sale opens. Once somebody has entered the
         /// sale's draw, the opening can only be postponed.
@@ -455,8 +462,9 @@ patch! {
         /// staff close it.
         #[schema(format = DateTime)]
         pub closes_at: Option<String>,
-        /// The new limit per customer. Lowering it takes away no units or waitlist places; an entry that
-        /// asks for more gets units up to the limit.
+        /// The new limit per customer. Lowering it does not affect units that buyers already have, and
+        /// removes nobody from the waitlist. A waitlist entry for more than the new limit gets only as
+        /// many units as the limit allows.
         #[schema(minimum = 1, maximum = 100)]
         pub per_customer_limit: u32,
         /// The new time to pay, for later orders; `null` uses the shop-wide setting.

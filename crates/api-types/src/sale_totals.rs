@@ -66,7 +66,8 @@ pub struct CallOffBody {
     /// Orders that were shipped or handed over. Staff refund these one by one, if at all.
     #[schema(example = 0)]
     pub orders_shipped: u64,
-    /// Orders that were handed over without a parcel, and are still listed with `attention=called_off`.
+    /// Orders whose goods were handed over in person instead of shipped, and that still appear in the
+    /// order list with the filter `attention=called_off`.
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub orders_listed: u64,

@@ -40,8 +40,8 @@ pub struct SettingsBody {
     #[serde(default = "crate::admission::account_only")]
     #[schema(required = true)]
     pub limit_by: Vec<words::Identity>,
-    /// Whether buyers get a mail when they join a draw or a waitlist, and when they miss out because
-    /// they were not drawn or all units are paid for.
+    /// Whether buyers get a mail when they join a draw or a waitlist, and another when they miss out,
+    /// either because they were not drawn or because other buyers have paid for all units.
     #[serde(default)]
     #[schema(required = true)]
     pub line_mails: bool,
@@ -77,8 +77,8 @@ pub struct SettingsBody {
     #[serde(default)]
     #[schema(required = true)]
     pub external_transfer_seconds: Option<i64>,
-    /// How long a reservation from the storefront (a short hold) lasts, unless its buyer commits to the
-    /// order.
+    /// How long a non-binding reservation from the storefront (a short hold) lasts. It expires after
+    /// this time, unless its buyer has committed to the order.
     #[serde(default)]
     #[schema(required = true)]
     pub commit_within_seconds: i64,
@@ -234,8 +234,9 @@ patch! {
 }
 
 impl SettingsChange {
-    /// Returns a copy of `old`, the settings that later feature levels added, with this change
-    /// applied. Returns `None` if the change sets none of them.
+    /// Applies this change to a copy of `old`, and returns the copy. `SettingsExtra` holds the settings
+    /// that were added by later feature levels. Returns `None` if the change sets none of those
+    /// settings.
     pub fn extra(&self, old: &SettingsExtra) -> Option<SettingsExtra> {
         let Self { line_mails, code_login, show_customers, .. } = *self;
         let is_external = self.checkout.as_ref().map(|it| *it == words::CheckoutPlace::External);
@@ -249,8 +250,9 @@ impl SettingsChange {
             || transfer_ms.is_some();
         let commit_within_ms = self.commit_within_seconds.map(|it| it.saturating_mul(1000));
         is_named.then(|| SettingsExtra {
-            // Store the default as `None`, so that a client can send back the value that it read even if
-            // the cluster's feature level does not have this setting yet.
+            // Store the default value as `None`, which does not count as using this setting. A client
+            // can then send back the value that it read, even if the cluster's feature level does not
+            // support the setting yet.
             commit_within_ms: commit_within_ms
                 .or(old.commit_within_ms)
                 .filter(|it| *it != COMMIT_WITHIN_DEFAULT_MS),

@@ -1,4 +1,5 @@
-//! The first admin, created with the link that a node prints while there is none.
+//! The creation of the first admin account. Until an admin exists, a node prints a link with which to
+//! create one.
 
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;

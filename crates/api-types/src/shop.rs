@@ -58,7 +58,8 @@ pub struct ShopBody {
     /// A few lines of plain text for the front page.
     #[schema(example = "Small runs, made in Porto.")]
     pub intro: Option<String>,
-    /// How to pay by transfer, in plain text. Buyers see it when no provider takes their payment.
+    /// Instructions for paying by bank transfer, in plain text. Buyers see them when no payment provider
+    /// is available for their payment.
     #[schema(example = "IBAN DE02 1203 0000 0000 2020 51")]
     pub payment_instructions: Option<String>,
     /// The expected delivery time, shown above the button that places a binding order.
@@ -109,7 +110,8 @@ pub struct ShopBody {
     #[serde(default)]
     #[schema(required = true)]
     pub show_customers: bool,
-    /// Present if new orders are paid in another shop, which may add tax to them.
+    /// Present if new orders are paid in the seller's other shop, and that shop is allowed to add tax to
+    /// the order's total.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub plus_tax: bool,
     /// The profile's version, which is also its `ETag`; 0 until the profile is changed.

@@ -40,7 +40,8 @@ pub struct StatementBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = StatementLine)]
 pub struct StatementLineBody {
-    /// Its row in a table, or its position among the transactions of a CAMT file.
+    /// The transfer's row number in a CSV file or workbook, or its position among the transactions of a
+    /// CAMT file.
     pub line: usize,
     /// The day on which the bank booked it.
     #[schema(format = Date, example = "2027-01-04")]

@@ -30,7 +30,7 @@ pub struct StockBody {
     pub level: Option<words::StockLevel>,
     #[serde(flatten)]
     pub numbers: Option<Numbers>,
-    /// When staff read it: the sold units that were neither shipped nor handed over.
+    /// How many units are sold, but neither shipped nor handed over yet. Shown only to staff.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub unshipped: Option<u64>,
     /// When staff read a product: the units that should be on the shelf. These are the available, held and
@@ -130,8 +130,8 @@ pub struct StockChange {
     /// The reason, recorded in the ledger.
     #[schema(min_length = 1, max_length = 200)]
     pub reason: String,
-    /// Scrap available units (negative) or make scrapped ones available again (positive), instead
-    /// of adding and removing units.
+    /// If `true`, a negative `delta` scraps available units, and a positive `delta` makes scrapped units
+    /// available again. Otherwise `delta` adds or removes units.
     #[serde(default)]
     pub scrap: bool,
 }

@@ -53,7 +53,8 @@ pub struct NewTransfer {
     /// In minor units of the order's currency.
     #[schema(minimum = 1)]
     pub amount: i64,
-    /// When it arrived, up to 366 days ago; by default now. Revenue counts it on that day.
+    /// When the transfer arrived, up to 366 days ago; by default now. It counts towards the revenue of
+    /// that day.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub received_at: Option<String>,
@@ -62,16 +63,19 @@ pub struct NewTransfer {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reference: Option<String>,
-    /// If the order has ended, places it again and pays it with this money. Needs `orders:create`.
+    /// If the order has already ended, places it again as a new order, and pays the new order with this
+    /// transfer. Needs the permission `orders:create`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reinstate: bool,
-    /// With `reinstate`: if the order's own sale lacks the units, take them from another sale of the
-    /// product, under the same conditions as for any reinstatement.
+    /// With `reinstate`: if the sale that the order was placed in has too few units left, takes them
+    /// from another sale of the same product. The same conditions apply as when an order is reinstated
+    /// without a transfer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub from_other_sale: bool,
 }
 
-/// A transfer that was entered by mistake. With `amount` or `received_at`, a corrected one replaces it.
+/// A request to undo a bank transfer that staff recorded by mistake. If `amount` or `received_at` is
+/// given, a transfer with the corrected values is recorded in its place.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TransferReversal {

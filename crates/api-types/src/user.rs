@@ -120,8 +120,9 @@ pub struct TokenRequest {
     /// `usr_...`; or name the user by `external_subject`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_id: Option<String>,
-    /// The issuer of `external_subject`: one of `auth.issuers`. Optional if exactly one is configured.
-    /// If none is, the issuer is `self`.
+    /// The token issuer that `external_subject` belongs to, which must be listed in the setting
+    /// `auth.issuers`. Optional if that setting lists exactly one issuer. If it lists none, the issuer
+    /// is `self`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     /// The user's id in the shop's own login system.

@@ -40,8 +40,8 @@ pub struct ProductVariantBody {
     pub price: MoneyBody,
     pub status: words::Availability,
     pub stock: StockBody,
-    /// Its own pictures, when the product is read. Absent if it shows its parent's, and in the response
-    /// to a write.
+    /// The variant's own pictures. Absent if the variant shows its parent product's pictures, and in
+    /// responses to requests that create or change the product.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub images: Vec<ProductImageBody>,
 }

@@ -53,7 +53,8 @@ pub struct WaitlistEntryBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Runner (Size: 42)")]
     pub name: Option<String>,
-    /// When the price, the limit, the times or other terms last changed while it waited.
+    /// When the price, limit per customer, times or other terms of the offer last changed while this
+    /// entry was on the waitlist.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub terms_changed_at: Option<String>,
     /// The draw receipt, if the entry was made before the opening of a sale with a draw.
@@ -77,7 +78,8 @@ pub struct WaitlistEntryBody {
     pub updated_at: String,
     /// The revision at which this waitlist entry was last changed.
     pub revision: u64,
-    /// The log entry that put the customer in line: it decides who is first.
+    /// The index of the log entry with which the customer joined the waitlist. It decides who joined
+    /// first.
     pub ticket: u64,
 }
 
@@ -165,9 +167,9 @@ pub struct NewWaitlistEntry {
     /// to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
-    /// Gives the resulting reservation a short deadline, and implies `reserve`. It expires 24 hours
-    /// after the entry becomes an order, unless its buyer commits to it. An entry of a draw always gets
-    /// the full time to pay.
+    /// When this waitlist entry becomes an order, makes that order a reservation with a short deadline;
+    /// implies `reserve`. The order expires 24 hours after it is created, unless the buyer commits to
+    /// it. An entry in a draw always gets the full time to pay instead.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub short_hold: bool,
     /// Required if the sale has `access: "code"`.
@@ -192,7 +194,8 @@ pub struct StaffEntryBody {
     pub status: words::WaitlistEntryStatus,
     /// Units.
     pub quantity: u32,
-    /// Its place in the draw, from 0; `null` before the draw, and for later entries.
+    /// The entry's position in the drawn order, from 0. `null` before the draw, and for an entry that
+    /// was made too late to take part in the draw.
     pub place: Option<u32>,
     /// The order that it became.
     pub order_id: Option<String>,

@@ -27,8 +27,8 @@ pub struct WebhookBody {
     pub events: Vec<String>,
     /// Whether events are sent.
     pub enabled: bool,
-    /// Who disabled it; `failures`: there was no success for 3 days; `gone`: the server answered
-    /// 410.
+    /// Who or what disabled the webhook. `failures` means that no delivery succeeded for 3 days, and
+    /// `gone` means that the receiving server answered 410.
     pub disabled_by: Option<words::WebhookDisabler>,
     /// Until when deliveries are also signed with the previous secret.
     #[schema(format = DateTime)]

@@ -15,7 +15,7 @@ use crate::stock::StockBody;
 use crate::variant::Options;
 use crate::words::{self, phase_word, pool_text, status_word};
 
-/// A sale or product on a wishlist, with what it costs now. Nothing is held for it.
+/// A sale or product on a wishlist, with its current price. Being on a wishlist reserves no units.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WishlistItem)]
 pub struct WishBody {
@@ -114,11 +114,13 @@ pub struct NewWishlistOrder {
     /// Holds the units without an address. The address must be added before paying.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub address_later: bool,
-    /// Only reserves: the order binds its buyer once they pay or commit to it.
+    /// Places the order as a non-binding reservation. It becomes binding once the buyer pays or commits
+    /// to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reserve: bool,
-    /// Makes the reservation a short hold, and implies `reserve`. It expires after `commit_within_seconds`, unless
-    /// its buyer commits to it.
+    /// Places the order as a reservation with a short deadline, so it implies `reserve`. The order
+    /// expires after the time in the setting `commit_within_seconds`, unless the buyer commits to it
+    /// before then.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub short_hold: bool,
     /// The total the buyer saw. If it differs, the order is refused with `price_changed`.

@@ -25,7 +25,8 @@ pub struct WithdrawalBody {
     /// `ord_...`
     pub order_id: String,
     pub received_at: String,
-    /// The name that the buyer gave; shown only to them, with a single order.
+    /// The name that the buyer gave when withdrawing from the purchase. Shown only to the buyer, and
+    /// only when a single order is read.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "Ann Lee")]
     pub name: Option<String>,
@@ -101,8 +102,8 @@ impl WithdrawalBody {
 pub struct WithdrawalDecision {
     /// Accepting refunds the units, or requests their return if they were shipped.
     pub accept: bool,
-    /// Shown and mailed to the customer; required for a rejection. It stays with the order, so leave
-    /// personal data out.
+    /// The reason, which is shown and mailed to the customer. Required for a rejection. It is stored
+    /// with the order, so do not include personal data.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200)]
     pub reason: Option<String>,

@@ -14,8 +14,8 @@ pub struct RecordedWithdrawal {
     /// The name of the person who withdraws.
     #[schema(min_length = 1, max_length = 100, example = "Ann Lee")]
     pub name: String,
-    /// The units to withdraw from; by default all that are left. An unpaid order always ends as a
-    /// whole.
+    /// The units for which the buyer withdraws from the purchase; by default all that remain in the
+    /// order. An unpaid order is always canceled in full.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,
@@ -41,8 +41,8 @@ pub struct WithdrawalWithCode {
     /// The name of the person who withdraws.
     #[schema(min_length = 1, max_length = 100, example = "Ann Lee")]
     pub name: String,
-    /// The units to withdraw from; by default all that are left. An unpaid order always ends as a
-    /// whole.
+    /// The units for which the buyer withdraws from the purchase; by default all that remain in the
+    /// order. An unpaid order is always canceled in full.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,

@@ -143,8 +143,8 @@ impl<'a> File<'a> {
         self.config.put(path, &raw, origin).map_err(|wrong| self.error(at, &wrong))
     }
 
-    /// Replaces a leading `{dir}/` by the directory of this file, so that the directory can be moved,
-    /// and a node started from anywhere.
+    /// Replaces a leading `{dir}/` in `text` with the directory of the settings file. That directory can
+    /// then be moved, and a node can be started from any working directory.
     fn expand(&self, text: &str) -> String {
         match text.strip_prefix("{dir}/") {
             Some(rest) => self.path.with_file_name("").join(rest).to_string_lossy().into_owned(),

@@ -22,12 +22,13 @@ const KEYS: [&str; 11] = [
     "identity_claim",
     "jwks_private",
 ];
-/// The most issuers. The list is kept short because it is searched for each external token.
+/// The maximum number of entries in `auth.issuers`. It is low because the list is searched for every
+/// token from an external issuer.
 const ISSUERS_MAX: usize = 16;
 /// Names longer than this are a mistake.
 const TEXT_BYTES_MAX: usize = 255;
-/// Reserved issuer names: `firstcome` issues this cluster's own tokens, and `self` stands for no
-/// configured issuer.
+/// Issuer names that `auth.issuers` may not use. `firstcome` is the issuer of this cluster's own tokens,
+/// and `self` is the name used when no issuer is configured.
 const OWN_ISSUERS: [&str; 2] = ["firstcome", "self"];
 /// The registered JWT claims that cannot be used to identify a user.
 const CLAIMS: [&str; 6] = ["iss", "aud", "exp", "nbf", "iat", "jti"];

@@ -45,7 +45,8 @@ fn is_below(key: &str, section: &str) -> bool {
 /// empty string if none is close enough.
 pub(super) fn nearest<'a>(wrong: &str, known: impl Iterator<Item = &'a str>) -> String {
     let best = known.map(|key| (distance(wrong, key), key)).min();
-    // Up to a third of the letters may differ; beyond that a guess only misleads.
+    // Suggest a key only if at most a third of the letters differ. A more distant suggestion would be
+    // misleading.
     match best {
         Some((edits, key)) if edits <= wrong.len().max(key.len()) / 3 => {
             format!("; did you mean {key:?}?")

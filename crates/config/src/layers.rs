@@ -1,4 +1,5 @@
-//! The layers of the configuration: each value with its origin, later layers on top.
+//! The configuration, built from layers in which later ones override earlier ones. Each value is kept
+//! with a record of where it came from.
 
 use std::collections::BTreeMap;
 

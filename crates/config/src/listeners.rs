@@ -66,8 +66,9 @@ fn for_browsers(settings: &Settings) -> Option<(&'static str, &'static str)> {
     }
 }
 
-/// Returns the setting key and the address of the REST listener if it is exposed without TLS.
-/// Returns `None` if it has a certificate or a loopback address, or takes only proxies.
+/// Returns the setting key and the address of the REST listener if it is exposed without TLS. Returns
+/// `None` if the listener has a certificate or a loopback address, or if `tls.behind_proxy` restricts it
+/// to trusted proxies.
 pub fn open_listener(settings: &Settings) -> Option<(&'static str, &str)> {
     let address = settings.api_listen();
     if settings.certificate().is_some() || settings.is_behind_proxy() {

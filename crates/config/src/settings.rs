@@ -116,11 +116,11 @@ pub(super) struct Setting {
 
 /// The maximum thread count that a setting accepts. A larger number is probably a typo.
 const WORKERS_MAX: u64 = 1024;
-/// The upper limit for `node.stop_grace`. Supervisors give a node 60 s to stop, and it needs the rest to
-/// finish its requests and close its files.
+/// The upper limit for `node.stop_grace`. Supervisors give a node 60 s to stop, and the node needs the
+/// rest of that time to finish its requests and close its files.
 const STOP_GRACE_MAX: Duration = Duration::from_secs(20);
-/// The lower limit for `admission.idle_timeout`. That timeout also covers reading a request's headers,
-/// which may take this long.
+/// The lower limit for `admission.idle_timeout`. That timeout also limits the time to read a request's
+/// headers, so a shorter one could cut off a slow but valid request.
 const IDLE_TIMEOUT_MIN: Duration = Duration::from_secs(5);
 /// The longest idle timeout, which equals the maximum lifetime of a connection.
 const IDLE_TIMEOUT_MAX: Duration = Duration::from_hours(1);
@@ -481,7 +481,8 @@ impl Settings {
         Some(self.listen_http.as_str()).filter(|address| !address.is_empty())
     }
 
-    /// Returns `node.step_aside_after`: how long a node that cannot sell keeps its HTTPS port open.
+    /// Returns `node.step_aside_after`: how long a node that is unable to serve purchases keeps its
+    /// HTTPS port open to browsers.
     pub const fn step_aside_after(&self) -> Duration {
         self.step_aside_after
     }

@@ -1,4 +1,5 @@
-//! The usual causes of a syntax error in `cluster.toml`. The parser names only what it expected.
+//! Guesses the cause of a syntax error in `cluster.toml` from a list of common mistakes, because the
+//! TOML parser reports only what it expected to find.
 
 use firstcome_input::blank;
 

@@ -18,8 +18,9 @@ use crate::seeded::orders as seeded;
 use crate::stock::row::{Balances, Pool, PoolId};
 use crate::view::View as _;
 
-/// Publishes one `stock.changed` per written pool and per whole sale that it is part of, then an event
-/// for each sale that sold out or became available again.
+/// Publishes a `stock.changed` event for each product or sale whose stock this log entry wrote. For a
+/// sale with variants, also publishes one with the total over all variants. Then publishes an event for
+/// each sale that sold out or became available again.
 pub(crate) fn publish_stock(draft: &mut Draft<'_>) {
     let mut events = Vec::new();
     let mut emptied_or_filled = Vec::new();
@@ -60,8 +61,8 @@ pub(crate) fn publish_stock(draft: &mut Draft<'_>) {
     draft.add_derived(events);
 }
 
-/// Returns the summed stock of each sale with variants whose stock this decision has changed. Returns
-/// nothing below feature level 6.
+/// Returns the total stock, over all variants, of each sale with variants whose stock this log entry has
+/// changed. Returns nothing below feature level 6.
 fn whole_sales(draft: &Draft<'_>) -> Vec<Pool> {
     let rows = draft.after();
     let whole_of = |(_, pool): (Option<&Pool>, &Pool)| {
@@ -80,8 +81,8 @@ fn whole_sales(draft: &Draft<'_>) -> Vec<Pool> {
     wholes.into_iter().filter_map(total).collect()
 }
 
-/// Returns a parent sale with its available units, if this decision sold it out or made it
-/// available again.
+/// Returns the id of a sale with variants and its total available units, if this log entry sold the sale
+/// out or made it available again.
 fn emptied_or_filled_parent(draft: &mut Draft<'_>, id: SaleId) -> Option<(SaleId, u64)> {
     let parent = draft.get::<Sale>(id)?;
     let had_units = variant::all_of(draft.base(), &parent).iter().any(|it| it.available() > 0);

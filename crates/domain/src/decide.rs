@@ -108,8 +108,8 @@ impl Decision {
 impl Recorded {
     /// Returns the names of the events that this decision published.
     pub fn events(&self) -> impl Iterator<Item = &'static str> + '_ {
-        // Only a new journal row has new events. An existing one changes only when retention removes old
-        // data.
+        // Take events only from a newly inserted journal row. An existing row is rewritten only to
+        // remove expired data, so its events are not new.
         let journal = match self.changes.last() {
             Some(Change { before: None, after: Some(AnyRow::Journal(row)), .. }) => Some(row),
             _ => None,
@@ -126,8 +126,8 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     let mut draft = Draft::new(view, stamp);
     let is_tick = matches!(action, Action::Tick(_)) && *actor == Actor::Node;
     if let (Action::OutageEnd(fields), Actor::Node) = (action, *actor) {
-        // Apply the outage's deadline extension before running due timers, which would otherwise expire
-        // the unpaid orders that it extends.
+        // Extend the payment deadlines by the length of the outage before running due timers. Otherwise
+        // the timers would expire unpaid orders that should get more time.
         extension::end_outage(&mut draft, *fields);
     }
     // Do not run due timers before a command that closes the shop. Otherwise an unpaid order could
@@ -149,8 +149,8 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     // Only a bounded number of due timers has run so far, so the rows that this command touches may
     // still have overdue ones.
     let is_current = sweep::catch_up(&mut draft, actor, &touches);
-    // Give available units to waiting entries first, so that the sender of this command cannot jump the
-    // queue.
+    // Give available units to customers on waitlists first, so that the sender of this command cannot
+    // jump the queue.
     promotion::run(&mut draft);
     draft.act_as(actor);
     let since = level_of(action).max(Feature::OrderVersions.level_if(command.if_version.is_some()));
@@ -193,8 +193,8 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
         return refuse(draft, Refusal::DataKeyDiffers);
     }
     if !is_current {
-        // Overdue timers remain. Those that have run are kept despite the refusal, so a retry makes
-        // progress.
+        // Refuse the command, because not all overdue timers could be run first. The effects of those
+        // that did run are kept, so each retry makes progress.
         return refuse(draft, Refusal::Backlog);
     }
     // Count the writes that timers and waitlists have made so far. A rule that refuses the command must
@@ -208,8 +208,8 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
             if let Some(new) = newcomer {
                 user::keep(&mut draft, new);
             }
-            // These commands are parts of one upload, export or print job, whose
-            // audit entry is recorded separately.
+            // Write no audit entry for these commands. Each is only one part of an upload, export or
+            // print job, and the job as a whole is audited separately.
             if !matches!(
                 action,
                 Action::ImageChunkPut(_) | Action::OrdersExport(_) | Action::SlipPrint(_)
@@ -234,7 +234,8 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     end(draft, Answer::Decided(outcome), receipt, staff)
 }
 
-/// Gives the units that the command freed to the waitlists, and updates the stock in the outcome.
+/// Gives the units that the command freed to customers on waitlists. Then updates the stock figures in
+/// the command's result, `done`, to match.
 fn serve_waitlists(draft: &mut Draft<'_>, mut done: Done) -> Done {
     draft.act_as(Actor::Node);
     promotion::run(draft);
@@ -315,7 +316,8 @@ pub fn early_refusal(
     let refusal = create::refusal(&mut draft, customer, fields)?;
     let stands = if let Refusal::SoldOut { pool, .. } = &refusal {
         let nothing_is_due = view.next_due().is_none_or(|at| later < at);
-        // The waitlist gets the available units first, but may leave some for this order.
+        // If a product or sale has both available units and a waitlist, the waitlist is served first,
+        // but some units may be left for this order.
         let has_units = |pool: Arc<Pool>| pool.waiting > 0 && pool.balances.available > 0;
         let is_shared_out = draft.get::<Pool>(*pool).is_some_and(has_units);
         nothing_is_due || !(is_shared_out || unpaid::may_be_refilled(view, *pool, later))
@@ -325,8 +327,8 @@ pub fn early_refusal(
     } else {
         refusal.needs_current_rows() || matches!(refusal, Refusal::SaleNotOpen { .. })
     };
-    // If the user is blocked or the session is closed, skip the early refusal, so that the caller gets
-    // that error instead.
+    // Do not refuse the order here if the user is blocked or their session has ended. Normal processing
+    // of the command then gives the caller that error instead.
     if stands && session::resolve(&mut draft, command.actor).is_ok() { Some(refusal) } else { None }
 }
 

@@ -30,8 +30,8 @@ pub(crate) struct Draft<'a> {
     base: &'a dyn RowSource,
     stamp: Stamp,
     acting: Actor,
-    /// The actor that the journal records: the node, until another actor causes a movement or an
-    /// event.
+    /// The actor that the journal records for this log entry. It is the node itself, unless another
+    /// actor has caused a stock movement or an event.
     attributed_to: Actor,
     slots: Slots,
     written: usize,
@@ -293,8 +293,9 @@ impl<'a> Draft<'a> {
         self.events.extend(events);
     }
 
-    /// Returns the actor to record in the journal. This is normally the current actor. While the node is
-    /// acting, it is the command's sender if they have already caused a stock movement or an event.
+    /// Returns the actor to record in the journal, which is normally the current one. If the current
+    /// actor is the node itself, but the command's sender has already caused a stock movement or an
+    /// event, returns the sender.
     fn attribution(&self) -> Actor {
         if self.acting == Actor::Node { self.attributed_to } else { self.acting }
     }

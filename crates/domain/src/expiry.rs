@@ -81,8 +81,8 @@ pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> usize {
         left = left.saturating_sub(1);
     }
     for (end, user) in buyer_mails(draft.base(), now, left) {
-        // Read the row again: a timer that ran earlier in this log entry may have counted another mail,
-        // which delays the row's expiry.
+        // Check the current row before deleting it. A timer that ran earlier in this log entry may have
+        // sent the buyer another mail, which postpones the expiry of their mail count.
         if draft.get::<BuyerMails>(user).is_some_and(|it| it.counted_until.last() == Some(&end)) {
             draft.delete::<BuyerMails>(user);
         }

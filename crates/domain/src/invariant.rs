@@ -206,8 +206,8 @@ struct Check {
     lines: BTreeMap<PoolId, Waiters>,
     leaves: BTreeMap<SaleId, u32>,
     fates: BTreeMap<(SaleId, &'static str), u32>,
-    /// Sales whose available units are held back, either until their draw takes place or for one of its
-    /// entries.
+    /// Sales whose available units are held back from buyers: either their draw has not taken place yet,
+    /// or the units are kept for an entrant who wants more than is available.
     undrawn: BTreeSet<SaleId>,
     passed_over: Vec<(PoolId, UserId)>,
     /// The customers with an unpaid order, by whole sale.
@@ -466,9 +466,10 @@ impl Check {
         *count = count.saturating_add(1);
     }
 
-    /// Records a violation of invariant W3 if a draw report's counts per status differ from its
-    /// `DrawPlace` rows. While the draw is serving entrants, the report's free units must also equal the
-    /// pool's available units. Removes the sale's counts from the tally in `self.fates`.
+    /// Checks a draw's report against invariant W3, and records any violation. The report's count for
+    /// each entrant status must match its `DrawPlace` rows, as tallied in `self.fates`. While the draw
+    /// is serving entrants, the report's free units must also equal the sale's available units. Removes
+    /// the sale's counts from `self.fates`.
     fn outcome(&mut self, outcome: &DrawReport) {
         let fates =
             PlaceStatus::ALL.map(|it| self.fates.remove(&(outcome.sale, it.as_str())).unwrap_or(0));
@@ -479,8 +480,9 @@ impl Check {
         });
     }
 
-    /// Checks invariant S8 for one pool: reports a violation if the pool is open and has enough units
-    /// for a waiting entry, unless its timer is due or a restore has paused sales.
+    /// Checks invariant S8 for the stock of one product or sale: while it is open for orders, it must
+    /// not have enough available units to serve an entry on its waitlist. That is allowed only if its
+    /// timer is due, or a restore has paused sales.
     fn no_idle_units(&mut self, pool: PoolId, is_open: bool, due_at: Option<Millis>) {
         let available = self.pools.get(&pool).map_or(0, |pool| pool.balances.available);
         let smallest = self.lines.get(&pool).and_then(|line| line.smallest);

@@ -1,5 +1,5 @@
-//! Outcomes: what was decided. Responses are built from the outcome alone, so a replay is identical
-//! byte for byte.
+//! The results of commands. An API response is built from the command's result alone, so the response to
+//! a retried request is identical byte for byte.
 
 use std::sync::Arc;
 
@@ -49,8 +49,8 @@ pub enum Done {
     Sale(Box<Sale>, Pool, bool),
     /// The balances of one pool after an adjustment.
     Stock(Pool),
-    /// An order. It is shared with the decision's write buffer, so the outcome of a purchase is encoded
-    /// directly from the row.
+    /// An order. The `Arc` is shared with the command's write buffer, so the result of a purchase is
+    /// encoded without copying the order.
     Order(Arc<Order>),
     /// The settings.
     Settings(Box<Settings>),
@@ -75,7 +75,8 @@ pub enum Done {
     Keyring(Box<Keyring>),
     /// The command succeeded and returns no data.
     Accepted,
-    /// A user. Only the id is stored, because a receipt may outlive the user's personal data.
+    /// A user. Only the id is included, because this result is stored for idempotent retries, and may
+    /// still exist after the user's personal data has been erased.
     User(UserId),
     /// A session, which the command may have closed.
     Session(Arc<Session>),
@@ -208,8 +209,8 @@ pub enum Kind {
     Reminder,
 }
 
-/// Why a rule refused a command. Its error code is a stable part of the API, and its fields say what
-/// would have to change.
+/// Why a command was refused. The error code of each variant is a stable part of the API, and its fields
+/// say what would have to change for the command to succeed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Refusal {
     /// The actor lacks the permission.
@@ -413,8 +414,8 @@ pub enum Refusal {
         /// The most there may be.
         limit: u32,
     },
-    /// Nothing was decided, because the overdue timers of the rows that the command touches need more
-    /// than one log entry to run.
+    /// The command was not executed and should be retried. Overdue timers on the data that it uses must
+    /// run first, and there are too many of them for one log entry.
     Backlog,
     /// The order is in an archive file, and no longer changes.
     Archived,
@@ -427,7 +428,8 @@ pub enum Refusal {
     TooManyRefunds,
     /// Only a mail that has failed can be sent again.
     MailNotFailed,
-    /// The code or the offer in the mail has expired, or the mail's content was dropped.
+    /// The mail cannot be sent again, because the code or the offer in it has expired, or its content is
+    /// no longer stored.
     MailExpired,
     /// More money or more units than are left to refund.
     RefundExceedsPayment {
@@ -520,17 +522,17 @@ pub enum Refusal {
 }
 
 impl Refusal {
-    /// Returns whether a node must do a linearizable read before it returns this refusal without
-    /// proposing the command. That is needed for refusals such as `NotFound`, which would be wrong if
-    /// the row had just been created. Refusals because of the time or the stock may be based on slightly
-    /// stale state.
+    /// Returns whether this refusal must be confirmed with a linearizable read. A node may refuse a
+    /// command based on its local state, without proposing it to Raft, and that state may be stale. A
+    /// refusal such as `NotFound` would then be wrong if the row had just been created. Refusals because
+    /// of the time or the stock may be based on slightly stale state.
     pub const fn needs_current_rows(&self) -> bool {
         matches!(self, Self::NotFound(_) | Self::InvalidField { .. } | Self::AccessCodeInvalid)
     }
 
-    /// Returns whether a command that gets this refusal may still change the state. For example, a
-    /// wrong code is counted, an existing account still gets its code when its mailbox is
-    /// rate-limited, and a reused refresh token closes its session.
+    /// Returns whether a command that gets this refusal may still change the state. For example, a wrong
+    /// code counts as a failed attempt, and a reused refresh token closes its session. A request for a
+    /// sign-in code that the rate limit refuses may still mail the code, if the account exists.
     pub(crate) const fn may_write(&self) -> bool {
         matches!(
             self,
@@ -542,9 +544,9 @@ impl Refusal {
         )
     }
 
-    /// Returns whether the refusal is stored under the idempotency key, so that a retry gets it
-    /// again. Temporary refusals are not, because a retry may come from a valid session or after
-    /// the wait.
+    /// Returns whether the refusal is stored under the idempotency key, so that a retry gets the same
+    /// refusal. Temporary refusals are not stored, because the retry may succeed, for example with a
+    /// valid session or once a rate limit has passed.
     pub(crate) const fn is_lasting(&self) -> bool {
         !matches!(
             self,

@@ -1,8 +1,8 @@
 //! Authorization: what a command requires of its sender.
 //!
 //! The API checks the same permissions for its routes, but the check here is authoritative, because
-//! `decide` trusts no sender. Ownership is not checked here: each rule refuses another user's row
-//! with `not_found` where it reads the row.
+//! `decide` trusts no sender. Ownership is not checked here: each command's handler checks it when it
+//! loads a row, and refuses another user's row with `not_found`.
 
 use crate::kernel::actor::{Actor, Permission, Role};
 use crate::kernel::id::UserId;

@@ -14,7 +14,7 @@ pub(crate) trait Rule: Versioned {
     /// The feature level that introduces the command.
     const SINCE: Level = Level::FIRST;
 
-    /// Returns the feature level that this command needs with the values that it holds.
+    /// Returns the lowest feature level that can run this command, given the values of its fields.
     fn since(&self) -> Level {
         Self::SINCE
     }
@@ -32,8 +32,8 @@ pub(crate) trait Rule: Versioned {
         Vec::new()
     }
 
-    /// Returns the value, if any, that the command stores sealed under the master key. By default,
-    /// its reason.
+    /// Returns the value, if any, that the command stores encrypted under the master key. By default,
+    /// this is the reason that staff gave for the command.
     fn sealed(&self) -> Option<&Sealed> {
         self.reason()
     }
@@ -42,7 +42,8 @@ pub(crate) trait Rule: Versioned {
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal>;
 }
 
-/// Something that a command depends on, and that may have a due timer which has not run yet.
+/// Something that a command depends on, and that an overdue timer may be about to change. Such timers
+/// run before the command does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Touch {
     /// An order that may be overdue.
@@ -55,10 +56,11 @@ pub(crate) enum Touch {
     Hold(SaleId, UserId),
     /// The rows that an order for the actor's whole wishlist would depend on.
     OwnWishlist,
-    /// An expired order, and the rows that a new order with the same lines would depend on.
+    /// An expired order that is to be replaced, and the rows that a new order for the same items would
+    /// depend on.
     Reinstatement(OrderId),
-    /// Units that the command takes from a pool. Overdue orders must first expire and release their
-    /// units.
+    /// Units that the command takes from the stock of a product or sale. Overdue orders must first
+    /// expire and release their units.
     Units(PoolId, u64),
     /// Units that the command takes out of the general stock of a sale's product.
     GeneralUnits(SaleId, u64),

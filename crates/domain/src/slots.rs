@@ -1,8 +1,8 @@
-//! The rows that a decision has read or written, sorted by table and key.
+//! The rows that have been read or written while processing one command, sorted by table and key.
 //!
-//! A purchase touches about twenty rows, nearly all from different tables. They are stored in
-//! insertion order, and a separate list of positions is kept sorted, so a search rarely compares
-//! keys.
+//! A purchase touches about twenty rows, nearly all from different tables. The rows are stored in
+//! insertion order, and a separate list of their tables and positions is kept sorted, so a search rarely
+//! has to compare keys.
 
 use crate::change::Change;
 use crate::kernel::key::Key;
@@ -24,8 +24,9 @@ pub(crate) struct Slots {
     rows: Vec<Slot>,
     /// The table and the position of each row.
     sorted: Vec<(TableId, usize)>,
-    /// A bit set with the [`bit`] of each table that has a row here. A decision asks many untouched
-    /// tables for their written rows, and this answers without a search.
+    /// A bit set with the [`bit`] of each table that has a row here. Processing a command involves
+    /// listing the written rows of many tables, most of them untouched, and this rules those out without
+    /// a search.
     tables: u128,
 }
 
@@ -65,7 +66,8 @@ impl Slots {
         self.tables & bit(table) != 0
     }
 
-    /// Returns the slot of a row if the decision has already accessed it, without loading the row.
+    /// Returns the slot of a row if the current command has already read or written it. Never loads the
+    /// row.
     pub(crate) fn peek(&self, table: TableId, key: &Key) -> Option<&Slot> {
         self.rows.get(self.find(table, key).ok()?)
     }
@@ -101,8 +103,8 @@ impl Slots {
         self.rows.iter().filter(|slot| slot.written)
     }
 
-    /// Appends a `Change` for each written row to `changes`, sorted by table and key. Skips rows
-    /// that were both created and deleted in this decision.
+    /// Appends a `Change` for each written row to `changes`, sorted by table and key. Skips rows that
+    /// the current command both created and deleted.
     pub(crate) fn append_to(mut self, changes: &mut Vec<Change>) {
         changes.extend(self.sorted.into_iter().filter_map(|(table, at)| {
             let slot = self.rows.get_mut(at).filter(|slot| slot.written)?;

@@ -1,9 +1,9 @@
-//! Timers: whatever is due is done before a command is decided.
+//! Runs due timers, such as order expiries, before a command is processed.
 //!
-//! A command sees the rows as of its own `now`. Every log entry first handles a bounded number of
-//! due rows (*sweep*), then any due row that the command itself touches (*catch up*), so that a
-//! backlog never changes an outcome. Later entries handle the remaining due rows. While the shop is
-//! closed, nothing is swept, and no order's timer runs.
+//! A command must see the rows as they are at its own timestamp. So every log entry first runs a bounded
+//! number of due timers (*sweep*), and then those of the rows that its command touches (*catch up*). A
+//! backlog of timers therefore never changes a command's result. Later entries run the remaining timers.
+//! While the shop is closed, there is no sweep, and no order's timer runs.
 
 use serde::{Deserialize, Serialize};
 
@@ -31,26 +31,29 @@ pub const TICK_ROWS_MAX: usize = 256;
 /// The most due timers that run before a command other than `Tick`. This is lower than for `Tick`,
 /// because the command's caller is waiting.
 pub const AHEAD_ROWS_MAX: usize = 32;
-/// The most overdue orders expired for each pool that has too few units for a command. An order
-/// line has at most 100 units, and each expired order frees at least one, so this is always enough.
+/// The most overdue orders that are expired to free stock for a command, per product or sale that has
+/// too little. An order line asks for at most 100 units, and each expired order frees at least one, so
+/// this is always enough.
 pub const SHORT_POOL_ORDERS_MAX: usize = 100;
-/// The most changes that background work may make in one log entry. An entry can create at most 4,096
-/// rows, because ids derived from it have a 12-bit counter, and the command and its events need the
-/// rest.
+/// The most row changes that background work, such as timers, may make in one log entry. An entry can
+/// create at most 4,096 rows, because the ids that it generates have a 12-bit counter. The rest of those
+/// is left for the entry's command and its events.
 pub const BACKGROUND_CHANGES_MAX: usize = 2_000;
-/// The most changes that due timers may make before a command other than `Tick`. The rest of the
-/// allowance for background work is reserved for the timers of the rows that the command touches.
+/// The most row changes that the general batch of due timers may make before a command other than
+/// `Tick`. The rest of `BACKGROUND_CHANGES_MAX` is reserved for the timers of the rows that the command
+/// itself touches.
 const AHEAD_CHANGES_MAX: usize = 1_000;
-/// The most expired journal rows that one `Tick` cleans up. Each is a disk write, and purchases wait for
-/// all of them.
+/// The most journal rows from which one `Tick` command removes expired events and stored outcomes. Each
+/// row is a disk write, and purchases have to wait until all are done.
 pub const HOUSEKEEPING_ROWS_MAX: usize = 250;
-/// The most changes that one row's timer can cause. The worst case is an order of 20 lines on closed
-/// sales. It writes the order, a mail and a provider call. For each line, it writes two pools, a
-/// purchase count, the release, and two movements that return the units to the product.
+/// The most row changes that one timer can cause. The worst case is the expiry of an order with 20
+/// lines, all from closed sales. That writes the order, a mail and a call to the payment provider. For
+/// each line, it also writes the sale's stock, the product's stock, the buyer's purchase count, and
+/// three ledger rows: one releases the units, and two return them to the product.
 ///
-/// Per-person counts and an access code add up to 41 more changes, and feature level 3 adds a few. This
-/// number is part of feature level 1 and cannot grow, so the margin in [`BACKGROUND_CHANGES_MAX`] covers
-/// those.
+/// Per-person purchase counts and an access code cause up to 41 further changes, and feature level 3 a
+/// few more. This constant is fixed by feature level 1 and cannot grow, so the margin in
+/// [`BACKGROUND_CHANGES_MAX`] covers those.
 pub const STEP_CHANGES_MAX: usize = 123;
 
 /// The housekeeping command, which runs due timers and drops expired rows.
@@ -108,8 +111,9 @@ fn when_due(draft: &mut Draft<'_>, row: DueRow) {
     }
 }
 
-/// Clears a product's timer, which is set when its waitlist could not be served in one log entry.
-/// Because this writes the product, the decision goes on to serve the waitlist.
+/// Clears a product's timer, which is set when its waitlist could not be fully served in one log entry.
+/// That is enough to resume serving, because each log entry goes on to serve the waitlists of the
+/// products that it has written.
 fn forget_timer(draft: &mut Draft<'_>, id: ProductId) {
     if let Some(product) = draft.get::<Product>(id) {
         draft.put(Product { due_at: None, ..(*product).clone() });
@@ -187,8 +191,8 @@ fn catch_up_row(draft: &mut Draft<'_>, due_at: Option<Millis>, row: DueRow) -> b
     fits
 }
 
-/// Expires a pool's overdue orders, oldest first, until the pool can serve `quantity`. Returns
-/// `false` if that does not fit into this log entry.
+/// Expires the overdue orders of a product or sale, oldest first, until its stock can supply `quantity`
+/// units. Returns `false` if that takes more changes than this log entry may make.
 fn catch_up_pool(draft: &mut Draft<'_>, pool: PoolId, quantity: u64) -> bool {
     if !is_short(draft, pool, quantity) || !ShopMode::of(draft.base()).runs_timers() {
         return true;
@@ -205,8 +209,8 @@ fn catch_up_pool(draft: &mut Draft<'_>, pool: PoolId, quantity: u64) -> bool {
     order::unpaid::overdue(draft, pool, 1).is_empty()
 }
 
-/// Returns whether the pool may be unable to serve `quantity`: it has too few units, or a waitlist,
-/// which is served first.
+/// Returns whether a product's or sale's stock may be unable to supply `quantity` units: it has too few,
+/// or it has a waitlist, which gets units first.
 fn is_short(draft: &mut Draft<'_>, pool: PoolId, quantity: u64) -> bool {
     let pool = draft.get::<Pool>(pool);
     pool.is_some_and(|pool| pool.balances.available < quantity || pool.waiting > 0)

@@ -1,8 +1,8 @@
-//! View: how rules read rows.
+//! The traits through which commands read rows.
 //!
-//! There are two implementations: storage's, and one in memory for tests. Reads cannot fail here:
-//! on a read error, storage discards the decision and stops the node, because a fault on one node's
-//! disk must never become a replicated outcome.
+//! There are two implementations: one in the storage layer, and one in memory for tests. Reads cannot
+//! fail here. On a read error, the storage layer discards the command's result and stops the node,
+//! because a fault on one node's disk must never become a replicated outcome.
 
 use std::ops::RangeInclusive;
 use std::sync::Arc;
@@ -17,14 +17,14 @@ use crate::registry::{AnyRow, Declared};
 use crate::settings::row::Settings;
 use crate::shop::row::Shop;
 
-/// Receives the keys of an index scan. It returns `false` for a key that it cannot decode, which
-/// the source must treat as damage.
+/// A callback that receives the keys of an index scan. It returns `false` for a key that it cannot
+/// decode, which the `RowSource` must treat as data corruption.
 pub type KeySink<'a> = &'a mut dyn FnMut(&Key) -> bool;
 
-/// Untyped reads of the rows as the last applied log entry left them. [`View`] adds the types.
+/// Untyped reads of the rows, as of the last applied log entry. [`View`] adds typed reads on top.
 ///
-/// Rules take a `&dyn RowSource` instead of a type parameter, so that they are compiled once, and
-/// not again in each crate that calls them.
+/// The code that processes commands takes a `&dyn RowSource` instead of a type parameter, so that it is
+/// compiled once, and not again in each crate that calls it.
 pub trait RowSource {
     /// Reads the row of `table` with this key, if there is one.
     fn any_row(&self, table: TableId, key: &Key) -> Option<AnyRow>;
@@ -44,9 +44,9 @@ pub trait RowSource {
 
 impl<S: RowSource + ?Sized> View for S {}
 
-/// Typed reads, which every [`RowSource`] has.
+/// Typed reads, available on every [`RowSource`].
 ///
-/// Lists come in key order and stop at `limit`, so the work of a decision is bounded.
+/// Lists come in key order and stop at `limit`, so the work for one command is bounded.
 pub trait View: RowSource {
     /// Reads the row of type `R` with this key, if there is one.
     fn get<R: Declared>(&self, key: R::Key) -> Option<Arc<R>> {

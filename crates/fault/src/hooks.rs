@@ -1,9 +1,9 @@
-//! The hooks that the product calls. They do nothing unless fault injection is installed.
+//! The hooks that production code calls. They do nothing unless fault injection is installed.
 //!
-//! In a release build, the feature `armed` decides that at compile time, so a plain release build
-//! has no hooks at all. A debug build calls through a table that [`install`] fills. Its plain and
-//! fault programs can therefore share every compiled crate, and the linker still leaves the
-//! injection code out of a program that never calls [`install`].
+//! In a release build, the Cargo feature `armed` turns them on at compile time; without it, they are
+//! compiled out. A debug build calls through a function table that [`install`] fills. Debug binaries
+//! with and without fault injection can therefore share every compiled crate, and the linker still
+//! leaves the injection code out of a binary that never calls [`install`].
 
 use std::sync::OnceLock;
 
@@ -50,8 +50,9 @@ pub fn install() {
     assert!(is_installed(), "a release build needs the feature `fault` to inject faults");
 }
 
-/// Turns fault injection on if the environment names seeded bugs. A test program has no `main`, so
-/// each test that `jepsen prove` runs calls this first, directly or through its fixture.
+/// Turns fault injection on if the environment enables any deliberate bugs. A test binary has no `main`
+/// that could do this, so each test that `jepsen prove` runs calls it first, directly or through its
+/// fixture.
 pub fn install_for_prove() {
     if std::env::var_os(armed::BUG_VARIABLE).is_some() {
         install();
@@ -84,8 +85,8 @@ pub fn clock_offset_ms() -> i64 {
     hooks().map_or(0, |hooks| (hooks.clock_offset_ms)())
 }
 
-/// Returns the wall clock that seeded bugs read, in milliseconds since 1970. Returns 0 without
-/// fault injection.
+/// Returns the wall clock in milliseconds since 1970, for deliberate bugs that read it. Returns 0
+/// without fault injection.
 #[inline]
 pub fn wall_ms() -> i64 {
     hooks().map_or(0, |hooks| (hooks.wall_ms)())

@@ -1,10 +1,11 @@
-//! Fault injection inside a node: seeded bugs, failpoints, clock skew and disk errors.
+//! Fault injection inside a node: deliberate bugs, failpoints, clock skew and disk errors.
 //!
-//! The product's crates call this one to learn whether a bug is armed, whether to stop at a
-//! failpoint, how far the clock is off, and whether a disk call fails. In a plain build these
-//! [`hooks`] do nothing. A fault build keeps the settings in this process, changes them over a Unix
-//! socket, and starts with the bugs that `FIRSTCOME_FAULT_BUG` names. This crate is below all
-//! others, so that each can call it. `README.md` beside it documents the requests.
+//! The other crates call this one to learn whether a bug is enabled, whether to stop at a failpoint, how
+//! far the clock is off, and whether a disk call fails. In a normal build these [`hooks`] do nothing. A
+//! build with fault injection starts with the bugs that `FIRSTCOME_FAULT_BUG` names, keeps its settings
+//! in the process, and accepts requests to change them on a Unix socket. The crate's `README.md`
+//! documents those requests. This crate depends on no other crate of the project, so that all of them
+//! can call it.
 
 mod armed;
 mod hooks;
@@ -15,7 +16,8 @@ pub use hooks::{
     start, wall_ms,
 };
 
-/// Declares an enum whose variants have names, for the environment and the control socket.
+/// Declares an enum whose variants have string names, by which environment variables and the fault
+/// control socket refer to them.
 macro_rules! named {
     ($(#[$about:meta])* $name:ident { $($(#[$doc:meta])* $variant:ident = $text:literal,)* }) => {
         $(#[$about])*
@@ -66,7 +68,8 @@ named! {
         ReceiptNotInSnapshot = "receipt_not_in_snapshot",
         /// Money that arrives for an ended order is not refunded.
         RefundForgotten = "refund_forgotten",
-        /// The leader's timestamp is used even if it is before the previous log time.
+        /// A log entry's timestamp from the leader is used even if it is earlier than that of the
+        /// previous entry.
         StampGoesBack = "stamp_goes_back",
         /// Each node expires orders by its own clock, instead of by log time.
         ExpireByLocalTime = "expire_by_local_time",
@@ -101,8 +104,8 @@ named! {
         /// A leader serves reads from its local state, without a read index, for as long as it believes
         /// that it is the leader.
         LeaseReadAfterPause = "lease_read_after_pause",
-        /// A request that a node refuses from its local state, without the log, may be judged on
-        /// arbitrarily stale state.
+        /// A node may refuse a request early, without going through the Raft log, however stale its
+        /// local state is.
         EarlyRefusalTooOld = "early_refusal_too_old",
         /// A command whose outcome is unknown is reported as not executed.
         MaybeReportedAsNo = "maybe_reported_as_no",
@@ -122,7 +125,8 @@ named! {
         GraceForgotten = "grace_forgotten",
         /// Wrong attempts at an e-mail code are counted per node, instead of across the cluster.
         TriesPerNode = "tries_per_node",
-        /// A sign-up relies on its node's earlier check that the e-mail address is free and verified.
+        /// A sign-up does not check again that the e-mail address is free and verified when it is
+        /// applied, but relies on the check made before it was proposed.
         EmailCheckedOutsideLog = "email_checked_outside_log",
         /// A password reset does not increment the user's token epoch, so old sessions stay valid.
         ResetKeepsEpoch = "reset_keeps_epoch",
@@ -146,30 +150,36 @@ named! {
         TimerFromCreation = "timer_from_creation",
         /// A partial refund gives back all the money that is left.
         PartialRefundSendsRest = "partial_refund_sends_rest",
-        /// Units that are refunded from an order stay sold, unless they are the last of their line.
+        /// When only some units of an order line are refunded, they still count as sold, unless they are
+        /// the last ones left of that line.
         RefundedUnitsStaySold = "refunded_units_stay_sold",
-        /// Canceling a sale checks an order's status instead of its lines. It thus skips an unshipped
-        /// item, such as a ticket, if another item of the same order has shipped.
+        /// When a sale is canceled, each order is judged by its overall status instead of item by item.
+        /// An unshipped item, such as a ticket, is thus not canceled if another item of the same order
+        /// has shipped.
         CallOffSkipsShippedOrders = "call_off_skips_shipped_orders",
         /// The per-customer limit applies to each variant separately, instead of to the whole sale.
         LimitPerVariant = "limit_per_variant",
         /// A draw's report omits that staff took units out of the sale before its opening.
         WithdrawnUnitsOverlooked = "withdrawn_units_overlooked",
-        /// Buyers on a waitlist are not notified when the options of their variant change.
+        /// Buyers on the waitlist for a product variant are not notified when its options, such as size
+        /// or colour, change.
         ItemChangedInSilence = "item_changed_in_silence",
         /// Buyers on a waitlist are not notified when the purchase limit changes.
         LimitChangedInSilence = "limit_changed_in_silence",
-        /// The last entry is left out when a draw's list of entries is frozen.
+        /// The last entry is left out when the list of entries for a random draw is finalized.
         DrawDropsEntry = "draw_drops_entry",
-        /// An entry that arrives after a draw's list is frozen is added to that list.
+        /// An entry that arrives after the list of entries for a random draw was finalized is still
+        /// added to that list.
         DrawTakesLateEntry = "draw_takes_late_entry",
-        /// An entry that arrives after the draw causes it to be held again, with new randomness.
+        /// An entry that arrives after a random draw was held causes the draw to be repeated, with new
+        /// randomness.
         DrawThrownAgain = "draw_thrown_again",
         /// A draw's report says that a winner did not pay, although staff removed that winner.
         RemovedWinnerUnpaid = "removed_winner_unpaid",
         /// A sign-in code is not used up by its login.
         SignInCodeReused = "sign_in_code_reused",
-        /// A payment in the seller's other shop is accepted for its order, even if the total is wrong.
+        /// A payment made in the seller's external shop, which handles checkout, is accepted for an
+        /// order here even if the total is wrong.
         OtherTotalPays = "other_total_pays",
         /// A database page is verified only the first time it is read after startup.
         PageVerifiedOnce = "page_verified_once",
@@ -182,13 +192,15 @@ named! {
         SnapshotSentUnchecked = "snapshot_sent_unchecked",
         /// A damaged snapshot is passed to Raft unchecked, which stops the node that received it.
         SnapshotTakenUnchecked = "snapshot_taken_unchecked",
-        /// A node ignores that its peers remember it at a later term or checkpoint than it has now.
+        /// A node ignores that it has lost data: its peers remember it at a later term or checkpoint
+        /// than it has now.
         RollbackUnnoticed = "rollback_unnoticed",
         /// A follower ignores that it lacks entries that it has acknowledged.
         LostEntriesUnnoticed = "lost_entries_unnoticed",
         /// A node follows a leader whose log conflicts with its own committed entries.
         ConflictUnnoticed = "conflict_unnoticed",
-        /// The only voter of a cluster starts although one of its backups is ahead of its log.
+        /// The only voter of a cluster starts although one of its backups is newer than the end of its
+        /// log.
         LaterBackupIgnored = "later_backup_ignored",
         /// An assertion in the rules fails for an order of exactly seven units.
         RuleAssertionFails = "rule_assertion_fails",
@@ -206,18 +218,20 @@ named! {
         SurvivorsCallIgnored = "survivors_call_ignored",
         /// Calls to external services do not wait until the log is uploaded to the backup bucket.
         CallBeforeUpload = "call_before_upload",
-        /// A host keeps selling although a later incarnation of the cluster has claimed the backup
-        /// bucket.
+        /// A host keeps selling although the backup bucket shows that a later restore or recovery of the
+        /// cluster has taken over.
         LaterClaimIgnored = "later_claim_ignored",
-        /// A leader uploads the log to the backup bucket without first claiming a fencing token as its
-        /// only writer.
+        /// A leader uploads the log to the backup bucket without first taking the fencing token that
+        /// makes it the bucket's only writer.
         WriterUnfenced = "writer_unfenced",
         /// A restore reads log files that a former leader uploaded to the backup bucket after it was
         /// fenced off.
         FencedFilesRead = "fenced_files_read",
-        /// A restored copy for a rehearsal stores its objects in the bucket under the real shop's id.
+        /// A copy of the shop that was restored for a rehearsal stores its objects in the S3 bucket
+        /// under the real shop's id.
         CopyUsesRealId = "copy_uses_real_id",
-        /// A shop may switch to a bucket whose contents conflict with its data, which then closes the shop.
+        /// A shop is allowed to switch to a backup bucket that a restored copy or a clone of it has
+        /// used, although that conflict then closes the shop.
         ClosingBucketAccepted = "closing_bucket_accepted",
         /// Listing the backup bucket stops at the first empty page of results.
         EmptyPageEndsList = "empty_page_ends_list",
@@ -226,13 +240,14 @@ named! {
         /// When a restored shop is reopened, a refund is sent to the payment provider before it is
         /// recorded.
         RefundBeforeRecord = "refund_before_record",
-        /// A refused attempt to reopen a restored shop leaves its claim file in the backup bucket.
+        /// When reopening a restored shop is refused, the file that declares it the current copy of the
+        /// shop is left in the backup bucket.
         ClaimNotRetracted = "claim_not_retracted",
-        /// A shop that has reopened without checking its backup bucket never makes that comparison
-        /// later.
+        /// A restored shop that has reopened without checking its backup bucket for lost orders never
+        /// makes up for that check.
         ComparisonForgotten = "comparison_forgotten",
-        /// An order expires and frees its units although its payment link is still open, because our own
-        /// backlog has delayed closing the link.
+        /// An order expires and frees its units while the buyer can still pay it in the seller's
+        /// external shop, because a backlog on our side has delayed closing the payment link there.
         BacklogFreesUnits = "backlog_frees_units",
     }
 }
@@ -250,8 +265,8 @@ named! {
         ApplyCommitBefore = "apply_commit_before",
         /// The committed entries are applied, but no response has been sent yet.
         ApplyCommitAfter = "apply_commit_after",
-        /// A checkpoint's rows are frozen and the log is durable, but the rows have not been written
-        /// yet.
+        /// A checkpoint has set aside the changed rows and waited for the log to be durable, but has not
+        /// written the rows to the state file yet.
         CheckpointBefore = "checkpoint_before",
         /// The checkpoint is durable, and not in use yet.
         CheckpointAfter = "checkpoint_after",
@@ -278,7 +293,8 @@ named! {
     File {
         /// The Raft log.
         Log = "log",
-        /// The state file with the rows, and a received snapshot that will replace it.
+        /// The state file, which stores the database rows, and any received snapshot that will replace
+        /// it.
         State = "state",
         /// Any other file, such as the node's identity or a marker file, and directory syncs.
         Other = "other",

@@ -34,8 +34,8 @@ impl Encoding {
 }
 
 impl Accept {
-    /// Parses `Accept-Encoding` and `If-None-Match`. They are ignored for writes, because a retry
-    /// must get the same response.
+    /// Parses `Accept-Encoding` and `If-None-Match`. Ignores them for methods other than GET and HEAD,
+    /// because a retried write must get the same response.
     pub fn of(method: &Method, headers: &HeaderMap) -> Self {
         if *method != Method::GET && *method != Method::HEAD {
             return Self::default();
@@ -63,9 +63,9 @@ impl Accept {
         is_known
     }
 
-    /// Applies content negotiation to a read's response, and returns the body to send: empty if the
-    /// client has it, compressed if it is long. Sets the status 304 or the encoding headers on
-    /// `response` to match.
+    /// Applies content negotiation to the response to a GET or HEAD request, and returns the body to
+    /// send: empty if the client's cached copy is current, and compressed if it is long. Sets the status
+    /// 304 or the encoding headers on `response` to match.
     pub fn grant(&self, response: &mut Response, body: Content) -> Bytes {
         let is_long = body.plain().len() >= COMPRESSED_FROM;
         // Set `Vary` on a 304 too, because caches update their stored headers from it.

@@ -31,17 +31,17 @@ pub trait Host: Send + Sync {
     fn role<'a>(&'a self, token: &'a str) -> BoxFuture<'a, Option<Role>>;
     /// Returns whether a role has the permission for the operation of this name.
     fn allows(&self, role: Role, operation: &str) -> bool;
-    /// Checks whether the API would refuse this purchase as sold out, without placing an order. On
-    /// `false`, the page has to call the API.
+    /// Checks whether the API would refuse this purchase as sold out, without placing an order. `false`
+    /// does not mean that it is in stock: the page then has to call the API.
     fn is_sold_out<'a>(&'a self, click: Click<'a>) -> BoxFuture<'a, bool>;
-    /// Waits until a purchase or a waitlist entry is admitted. A node handles only a limited number at
-    /// once.
+    /// Waits until the node has capacity for a request to buy or to join a waitlist. A node handles only
+    /// a limited number of these at once.
     fn admit_purchase<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Turn>;
-    /// Waits in the load shedder's queue for a form other than a purchase, and returns its
-    /// priority.
+    /// Waits in the load-shedding queue before a submitted form, other than a purchase, is processed.
+    /// Returns the request's priority.
     fn admit_form<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Priority>;
-    /// Waits in the load shedder's queue before a page is rendered. Returns its priority, or `None`
-    /// if it is shed.
+    /// Waits in the load-shedding queue before a page is rendered. Returns the request's priority, or
+    /// `None` if it is refused because of overload.
     fn admit_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Option<Priority>>;
     /// Delays the request for a cached page under load. It is never refused.
     fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()>;
@@ -57,14 +57,14 @@ pub trait Host: Send + Sync {
     /// Waits briefly for this node to apply `revision`. Returns `false` if it does not, or if it
     /// has not heard from its leader recently.
     fn catch_up(&self, revision: Revision) -> BoxFuture<'_, bool>;
-    /// Estimates the seconds until a newly requested code is mailed. Returns `None` if the delay is
-    /// short.
+    /// Estimates how many seconds an e-mail code that is requested now would wait before it is sent.
+    /// Returns `None` if the delay is short.
     fn code_wait_seconds(&self) -> Option<u32>;
     /// Returns when the access token of a session expires, or `None` for an invalid token or one of
     /// another kind.
     fn token_ends_at(&self, token: &str) -> Option<Millis>;
-    /// Issues a short-lived access token for an order's customer. The caller must have proof of
-    /// acting for them. Returns `None` if the customer has no open session.
+    /// Issues a short-lived access token for the customer of `order`. The caller must already have
+    /// verified that it acts for that customer. Returns `None` if the customer has no open session.
     fn buyer_token(&self, order: OrderId) -> Option<String>;
     /// Reads a whole body, within the API's time limits.
     fn read_body(&self, body: Body, bytes_max: usize) -> BoxFuture<'_, Result<Bytes, StatusCode>>;
@@ -103,7 +103,8 @@ pub struct Click<'a> {
     pub headers: &'a HeaderMap,
 }
 
-/// The buyer's default address, reduced to what a submitted buy form needs. None of it is encrypted.
+/// The parts of a buyer's default shipping address that are needed to process the purchase form. None of
+/// them is encrypted.
 pub enum DefaultAddress {
     /// The buyer has no default address.
     Missing,

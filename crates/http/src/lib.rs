@@ -1,5 +1,5 @@
-//! What the API and the pages share, so that neither depends on the other: content negotiation, and
-//! the [`Host`], the interface from pages to their node.
+//! Code that the API and the web pages share, so that neither depends on the other: content negotiation,
+//! and [`Host`], the interface through which pages access the node that serves them.
 
 mod accept;
 mod content;

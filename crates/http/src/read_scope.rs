@@ -1,10 +1,11 @@
-//! The read scope of a web page: all the API calls that render it share one Raft read index.
+//! The read scope of a web page: all the API calls that render the page share one Raft read index.
 //!
-//! To its visitor, a page is one operation. It is linearizable if its reads see every write that was
-//! acknowledged before it began, and its own writes. So any read index requested after its start will
-//! do, and only the first read has to wait for the leader.
+//! To a visitor, loading a page is one operation. It is linearizable if the page's reads see its own
+//! writes and every write that was acknowledged before it began. Any read index requested after the page
+//! began is therefore enough, and only the first read has to wait for the leader.
 //!
-//! The scope is task-local, so no client can send one, and no page can forget to pass it on.
+//! The scope is task-local, so a client cannot supply one in a request, and page code cannot forget to
+//! pass it on.
 
 use std::cell::Cell;
 use std::time::Instant;

@@ -1,5 +1,5 @@
-//! Typed bodies: an in-process response needs no JSON. These types are request and response
-//! extensions, so no client can send or see them.
+//! Lets an in-process API call return a Rust value instead of JSON. These types travel as request and
+//! response extensions, so no network client can send or see them.
 
 use std::any::Any;
 use std::sync::Arc;

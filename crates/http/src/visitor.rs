@@ -25,8 +25,8 @@ pub enum Priority {
     Watcher,
 }
 
-/// The permission to process a purchase. Keep it until the form is answered, because a node handles only
-/// a limited number of purchases at once.
+/// A permit to process one purchase; a node handles only a limited number at once. Keep it until the
+/// response to the purchase form is ready.
 pub struct Turn {
     /// The priority of the form's API calls.
     pub priority: Priority,

@@ -1,4 +1,5 @@
-//! Amounts, times and countries as a language writes them. The patterns are in `language.ftl`.
+//! Formats amounts, times and country names for a locale. The format patterns are in each language's
+//! `language.ftl`.
 
 use jiff::civil::Date;
 

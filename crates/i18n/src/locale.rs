@@ -28,15 +28,15 @@ fn bundle(tag: &str, files: &[&str]) -> FluentBundle<FluentResource> {
     bundle
 }
 
-/// Pairs of a locale and the regional locales that use its translation folder, because they write dates
-/// the same way.
+/// Each pair has a locale with its own translation folder, and the regional locales that share that
+/// folder because they write dates the same way.
 const ALIKE: [(&str, &str); 2] = [
     ("en-AU", "en-HK en-IN en-NZ en-SG"),
     ("en-GB", "en-150 en-AT en-BE en-CH en-DE en-DK en-FI en-IE en-KE en-NG en-NL en-SE en-ZA"),
 ];
 
-/// The base language of each locale, without its region. It is cached because most texts of a regional
-/// locale come from the base language, so a page looks it up dozens of times.
+/// The base language of each locale, such as `en` for `en-GB`. It is cached because a regional locale
+/// takes most texts from its base language, so rendering one page needs it dozens of times.
 static BASES: LazyLock<Vec<Locale>> = LazyLock::new(|| {
     let base = |it: Locale| it.tag().split_once('-').and_then(|(base, _)| Locale::from_tag(base));
     Locale::all().map(|it| base(it).unwrap_or(it)).collect()
@@ -82,7 +82,8 @@ impl Locale {
         SOURCES[self.0].0
     }
 
-    /// Formats a message, or returns its id if not even English has it. Prefer [`text!`](crate::text).
+    /// Formats the message `id`, or returns `id` itself if the message is missing even in English.
+    /// Prefer [`text!`](crate::text).
     pub fn format(self, id: &str, args: Option<&Args<'_>>) -> String {
         self.lookup(id, args).unwrap_or_else(|| id.to_owned())
     }

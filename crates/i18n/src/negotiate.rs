@@ -3,8 +3,8 @@
 use crate::Locale;
 
 impl Locale {
-    /// Returns the language that an `Accept-Language` value prefers, by weight and then by order,
-    /// if the catalogue has any that it names.
+    /// Returns the most preferred language in an `Accept-Language` value that has translations, going by
+    /// weight and then by order. Returns `None` if there is none.
     pub fn negotiate(accept_language: &str) -> Option<Self> {
         Self::best(accept_language, Some)
     }

@@ -1,5 +1,5 @@
-//! Codes, ids and tokens as people paste them: with blanks, line ends, invisible marks, or in another
-//! case. Text that needs no change is borrowed.
+//! Normalizes codes, ids and tokens that people have pasted with stray white space or invisible
+//! characters, or in the wrong case. Text that needs no change is returned without a copy.
 
 use std::borrow::Cow;
 

@@ -6,8 +6,9 @@ use crate::blank;
 
 const LENGTHS: RangeInclusive<usize> = 15..=34;
 
-/// Returns each IBAN in `text` once, in capitals and without spaces. One with wrong check digits is returned
-/// too, so that what a buyer copies is always what the shop wrote.
+/// Returns each IBAN in `text` once, in capitals and without spaces. It includes IBANs with wrong check
+/// digits, so that the IBAN that a buyer copies from the shop's payment instructions is always the one
+/// that the shop wrote.
 pub fn find_all(text: &str) -> Vec<String> {
     let mut found = Vec::new();
     for line in text.lines() {

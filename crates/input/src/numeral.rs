@@ -1,8 +1,9 @@
-//! The digits and separators of a number, as each locale writes them.
+//! Parses the digits and separators of a number, as each locale writes them.
 //!
-//! A point or a comma starts the decimals in one country and groups thousands in another. Most
-//! numbers show which: `1.299,00`, `1,299,000`, `12,5`. The exception is a lone separator before three
-//! digits, as in `1,299`. [`Numeral::doubt`] reports it, and the reader of each kind of value decides.
+//! A point or a comma starts the decimals in one country and groups thousands in another. Most numbers
+//! show which: `1.299,00`, `1,299,000`, `12,5`. The exception is a lone separator before three digits,
+//! as in `1,299`. [`Numeral::doubt`] reports this ambiguity, and leaves it to the caller, such as the
+//! price parser, to resolve.
 
 /// Words for powers of ten in Korean, Japanese and Chinese, each with its number of zeros.
 const UNITS: [([char; 2], usize); 3] = [(['만', '万'], 4), (['천', '千'], 3), (['백', '百'], 2)];
@@ -59,7 +60,8 @@ pub(crate) fn split(text: &str) -> Result<(&str, Numeral, &str), NumberError> {
     let after = after_dash.map_or(after, |it| it.trim_start_matches('-'));
     refuse_other_numbers(before, body, after)?;
 
-    // `$.99` is less than a dollar, but the point of `Rs.99` ends an abbreviation.
+    // A point before the digits may start the decimals, as in `$.99`, or end an abbreviation, as in
+    // `Rs.99`.
     if let Some(symbol @ ("" | "$" | "€" | "£")) = before.strip_suffix(['.', ',']) {
         return Ok((symbol, Numeral::parse(&format!("0.{body}"))?, after));
     }

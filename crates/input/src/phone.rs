@@ -14,8 +14,8 @@ const DIGITS_MAX: usize = 15;
 const CHARS_MIN: usize = 8;
 const CHARS_MAX: usize = 20;
 const EXTENSION_DIGITS_MAX: usize = 8;
-/// The most digits before a slash that follows a country or area code. A later slash starts a second
-/// number, as in `123-4567/8`.
+/// The most digits that may precede a slash in a phone number, where it ends the country or area code.
+/// After more digits, a slash would start a second number, as in `123-4567/8`.
 const DIGITS_BEFORE_SLASH_MAX: usize = 7;
 
 const LABELS: [&str; 4] = ["tel://", "tel:", "tel.", "tel"];

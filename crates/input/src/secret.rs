@@ -1,7 +1,9 @@
-//! Files with keys, passwords and certificates, as editors and shells save them.
+//! Reads files with keys, passwords and certificates, in the forms in which editors and shells save
+//! them.
 //!
-//! [`read`] gives the bytes and [`text()`] their text; [`key`], [`phrase`] and [`password`] find the
-//! secret in it. Copies are overwritten when they are dropped, and no error repeats any of the secret.
+//! [`read`] returns a file's bytes, and [`text()`] decodes them. [`key`], [`phrase`] and [`password`]
+//! extract the secret from that text. Copies in memory are zeroed when they are dropped, and no error
+//! message quotes any part of the secret.
 
 use std::fs::File;
 use std::io::{self, Read};
@@ -76,8 +78,8 @@ pub fn read_pem(path: &Path) -> io::Result<Zeroizing<String>> {
     Ok(pem(&text))
 }
 
-/// Removes empty lines from PEM text, and blanks and byte order marks around each line. A parser would
-/// skip a certificate whose first line starts with such a character.
+/// Removes empty lines from PEM text, and trims white space and byte order marks from each line. A PEM
+/// parser would skip a certificate whose `BEGIN` line starts with such a character.
 pub fn pem(text: &str) -> Zeroizing<String> {
     let mut tidy = Zeroizing::new(String::with_capacity(text.len() + 1));
     for line in lines(text).filter(|line| !line.is_empty()) {

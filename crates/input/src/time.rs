@@ -1,7 +1,8 @@
-//! Points in time: `2026-12-04 10:00`, with or without seconds and offset; `now`; `+1h30m`.
+//! Parses points in time: `2026-12-04 10:00` with optional seconds and UTC offset, `now`, or a relative
+//! time such as `+1h30m`.
 //!
-//! The year comes first, because `04/12/2026` has two meanings. No clock and no time zone is looked
-//! up here: the caller knows which ones apply.
+//! The year must come first, because `04/12/2026` is ambiguous. This module never reads a clock or looks
+//! up a time zone, because only the caller knows which ones apply.
 
 use std::str::FromStr;
 
@@ -76,7 +77,8 @@ pub fn instant(local: DateTime, offset: Offset) -> Result<Millis, TimeError> {
     Some(Millis::new(at.as_millisecond())).filter(|at| at.is_valid()).ok_or(TimeError::Range)
 }
 
-/// The unread input, in lower case. Each step also consumes the blanks that follow.
+/// The input that remains to be parsed, in lower case. Each parsing method also skips the white space
+/// after what it consumes.
 struct Rest<'a>(&'a str);
 
 impl<'a> Rest<'a> {

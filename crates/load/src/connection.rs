@@ -130,7 +130,8 @@ impl Connection {
         while self.receive(0).await.is_ok() {}
     }
 
-    /// Sends a request. Returns the head of its response, and how many bytes have come.
+    /// Sends a request, and reads until the response's head is complete. Returns the parsed head, and
+    /// the number of bytes received so far.
     async fn send(&mut self, request: &[u8]) -> io::Result<(Head, usize)> {
         self.open = false;
         self.stream.write_all(request).await?;

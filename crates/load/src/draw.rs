@@ -1,7 +1,8 @@
-//! A sale that opens with a draw as soon as everybody has entered.
+//! Helpers to run a sale that opens with a draw (a lottery) as soon as all simulated buyers have
+//! entered.
 //!
-//! Nobody knows beforehand how long entering takes, and `opens_at` cannot be moved once somebody
-//! has entered. So the opening is set well ahead, and the test clock skips the time that is left.
+//! It is not known in advance how long entering takes, and `opens_at` cannot be changed after the first
+//! entry. So the opening is scheduled far ahead, and the cluster's test clock is then advanced to it.
 
 use std::time::Duration;
 

@@ -1,8 +1,8 @@
 //! A connection pool for the nodes of a cluster, and the retry loop of a well-behaved client.
 //!
-//! A client holds a connection only while it waits for a response, so thousands can share a pool.
-//! A response is *definite* if repeating the request would not change it: any but a server error or
-//! a rate limit.
+//! A client holds a connection only while it waits for a response, so thousands of clients can share a
+//! pool. Clients retry until the response is *definite*, which means that repeating the request would
+//! not change it. Every response is definite except a server error or a rate limit.
 
 use std::cell::RefCell;
 use std::time::{Duration, Instant};
@@ -28,7 +28,8 @@ struct RetryPolicy {
     /// The pause between attempts doubles from `first_pause` up to `longest_pause`.
     first_pause: Duration,
     longest_pause: Duration,
-    /// Whether a retry goes to the next node. If not, it obeys the same node's `Retry-After`.
+    /// Whether a retry goes to the next node. If not, the client retries on the same node, and obeys its
+    /// `Retry-After` header.
     fails_over: bool,
 }
 
@@ -46,7 +47,8 @@ const FAILOVER: RetryPolicy = RetryPolicy {
     fails_over: true,
 };
 
-/// The pool. Clients are numbered, and client `n` belongs to node `n` modulo the number of nodes.
+/// A pool of connections to a cluster's nodes. Clients are numbered, and client `n` uses node `n` modulo
+/// the number of nodes.
 pub(crate) struct Nodes {
     all: Vec<Node>,
     policy: RetryPolicy,
@@ -93,8 +95,8 @@ impl Response {
     /// Checks whether a retry is pointless: the response is neither a server error nor a rate
     /// limit.
     fn is_definite(&self) -> bool {
-        // `code_too_soon` needs no retry, because it means that an earlier attempt has already sent the
-        // code.
+        // A 429 with `code_too_soon` needs no retry: it means that an earlier attempt has already made
+        // the shop mail the verification code.
         self.status < 500 && (self.status != 429 || self.label == "429 code_too_soon")
     }
 }

@@ -17,7 +17,8 @@ use tokio::time::sleep;
 const READ_LIMIT: Duration = Duration::from_secs(30);
 const READ_PAUSE: Duration = Duration::from_millis(100);
 
-/// Reads a resource. Retries server errors, so that an election does not cost a long run its result.
+/// Reads a resource. Retries server errors, so that a leader election during the read does not fail a
+/// long load run and lose its result.
 pub(super) async fn read<T: DeserializeOwned>(
     admin: &Client,
     request: Request<T>,

@@ -6,7 +6,7 @@ use std::time::Duration;
 /// The unit of the times in `/proc`.
 const TICK: Duration = Duration::from_millis(10);
 
-/// Returns the CPU time that a running process has used so far, in the kernel too.
+/// Returns the CPU time that a running process has used so far, in user and kernel mode together.
 pub(crate) fn cpu_time(process: u32) -> Option<Duration> {
     let stat = read_to_string(format!("/proc/{process}/stat")).ok()?;
     // Skip past the last `)`, because the program's name before it may contain spaces and parentheses.

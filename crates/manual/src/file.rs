@@ -62,7 +62,8 @@ impl File {
     }
 }
 
-/// Returns the name of the page that a name, a URL or a path in the repository refers to.
+/// Returns the name of the manual page that `reference` points to. The reference can be a page name, a
+/// URL or a path in the repository.
 pub(crate) fn name_in(reference: &str) -> &str {
     let path = reference.split('#').next().unwrap_or_default();
     name_of(path.split_once("/manual").map_or(path, |(_, rest)| rest))

@@ -31,8 +31,8 @@ static PAGES: LazyLock<Vec<&File>> = LazyLock::new(|| {
     pages
 });
 
-/// Wraps the HTML `body` in a whole document, whose sidebar marks the page with the name `current`, and
-/// lists its sections.
+/// Wraps the HTML `body` in a complete document with a sidebar. The sidebar highlights the page named
+/// `current`, and lists that page's section headings.
 pub(crate) fn document(current: &str, title: &str, body: &str) -> String {
     let is_in = |folders: &[&str], name: &str| folders.iter().any(|it| name.starts_with(it));
     let page = html! {

@@ -26,7 +26,8 @@ pub(crate) fn render(page: &File, markdown: &str) -> String {
                 events.push(event);
                 event = Event::End(TagEnd::Link);
             }
-            // Mark the flags in inline code, or a browser may break the line after a flag's dashes.
+            // Wrap command-line flags in inline code in an element that prevents line breaks. Otherwise
+            // a browser may break the line after the `--`.
             Event::Code(code) if code.contains("--") => {
                 event = Event::InlineHtml(code_with_flags(code).into());
             }

@@ -1,7 +1,7 @@
-//! The pages of earlier releases that were merged into others.
+//! Redirects for manual pages of earlier releases that have since been merged into other pages.
 //!
-//! Mails, alarms, bookmarks and scripts from those releases still cite the old names, so each of them
-//! leads to the place that now covers its subject.
+//! Mails, alarms, bookmarks and scripts from those releases still use the old page names, so each old
+//! name maps to the place that now covers its subject.
 
 use crate::file::{File, name_in};
 

@@ -1,7 +1,8 @@
-//! The routes below `/manual`. They need no login and no leader.
+//! The HTTP routes below `/manual`. They need no login, and work while the cluster has no leader.
 //!
 //! Each file is rendered and compressed once, when it is first requested, and all clients share those
-//! bytes. The server counts these requests against a client's fair share before it routes them.
+//! bytes. The server applies its per-client request limits before routing, so they cover these routes
+//! too.
 
 use std::collections::HashMap;
 use std::sync::{LazyLock, OnceLock};

@@ -1,4 +1,5 @@
-//! Finds out which colours a browser shows for a picture's samples, and converts them to sRGB.
+//! Determines the colour space in which a browser would display a picture, and converts the picture's
+//! colours from it to sRGB.
 
 use std::io::Cursor;
 use std::sync::Arc;

@@ -16,8 +16,8 @@ const PALETTE_SAMPLING: i32 = 10;
 /// and the palette quantizer only approximates 255.
 pub(crate) const OPAQUE_FROM: u8 = 248;
 
-/// Encodes pixels at the highest quality that fits into `bytes_max`, or else at the lowest, which
-/// is then too large. Transparent pictures become PNG. Others become JPEG, unless
+/// Encodes pixels at the highest quality that fits into `bytes_max`. If none fits, returns the lowest
+/// quality, although it is too large. Transparent pictures become PNG. Others become JPEG, unless
 /// `prefers_lossless` is set and a PNG fits.
 pub(crate) fn best_within(
     pixels: &DynamicImage,

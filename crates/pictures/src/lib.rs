@@ -123,8 +123,8 @@ pub fn check_size(file: &[u8]) -> Result<(), Error> {
     if matches!(opened, Err(Error::TooLarge)) { opened } else { Ok(()) }
 }
 
-/// Returns whether [`make_sizes`] will catch a panic of this thread, so that it need not end the
-/// process.
+/// Returns whether a panic on this thread would currently be caught by [`make_sizes`]. If so, a panic
+/// hook need not end the process.
 pub fn panic_is_caught() -> bool {
     IS_CATCHING.get()
 }
@@ -137,9 +137,9 @@ fn catching_panics<T>(work: impl FnOnce() -> Result<T, Error> + UnwindSafe) -> R
     result.unwrap_or(Err(Error::Panicked))
 }
 
-/// Scales and encodes a picture to fit the target's dimensions and, if possible, its byte limit,
-/// which is doubled for a transparent picture. Reduces quality before resolution, because that is
-/// less visible on a dense screen.
+/// Scales and encodes a picture to fit the dimensions of `target` and, if possible, its byte limit,
+/// which is doubled for a transparent picture. To meet that limit, it lowers the quality before the
+/// resolution, because lower quality is less noticeable on a high-density screen.
 fn make(source: &Source, target: &Target) -> Result<ResizedFile, Error> {
     // Allow twice the bytes for a transparent picture, because there is no mature pure-Rust encoder for
     // a lossy format with transparency.

@@ -10,8 +10,8 @@ use crate::Error;
 /// The most memory for decoding. That is enough for 100 megapixels in an ordinary JPEG, and for 50 in a
 /// progressive one.
 pub(crate) const DECODING_MIB_MAX: u64 = 448;
-/// The maximum width or height of a picture, which is also JPEG's limit. It is needed because decoding
-/// and scaling keep whole rows in memory, at many bytes per pixel.
+/// The maximum width or height of a picture, equal to the JPEG format's limit. A limit per side is
+/// needed because decoding and scaling keep whole rows in memory, at many bytes per pixel.
 pub(crate) const SIDE_MAX: u32 = 65_535;
 /// The most memory for what a decoder unpacks besides pixels, such as a colour profile.
 const METADATA_BYTES_MAX: u64 = 16 << 20;
@@ -67,7 +67,8 @@ fn jpeg_coefficient_bits(file: &[u8]) -> Option<u64> {
             rest[start + 2..].split_at_checked(u16::from_be_bytes([high, low]).into())?;
         match marker {
             0xc0..=PROGRESSIVE_FRAME => {
-                // Each component has an id, its horizontal and vertical sampling factors, and a table.
+                // In a JPEG frame header, each colour component takes three bytes: its id, its
+                // horizontal and vertical sampling factors, and the number of its quantization table.
                 let (components, _) = segment.get(8..)?.as_chunks::<3>();
                 blocks =
                     components.iter().map(|it| u64::from((it[1] >> 4) * (it[1] & 15))).collect();

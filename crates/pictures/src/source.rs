@@ -62,7 +62,8 @@ impl Source {
         self.pixels.has_alpha()
     }
 
-    /// Returns the picture at this size, in sRGB, and with ordinary alpha if it is transparent.
+    /// Returns the picture scaled to this size, in sRGB. A transparent picture is returned with straight
+    /// (not premultiplied) alpha.
     pub(crate) fn scaled(&self, width: u32, height: u32) -> Result<DynamicImage, Error> {
         let mut scaled = scale(&self.pixels, (width, height));
         if let DynamicImage::ImageRgba8(rgba) = &mut scaled {

@@ -1,7 +1,9 @@
-//! The text form of access codes: 16 characters in groups of four, which makes 80 bits.
+//! The text form of access codes, which admit buyers to a presale: 16 characters in groups of four,
+//! holding 80 bits.
 //!
 //! The codes are derived from the id of their batch and a cluster key. A node can therefore return the
-//! same codes when a request is retried, while the log and the rows hold only keyed hashes.
+//! same codes when a request is retried, although the Raft log and the database hold only keyed hashes
+//! of them.
 
 use firstcome_domain::kernel::identity::Digest;
 

@@ -23,8 +23,9 @@ pub struct Profile {
     pub phone: String,
 }
 
-/// Returns the keyed hashes of an e-mail address under which its account may be stored, each with the
-/// number of its key. New accounts use the first; the others exist only during a key rotation.
+/// Returns the keyed hashes of an e-mail address by which its account is looked up, each with the number
+/// of the key that produced it. New accounts use the first hash. There are further ones only during a
+/// key rotation.
 pub fn email_indexes(
     own: &ClusterKeys,
     email: &EmailAddress,
@@ -38,13 +39,15 @@ pub fn email_indexes(
     })
 }
 
-/// Returns the keyed hash that all addresses of one inbox share. Its key never rotates.
+/// Returns a keyed hash that is the same for all aliases of one inbox, such as addresses that differ in
+/// a `+tag`. The hashing key never rotates.
 pub fn mailbox(own: &ClusterKeys, email: &EmailAddress) -> Digest {
     own.fairness.digest("mailbox", &[email.mailbox().as_bytes()])
 }
 
-/// Returns the user with this e-mail address. All hashes are looked up in one view, because a key
-/// rotation may be moving the account from one hash to another.
+/// Returns the user with this e-mail address. During a key rotation the address has several lookup
+/// hashes, and the account may move from one to another. So all of them are tried in the same view of
+/// the state, `rows`.
 pub fn find(rows: &dyn RowSource, own: &ClusterKeys, email: &EmailAddress) -> Option<Arc<User>> {
     let mut indexes = email_indexes(own, email);
     let id = indexes.find_map(|(_, index)| by_email(rows, index))?;
@@ -73,8 +76,8 @@ pub fn seal(
     })
 }
 
-/// Encrypts an e-mail address. Returns the number of the cluster key that produced `index`, and the
-/// ciphertext.
+/// Encrypts an e-mail address with its user's data `key`. `index` is the keyed hash by which the address
+/// is looked up. Returns the number of the cluster key that produced that hash, and the ciphertext.
 pub fn seal_email(
     keys: &Keys,
     key: &DataKey,

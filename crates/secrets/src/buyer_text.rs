@@ -18,9 +18,9 @@ pub fn seal(key: &DataKey, text: &str) -> Result<BuyerText, SealError> {
     Ok(BuyerText::Sealed(STANDARD_NO_PAD.encode(key.seal_text(text)?.0)))
 }
 
-/// Returns the value to store in place of a free text about an erased buyer: a hash keyed with a cluster
-/// key. The text cannot be recovered, but equal texts give equal hashes, so a duplicate reference is
-/// still detected.
+/// Returns the value to store in place of a free text, such as a payment reference, about a buyer whose
+/// personal data was erased. The value is a hash keyed with a cluster key, so the text cannot be
+/// recovered. Equal texts give equal hashes, so a duplicate reference is still detected.
 pub fn unreadable(mut key: Mac, buyer: UserId, text: &str) -> BuyerText {
     for part in
         [b"text about an erased buyer".as_slice(), &buyer.get().to_be_bytes(), text.as_bytes()]
@@ -45,8 +45,9 @@ impl TextReader {
         Self { key: DataKey::of(keys, user.as_deref()).unwrap_or_default(), is_erased }
     }
 
-    /// Returns the plaintext of `text`, or `None` if its buyer is erased. That also hides the
-    /// unencrypted texts about erased buyers that remain in the order archive.
+    /// Returns the plaintext of `text`, or `None` if the personal data of its buyer was erased.
+    /// Unencrypted texts also give `None` then, because the order archive may still contain such texts
+    /// about erased buyers.
     pub fn open(&self, text: &BuyerText) -> Option<String> {
         match text {
             _ if self.is_erased => None,

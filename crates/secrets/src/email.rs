@@ -1,8 +1,9 @@
-//! E-mail addresses, in the one spelling that mail is sent to and that accounts are found by.
+//! Normalises e-mail addresses to one canonical spelling, which is used to send mail and to look up
+//! accounts.
 //!
-//! What a client typed is trimmed, brought to NFKC and lower case, and the domain to ASCII, so
-//! that one mailbox has one account however it was typed. An address is personal data: it is never
-//! printed, and has no `Serialize`.
+//! The typed address is trimmed and converted to NFKC and lower case, and its domain to ASCII, so that
+//! it leads to the same account however it was typed. An address is personal data, so it is never
+//! printed and does not implement `Serialize`.
 
 use std::fmt;
 
@@ -105,7 +106,8 @@ impl EmailAddress {
     /// one inbox are equal. Use it only to count people: mail to it might reach somebody else.
     pub(crate) fn mailbox(&self) -> Zeroizing<String> {
         let (local, domain) = self.0.split_once('@').unwrap_or_default();
-        // A plus at the start is part of the name, as in a phone number.
+        // A leading `+` does not start a `+tag`. It is part of the name, as in an address made from a
+        // phone number.
         let tag = local.match_indices('+').map(|(at, _)| at).find(|at| *at > 0);
         let name = &local[..tag.unwrap_or(local.len())];
         Zeroizing::new(match domain {
@@ -123,8 +125,8 @@ impl EmailAddress {
     }
 }
 
-/// Returns the address in `Ann <ann@example.com>`, in `mailto:ann@example.com`, or between
-/// invisible marks. `None` if the text may name another address too.
+/// Extracts the bare address from `Ann <ann@example.com>`, from `mailto:ann@example.com`, or from
+/// between invisible characters. Returns `None` if the text might contain a second address.
 fn unwrapped(typed: &str) -> Option<&str> {
     let mut text = blank::trim(blank::trim(typed).trim_end_matches([',', ';']));
     if let Some((name, inside)) = text.strip_suffix('>').and_then(|it| it.split_once('<')) {

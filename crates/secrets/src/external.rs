@@ -1,4 +1,4 @@
-//! The identity of a user who logs in at the shop's own token issuer.
+//! The identity of a user who logs in through the seller's own login system, an external token issuer.
 
 use std::fmt;
 
@@ -22,7 +22,8 @@ pub struct External {
     pub id: UserId,
     /// When the token was made, in seconds since 1970.
     pub issued_at: u64,
-    /// The identity of the person behind the account, if the token has that claim.
+    /// Identifies the real person behind the account. It is `None` unless the token has the claim that
+    /// the issuer's `identity_claim` setting names.
     pub claim: Option<IdentityClaim>,
 }
 

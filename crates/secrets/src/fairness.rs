@@ -1,7 +1,9 @@
-//! The secrets that keep a sale fair: those for draws, per-person identities and access codes.
+//! The secrets that keep a sale fair: those for running draws, for recognising one person across
+//! accounts, and for presale access codes.
 //!
-//! All are derived from the one cluster key that never rotates and is used only for hashing, so every
-//! node has them and none is stored. Each use has its own label, distinct from all route names.
+//! All are derived from one cluster key, which never rotates and is used only for hashing. So every node
+//! can compute them, and none is stored. Each use hashes with its own label, which must also differ from
+//! all API route names.
 
 use aws_lc_rs::signature::{ED25519, Ed25519KeyPair, KeyPair as _, UnparsedPublicKey};
 use firstcome_domain::SaleId;
@@ -21,7 +23,8 @@ pub struct FairnessKeys {
 /// What a cluster signs about a draw.
 #[derive(Clone, Debug)]
 pub enum Statement {
-    /// States that an entry's hash (`leaf`) is at position `index` in a waitlist's draw list.
+    /// States that the hash of a buyer's entry (`leaf`) is at position `index` in the list of entries
+    /// for a sale's draw.
     Entry {
         /// The sale of the waitlist.
         sale: SaleId,
@@ -30,7 +33,8 @@ pub enum Statement {
         /// The entry's hash.
         leaf: Hash,
     },
-    /// States that a waitlist's draw list is frozen, and which randomness will decide its order.
+    /// States that the list of entries for a sale's draw is final, and names the source of randomness
+    /// that will order them.
     Root {
         /// The sale of the waitlist.
         sale: SaleId,
@@ -94,8 +98,8 @@ impl FairnessKeys {
         self.signing.sign(&statement.bytes()).as_ref().to_vec()
     }
 
-    /// Derives the secret that a sale's draws use as local randomness. It must stay secret until
-    /// the entry lists are frozen.
+    /// Derives the secret that a sale's draws use as randomness if they use no public beacon. It must
+    /// not be revealed until the lists of entrants are final.
     pub fn draw_secret(&self, sale: SaleId) -> Hash {
         self.hash("draw.secret", &[sale.to_string().as_bytes()])
     }

@@ -1,9 +1,10 @@
-//! Checks this node's master key against the keyring of its cluster, and loads the cluster's keys.
+//! Checks this node's master key against the cluster's keyring, and loads the cluster's keys from it.
 //!
-//! The keyring row says which master key version is active, and has a check value for each version. A
-//! node that lacks the active version, or has a different key under the same number, must not serve: the
-//! other nodes could not use its tokens or its encrypted values. So the row is checked on every request.
-//! A node without the row, as on a first start or after joining, first waits for the cluster's keyring.
+//! The keyring is a replicated record that names the active master key version, and has a check value
+//! for each version. A node must not serve requests if it lacks the active version, or has a different
+//! key under the same version number, because the other nodes could not use its tokens or its encrypted
+//! values. So the keyring is checked on every request. A node that has no keyring yet, as on a first
+//! start or after joining, waits for it first.
 
 use std::fmt;
 use std::sync::Arc;
@@ -19,7 +20,8 @@ use tokio::sync::Mutex;
 use crate::keys::{ClusterKeys, Keys, LoadedKeyring, UnwrappedKey, random_key};
 use crate::seal;
 
-/// How long a node waits until it has applied the keyring that the cluster decided on.
+/// After proposing a keyring, a node waits at most this long for the committed keyring to be applied to
+/// its local state.
 const APPLY_MAX: Duration = Duration::from_secs(2);
 
 /// How often a node compares its master key file with the cluster's keyring.
@@ -119,8 +121,9 @@ impl KeyLoader {
         failing
     }
 
-    /// Makes sure that this node has the cluster's keyring, and that its master key matches. If it has
-    /// none, it proposes a new keyring, and then waits for the one that the cluster has decided on.
+    /// Makes sure that this node has the cluster's keyring, and that the node's master key matches it.
+    /// If the node has no keyring, it proposes a new one, and then waits for whichever keyring the
+    /// cluster has committed.
     pub async fn ensure(&self) -> Result<(), KeyringError> {
         if self.follow()? {
             return Ok(());
@@ -146,13 +149,15 @@ impl KeyLoader {
     }
 
     /// Reports this node's master key versions to the cluster, and keeps comparing them with the
-    /// keyring. Returns when they do not match. Also creates the keyring if the cluster has none.
+    /// cluster's keyring. Returns only when it finds a mismatch. Also creates the keyring if the cluster
+    /// has none.
     pub async fn watch(&self) -> KeyMismatch {
         let mut told = None;
         loop {
             let period = match self.follow() {
-                // After downtime, this node's stored keyring may predate a rotation that its key file
-                // already reflects. So catch up with the cluster before reporting a mismatch.
+                // If the master key was rotated while this node was down, its key file may be up to date
+                // while its copy of the keyring is stale. So catch up with the cluster before reporting
+                // a mismatch.
                 Err(KeyringError::Mismatch(mismatch)) => match self.node.linearize().await {
                     Ok(_) if matches!(self.follow(), Err(KeyringError::Mismatch(_))) => {
                         return mismatch;
@@ -224,9 +229,9 @@ impl KeyLoader {
         self.keys.checks(self.node.cluster_uuid())
     }
 
-    /// Builds the command that creates the keyring, with a random key for each purpose. The keys
-    /// are wrapped by the oldest master key version, which every node has, or by the active one if
-    /// an incomplete keyring exists. Returns `None` on failure.
+    /// Builds the command that creates the cluster's keyring, with a random key for each purpose. These
+    /// keys are encrypted with the oldest master key version, which every node has. If an incomplete
+    /// keyring already exists, its active version is used instead. Returns `None` on failure.
     fn first(&self) -> Option<KeyringCreate> {
         let row = self.node.read(|rows| rows.get::<keyring::Keyring>(())).ok()?;
         let active = row.and_then(|row| row.active().map(|version| version.number));
@@ -239,9 +244,9 @@ impl KeyLoader {
         Some(KeyringCreate { node: self.node.id(), versions: self.versions(), keys })
     }
 
-    /// Reports this node's master key versions to the cluster, unless the keyring has them already.
-    /// `told` holds the keyring's stamp at the last report, so that a refused report is not
-    /// repeated until the keyring changes.
+    /// Reports this node's master key versions to the cluster, unless the keyring already records them.
+    /// `told` remembers which version of the keyring was current at the last report, so that a rejected
+    /// report is not repeated until the keyring changes.
     async fn report(&self, told: &mut Option<RowStamp>) {
         let node = self.node.id();
         let versions = self.versions();
@@ -259,8 +264,8 @@ impl KeyLoader {
         }
     }
 
-    /// Proposes a key change to the cluster, with this node as the actor. A refusal is logged, and
-    /// returned as `Ok`.
+    /// Proposes a key change to the cluster on behalf of this node rather than a user. If the cluster
+    /// rejects the change, that is logged, and the reply is still returned as `Ok`.
     pub async fn propose(&self, action: Action) -> Result<Reply, Failure> {
         let name = action.name();
         let reply = self.node.propose(Command::by_node(action)).await?;

@@ -1,8 +1,8 @@
 //! The codes of a second factor: TOTP (RFC 6238), and recovery codes.
 //!
-//! The parameters are those that every authenticator app takes: HMAC-SHA-1, six digits, 30 seconds.
-//! The state holds the app's secret sealed, and of a recovery code only a MAC, both under the user's
-//! own key.
+//! TOTP uses the parameters that every authenticator app supports: HMAC-SHA-1, six digits, 30 seconds.
+//! The TOTP secret is stored encrypted, and a recovery code is stored only as a MAC. Both use the user's
+//! own data key.
 
 use std::fmt::Write as _;
 

@@ -32,8 +32,8 @@ pub fn has_admin(rows: &ReadView) -> bool {
 }
 
 impl Application for Shop {
-    /// Returns a refusal for a purchase that is too early, too late or for an unknown target, so
-    /// that it needs no log entry. `None` means that the command must go through the log.
+    /// Refuses a purchase that comes too early or too late, or names an unknown product or sale, without
+    /// writing a log entry. Returns `None` if the command must go through the Raft log.
     fn answer_early(
         &self,
         command: &Command,
@@ -76,8 +76,9 @@ impl Application for Shop {
     /// Returns the command that raises a new cluster to feature level `to`, or `None` if the cluster is
     /// not new. A cluster is new until it has a keyring, which is the first thing that it stores.
     ///
-    /// The command is issued in an admin's name. If it came from a node, earlier releases would refuse
-    /// it and keep running at the old level, when they should stop.
+    /// The command's actor is an admin, so that a node of an earlier release stops when it applies the
+    /// command. With a node as the actor, such a release would just refuse the command and keep running
+    /// at the old level.
     fn raise_new_cluster(&self, rows: &ReadView, to: Level) -> Option<Command> {
         let raise = FeatureLevelRaise { to: to.0, release: RELEASE.to_owned() };
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };

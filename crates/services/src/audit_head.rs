@@ -1,8 +1,10 @@
-//! The newest hash of the audit log, kept outside of the cluster.
+//! Writes the newest hash of the audit log to the node's ordinary log output, so that it can be kept
+//! outside the cluster.
 //!
-//! The entries are a chain of hashes, so a changed entry breaks it. Somebody who can write to every
-//! node could make a new chain, though. Each node therefore logs the head every hour: where logs are
-//! collected elsewhere, `firstcome audit verify --head` tells whether the chain is still the same.
+//! The audit entries form a hash chain, so changing an entry breaks the chain. But somebody who can
+//! write to every node could rebuild the whole chain. Each node therefore logs the newest hash every
+//! hour. If that output is collected elsewhere, `firstcome audit verify --head` can check the chain
+//! against a logged hash.
 
 use std::time::Duration;
 

@@ -1,5 +1,6 @@
-//! The leader fills in the countries of addresses that were encrypted at feature level 1. The domain
-//! rules need the country for the shipping fee, and cannot decrypt an address.
+//! The leader adds an unencrypted country to the shipping addresses that were stored without one at
+//! feature level 1. The state machine needs the country to compute the shipping fee, and cannot decrypt
+//! an address.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_domain::address::row::{Address, AddressesWithoutCountry};

@@ -60,11 +60,12 @@ impl LeaderJob for DailyMail {
     }
 }
 
-/// Builds the admins' daily summary of waiting work for the latest morning. Its counts are zero if that
-/// mail is switched off.
+/// Builds the daily mail that tells admins how much work is waiting, for the most recent morning. The
+/// counts are zero if that mail is switched off.
 ///
-/// Returns `None` if that morning was already mailed, or precedes the cluster's creation or upgrade.
-/// Also returns `None` if it is no later than `counted`, the last morning that this node handled.
+/// Returns `None` if that morning's mail was already queued, or if the cluster was created or upgraded
+/// after that morning. Also returns `None` if this node has already handled that morning: `counted` is
+/// the last morning that it handled.
 fn due(rows: &ReadView, now: Millis, counted: Option<Millis>) -> Option<Digest> {
     let zone = Zone::named(rows.shop().profile.time_zone.as_deref());
     let local = Timestamp::from_millisecond(now.get()).ok()?.to_zoned_datetime(zone.jiff().clone());

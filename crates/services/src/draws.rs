@@ -1,9 +1,9 @@
-//! The leader proposes the randomness for each draw whose entry list is frozen: the cluster's secret, or
-//! a round of a public beacon.
+//! The leader supplies the random seed for each draw, the lottery that orders a sale's entrants. The
+//! seed is either a secret of the cluster, or a value from a public randomness beacon.
 //!
-//! It starts on a sale only once the freeze is committed, so the secret never enters the log while the
-//! list can change. Each sale has its own task, and waits for no other. The randomness of a sale is
-//! fixed in advance, so a second leader can only propose the same value again.
+//! The leader proposes the seed only once the final list of entrants is committed, so the secret never
+//! enters the log while that list can change. Each sale has its own task, and waits for no other. A
+//! sale's seed is fixed in advance, so a second leader can only propose the same value again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -67,8 +67,8 @@ impl DrawWorker {
         Self { node, keyring, beacon, gate: Arc::default() }
     }
 
-    /// Makes this worker wait at `gate` before each draw, until the backup bucket has the draw's frozen
-    /// entry list.
+    /// Makes this worker wait at `gate` before each draw, until the log with the draw's final list of
+    /// entrants has been uploaded to the backup bucket.
     #[must_use]
     pub fn behind(self, gate: Arc<BucketGate>) -> Self {
         Self { gate, ..self }
@@ -117,7 +117,8 @@ impl DrawWorker {
             Some((key, round)) => (Some(*round), self.beacon.signature(key, *round).await),
             None => (None, self.secret(draw.sale).await),
         };
-        // Wait until the bucket has the frozen list, so that a restored shop would draw the same winners.
+        // Wait until the backup bucket has the final list of entrants, so that a shop restored from that
+        // bucket would draw the same winners.
         while !self.gate.pass(&self.node, self.node.applied().revision).await {
             sleep(PERIOD).await;
         }
@@ -145,9 +146,11 @@ impl DrawWorker {
     }
 }
 
-/// Returns the draws that still need their randomness, ordered by when it is due. Omits beacon
-/// draws of sales that are over, so closing a sale is the way out if the beacon is gone for good.
-/// Also omits draws that wait for staff after a restore.
+/// Returns the draws that still need their random seed, ordered by when the seed is due.
+///
+/// A draw that uses a public beacon is left out once its sale is over, so staff can end the wait for a
+/// beacon that is gone for good by closing the sale. Also left out are draws that were paused by a
+/// restore, until staff resume the sale.
 fn awaited(rows: &ReadView, now: Millis) -> BTreeSet<Awaited> {
     let lines = rows.scan::<DrawsAwaited>(SaleId::new(0), SaleId::new(u128::MAX), usize::MAX);
     let of_line = |id: SaleId| {

@@ -1,7 +1,8 @@
 //! The loop that runs the leader's periodic jobs.
 //!
-//! A job only says what one step does. The loop checks that this node leads, logs failures, and pauses
-//! between steps. A job derives its work from the rows, so the next leader goes on where this one stopped.
+//! A job implements only a single step. The loop checks that this node is the leader, logs failures, and
+//! pauses between steps. Each step finds its work in the replicated database, so the next leader
+//! continues where this one stopped.
 
 use std::time::Duration;
 

@@ -24,14 +24,15 @@ use tokio::time::Instant;
 const PERIOD: Duration = Duration::from_millis(10);
 /// The measuring period while a node has no requests.
 const IDLE: Duration = Duration::from_secs(10);
-/// If the measuring timer fires later than this, the runtime's threads count as falling behind. The
-/// timer itself is accurate to a millisecond.
+/// Load is measured by how late a periodic timer fires. A delay above this value means that the
+/// runtime's threads are falling behind. The timer itself is accurate to a millisecond.
 const LATE: Duration = Duration::from_millis(3);
-/// The number of requests per measuring period (2 000 a second) above which traffic counts as a flood.
-/// With fewer, a scheduling delay has another cause.
+/// Traffic counts as a flood above this many requests per 10 ms measuring period, which is 2 000 a
+/// second. At lower rates, the requests are assumed not to be the cause of any scheduling delay.
 const FLOOD: u32 = 20;
-/// More requests than this in one measuring period count as a flood, however long the period took.
-/// Expensive requests are served too slowly to reach the rate of [`FLOOD`].
+/// More requests than this in one measuring period count as a flood, even if the period lasted longer
+/// than planned. This catches floods of expensive requests, which slow the node down so much that the
+/// measured rate stays below that of [`FLOOD`].
 const QUEUE_LONG: u32 = 100;
 /// How fast the share of refused low-priority reads changes, in thousandths. It rises by `RISE` for each
 /// millisecond that the measuring timer is late, and falls by `FALL` in each period without a flood.
@@ -65,9 +66,10 @@ impl<const WIDTH: usize> Lane<WIDTH> {
     /// request starves.
     async fn pass(&self) {
         let permit = tokio::time::timeout(HELD_BACK, Arc::clone(&self.0).acquire_owned()).await;
-        // Release the permit after one scheduler round: a yield ends once the ready tasks have run and
-        // the sockets were polled. A separate task yields, because tokio resumes yielded tasks in
-        // reverse order, which would reorder the callers.
+        // Hold the permit for one pass of the tokio scheduler: `yield_now` returns once the ready tasks
+        // have run and the sockets were polled. Yield in a separate task and not in the caller's,
+        // because tokio resumes yielded tasks in reverse order, which would break the callers' FIFO
+        // order.
         tokio::spawn(async move {
             tokio::task::yield_now().await;
             drop(permit);
@@ -87,8 +89,8 @@ pub struct LoadShedder {
     purchases_give_way: AtomicU32,
     purchases: Lane<PURCHASES_PER_ROUND>,
     watchers: Lane<WATCHERS_PER_ROUND>,
-    /// The longest time that a purchase waited in its queue during this measuring period. It is tracked
-    /// separately, because that wait does not delay the measuring timer.
+    /// The longest time that a purchase waited in the purchase queue during this measuring period. Load
+    /// is otherwise measured by how late a timer fires, which does not reflect time spent in that queue.
     waited_ms: AtomicU32,
     /// Notified by the first request of each period.
     asked: Notify,
@@ -115,9 +117,9 @@ impl LoadShedder {
         self.purchases_give_way.store(GIVE_WAY_PERIODS, Ordering::Relaxed);
     }
 
-    /// Delays a new purchase in a FIFO queue, for up to a second, while the node is overloaded and
-    /// serves winners or staff, or while that queue is full. Also gives purchases priority over
-    /// reads.
+    /// Makes a new purchase wait in a FIFO queue, for up to a second, if that queue is full, or if the
+    /// node is overloaded and has recently served staff or buyers who have won units. Also gives
+    /// purchases priority over reads.
     pub async fn queue_purchase(&self) {
         self.give_way();
         let is_needed = self.purchases_give_way.load(Ordering::Relaxed) > 0 && self.load() > 0;
@@ -181,8 +183,8 @@ impl LoadShedder {
         loop {
             let due = Instant::now() + PERIOD;
             tokio::time::sleep_until(due).await;
-            // Purchases that came through other nodes count too, because this node must replicate
-            // them.
+            // If the log has advanced, give writes priority over reads, as for a local purchase. The
+            // purchases may have come through other nodes, but this node must still replicate them.
             let revision = node.applied().revision;
             if applied.replace(revision).is_some_and(|before| before != revision) {
                 self.give_way();
@@ -206,10 +208,12 @@ impl LoadShedder {
         self.gives_way.load(Ordering::Relaxed) == 0 && self.refused.load(Ordering::Relaxed) == 0
     }
 
-    /// Ends a measuring period, whose timer fired `late` by this much. Raises the share of refused
-    /// reads if that delay was long during a flood of requests, and lowers it otherwise. Also
-    /// resets the request count, and counts down the time for which priority requests take
-    /// precedence.
+    /// Updates the load estimate at the end of a measuring period. `late` is how late the period's timer
+    /// fired.
+    ///
+    /// Raises the share of reads to refuse if that delay was long and there was a flood of requests, and
+    /// lowers the share otherwise. Also resets the request count, and counts down the time for which
+    /// priority requests take precedence.
     pub fn measured(&self, late: Duration) {
         for periods in [&self.gives_way, &self.purchases_give_way] {
             periods.update(Ordering::Relaxed, Ordering::Relaxed, |left| left.saturating_sub(1));

@@ -1,6 +1,6 @@
-//! The leader fills in the mailbox hash (one hash for all aliases of an inbox) of accounts that were
-//! created at feature level 1. The domain rules need it for `limit_by`, and cannot decrypt an e-mail
-//! address.
+//! A leader job that adds the mailbox hash, which is the same for all aliases of an e-mail address, to
+//! accounts that were created at feature level 1. The state machine needs that hash to apply purchase
+//! limits per person (`limit_by`), and cannot compute it because it cannot decrypt addresses.
 //!
 //! An account that cannot be decrypted is skipped and tried again in the next pass, because its key may
 //! be missing only on this node.

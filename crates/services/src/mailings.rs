@@ -1,5 +1,5 @@
-//! The leader advances the bulk mailings in turn, each by one batch of recipients. The domain rules
-//! decide the size of a batch.
+//! Queues the mails of bulk mailings. The leader goes through the unfinished mailings round-robin, and
+//! advances each by one batch of recipients. The domain crate decides the size of a batch.
 
 use std::time::Duration;
 
@@ -13,16 +13,18 @@ use tokio::time::{Instant, sleep};
 
 /// How often the leader checks whether a mailing can queue its next batch.
 const PERIOD: Duration = Duration::from_millis(100);
-/// The pause after a batch that queued no mail, and the pause per queued mail. A mail costs more than a
-/// purchase, so a fast relay must not let a mailing starve purchases.
+/// The pause after a batch of a bulk mailing that queued no mail. `PAUSE_PER_MAIL` is the pause per
+/// queued mail. A mail takes more work than a purchase, so without pauses a mailing over a fast SMTP
+/// relay could starve purchases.
 const PAUSE: Duration = Duration::from_millis(10);
 pub(crate) const PAUSE_PER_MAIL: Duration = Duration::from_millis(4);
-/// How long a step may take from its proposal until this node has applied it.
+/// The timeout for one batch of a bulk mailing, from proposing its command until this node has applied
+/// it.
 const STEP_TIME: Duration = Duration::from_secs(10);
 
-/// Advances the unfinished bulk mailings, which queues their mails in batches. Acts only on the
-/// leader, and not while the shop is on hold after a restore. Queues nothing while the outbox or
-/// the daily limit has no room. `per_day` returns that limit, `mail.notices_per_day`, if any. Never
+/// Queues the mails of unfinished bulk mailings, in batches. Acts only on the leader, and not while the
+/// shop is paused after a restore from backup. Queues nothing while the outbox is full or the daily
+/// limit on bulk mail is reached. `per_day` returns that limit, `mail.notices_per_day`, if any. Never
 /// returns.
 pub(crate) async fn walk_mailings(node: Node, per_day: impl Fn() -> Option<u32>) {
     loop {
@@ -55,8 +57,9 @@ fn under_way(rows: &ReadView, limit: usize) -> Vec<MessageId> {
     rows.scan::<MailingsUnderWay>(MessageId::new(0), MessageId::new(u128::MAX), limit)
 }
 
-/// Returns the unfinished mailings that can advance now. Those that would queue mail are left out
-/// while the outbox or the daily limit has no room, and so are those that wait for the winners of a draw.
+/// Returns the unfinished bulk mailings whose next batch can run now. Leaves out those whose batch would
+/// queue mail while the outbox is full or the daily limit is reached, and those that are still waiting
+/// for a random draw to finish or for its winners to act.
 fn ready(rows: &ReadView, now: Millis, per_day: Option<u32>) -> Vec<MessageId> {
     let mut ids = under_way(rows, usize::MAX);
     ids.retain(|id| {

@@ -1,7 +1,8 @@
-//! Moves old orders and ledger rows to the order archive while this node leads, and reads them back.
+//! Moves old orders and stock ledger entries from the replicated state to archive files while this node
+//! is the leader, and reads them back.
 //!
-//! A step keeps nothing that matters in memory. If it is cut short, the rows are still there, and
-//! the next leader finds them again.
+//! Archiving keeps no essential state in memory. If it is interrupted, the records are still in the
+//! replicated state, and the next leader finds them again.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -49,7 +50,8 @@ impl LeaderJob for ArchiveOrders {
         let number = last.map_or(1, |file| file.id.number + 1);
         let file = node.store_archive_file(number, contents.clone()).await;
         let file = file.ok_or(JobError::NotStored)?;
-        // A majority now has the file, so this command may remove its rows from the state.
+        // A majority of the nodes now stores the archive file, so its records can safely be removed from
+        // the replicated state.
         propose(node, Action::ArchiveCommit(contents.commit(file))).await?;
         self.search = search;
         Ok(Progress::More)
@@ -72,7 +74,7 @@ pub async fn read_file(node: &Node, id: FileId) -> Result<Contents, ReadError> {
     node.read_archive_file(id).await.ok_or(ReadError::Missing(id.number))
 }
 
-/// Every archived order of a customer, file by file. Each file is read once.
+/// Reads all archived orders of a customer. Each archive file is read only once.
 pub async fn read_orders_of(node: &Node, customer: UserId) -> Result<Vec<Arc<Order>>, ReadError> {
     let mut orders = Vec::new();
     for (number, mut ids) in archived_by_file(node, customer).await? {

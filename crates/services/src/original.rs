@@ -1,10 +1,11 @@
-//! Clone detection: before the node of a one-node cluster leads, it checks whether the original shop is
-//! still running at the shop's public DNS name.
+//! Clone detection: a one-node cluster may have been started from a copy of a running machine. Before
+//! its node becomes the leader, it checks whether the original is still running at the shop's public DNS
+//! name.
 //!
-//! A firewall may hide the original's peer port from a clone, but not the port that buyers use. The node
-//! asks each address of the name to prove that it serves the same incarnation of this shop. The node
-//! itself does not serve yet, so any valid proof comes from another process. A missing response proves
-//! nothing.
+//! A firewall may hide the original's peer port from a clone, but not the port that buyers use. So the
+//! node asks each IP address of that name to prove that it serves this shop, with the same incarnation
+//! (which changes with each restore or recovery). The asking node does not serve yet, so any valid proof
+//! comes from another process. A missing response proves nothing.
 
 use std::net::SocketAddr;
 use std::time::Duration;
@@ -23,7 +24,8 @@ use uuid::Uuid;
 use crate::names::{Site, addresses_of, get_at};
 use crate::outbound::WebUrl;
 
-/// The longest time by which the search for a running original may delay a node's start.
+/// The longest time by which a node's start may be delayed by checking whether it is a clone of a shop
+/// that is still running elsewhere.
 const SEARCH_TIME: Duration = Duration::from_secs(1);
 
 /// Returns a keyed hash of `nonce`, which proves to a possible clone that this node is serving the shop.
@@ -40,8 +42,8 @@ fn proof_of(node: &Node, ring: &LoadedKeyring, nonce: &str) -> String {
     hex::encode(ring.own.fairness.digest("serving", &[&history, nonce.as_bytes()]))
 }
 
-/// Stops this node as a clone if the original shop is found running elsewhere, and otherwise lets it
-/// become the leader.
+/// Checks whether this node is a clone of a shop that is still running on another machine. Stops the
+/// node if so, and otherwise lets it become the leader.
 pub(crate) async fn look_for_original(node: &Node, keyring: &KeyLoader, site: &Site) {
     if let Ok(Some(place)) = timeout(SEARCH_TIME, search(node, keyring, site)).await {
         node.stop_as_clone(format!(
@@ -53,9 +55,9 @@ pub(crate) async fn look_for_original(node: &Node, keyring: &KeyLoader, site: &S
 
 /// Returns the name and the address at which another process serves this shop, if there is one.
 async fn search(node: &Node, keyring: &KeyLoader, site: &Site) -> Option<String> {
-    // Search only if this node is alone in its cluster and suspected of being a clone. Any other node,
-    // such as a newly created one, may already be serving as leader, and would mistake its own response
-    // for the original's.
+    // Look for another running instance of the shop only if this node is alone in its cluster and
+    // suspected of being a clone. Any other node, such as a newly created one, may already be serving as
+    // leader, and would mistake its own response for that of another instance.
     if !node.is_alone().await || !node.is_in(Mode::Cloned) {
         return None;
     }

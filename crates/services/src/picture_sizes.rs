@@ -1,7 +1,7 @@
-//! The leader makes the smaller sizes of every picture, one picture at a time, in the order of upload.
+//! The leader generates smaller copies of every picture, one picture at a time, in the order of upload.
 //!
-//! Decoding runs on a thread of its own, at a low priority. The rules count attempts, so that a picture
-//! which crashes the process cannot do so on each leader in turn.
+//! Decoding runs on its own low-priority thread. Attempts are counted in the replicated state, so that a
+//! picture which crashes the process cannot crash each new leader in turn.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,8 +23,9 @@ const PERIOD: Duration = Duration::from_millis(250);
 const RESCAN_PERIOD: Duration = Duration::from_secs(30);
 /// How many pictures are examined between two yields.
 const BATCH: usize = 256;
-/// After this time a picture is given up for good. A large photo takes a few seconds of an idle core, but
-/// in a rush the decoder gets only a small fraction of one.
+/// The time limit for resizing one picture. A picture that exceeds it is never tried again. A large
+/// photo takes a few seconds on an idle core, but under heavy load the decoder gets only a small
+/// fraction of a core.
 const DECODE_TIME: Duration = Duration::from_mins(20);
 /// How long a proposal about resizing a picture is retried while the cluster has no leader, or accepts
 /// no writes.

@@ -1,8 +1,9 @@
-//! The leader works through the reminders of sales, and warns when they will not all be mailed in time.
+//! The leader sends the reminder mails that buyers have requested before a sale opens, and warns when
+//! they will not all be sent in time.
 //!
-//! Reminders are mailed an hour before the opening. If the relay would need more than half of that hour, the
-//! first ones leave earlier. The plan is computed anew from the rows for each step, so a new leader simply
-//! continues.
+//! Reminders are mailed an hour before the sale opens. If the mail relay would need more than half of
+//! that hour, sending starts earlier. The schedule is recomputed from the stored rows for each batch, so
+//! a new leader simply continues.
 
 use std::time::Duration;
 
@@ -28,8 +29,8 @@ pub(crate) const REMINDERS_LATE: &str = "reminders_late";
 /// How often the leader checks for a batch of reminders to process.
 const PERIOD: Duration = Duration::from_millis(250);
 const DAY_MS: i64 = 24 * 3_600_000;
-/// The safety factor on the time that the mail relay should need for the reminders, because sign-in
-/// codes and other mail go first.
+/// The factor by which the estimated time to send the reminders is multiplied. It leaves room for
+/// sign-in codes and other mail, which are sent before reminders.
 const MARGIN: u32 = 2;
 
 /// How much mass mail the shop can send.
@@ -41,10 +42,12 @@ struct Limits {
     gap: Duration,
 }
 
-/// Processes the reminders of sales in batches while this node is the leader and the shop is not on
-/// hold after a restore: extends their buyers' sessions, queues the mails that are due, and deletes
-/// obsolete reminders. In between, it serves the requests to hear of a next sale. Sets the condition `REMINDERS_LATE` while mails are expected to be late.
-/// Never returns.
+/// Processes the reminders of sales in batches: extends the login sessions of the buyers who requested
+/// them, queues the mails that are due, and deletes obsolete reminders. When no batch is ready, it
+/// processes buyers' requests to be notified of a product's next sale. Works only while this node is the
+/// leader and the shop is not on hold after a restore.
+///
+/// Sets the alarm condition `REMINDERS_LATE` while mails are expected to be late. Never returns.
 pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
     loop {
         let limits = Limits {
@@ -104,17 +107,17 @@ async fn serve_requests(node: &Node, per_day: Option<u32>) -> bool {
     has_moved
 }
 
-/// Returns whether the outbox and the daily limit have room for more bulk mail. The outbox must have
-/// room for a full batch, because queueing one mail for each one sent would double the number of log
-/// entries.
+/// Returns whether the outbox and the daily mail limit have room for more bulk mail. The outbox must
+/// have room for a full batch. Otherwise each sent mail would be replaced by a batch of one, which would
+/// double the number of log entries.
 fn has_room(rows: &ReadView, now: Millis, per_day: Option<u32>) -> bool {
     walk::room(rows, now, None) >= walk::STEP_MAX && walk::room(rows, now, per_day) > 0
 }
 
-/// Returns the reminder list to process next, if one is ready, and a warning about the first sale
-/// whose reminders cannot all be mailed in time. Of the lists with work to do, the earliest opening
-/// goes first. A list is ready for mailing only once its start time has come, and both the outbox
-/// and the daily limit have room.
+/// Returns the next list of reminders to process, if one is ready, and a warning about the first sale
+/// whose reminders cannot all be mailed in time. Each sale has one list, and the sale that opens first
+/// has priority. A list is ready for mailing only once it is time to start sending, and both the outbox
+/// and the daily mail limit have room.
 fn plan(rows: &ReadView, now: Millis, limits: Limits) -> (Option<ReminderList>, Option<String>) {
     let mut lists = ReminderList::unfinished(rows);
     lists.sort_by_key(|list| list.opens_at);

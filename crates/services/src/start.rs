@@ -63,9 +63,9 @@ pub struct Services {
 }
 
 impl Services {
-    /// Creates the set of workers, and starts the one that reloads certificate files, if there are
-    /// any. This runs before the node is up, because it may wait long for its peers and need a
-    /// renewed certificate to reach them.
+    /// Creates the set of workers, and starts the one that reloads certificate files, if there are any.
+    /// That worker starts before the node is up, because the node may wait a long time for its peers and
+    /// need a renewed certificate to reach them.
     pub fn start_early(&self) -> Workers {
         let mut workers = Workers::default();
         if !self.certificates.is_empty() {

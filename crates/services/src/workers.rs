@@ -1,7 +1,7 @@
-//! Background tasks that start, stop and report failure as one.
+//! A group of background tasks (workers) that are started, stopped and monitored together.
 //!
-//! A worker runs for as long as its node does, and keeps what matters in the log. So it can be
-//! stopped at any `await`, and one that ends by itself is a bug.
+//! A worker runs for as long as its node does, so one that ends by itself has a bug. It keeps its
+//! durable state in the replicated log, so it can be stopped safely at any `await`.
 
 use std::collections::HashMap;
 use std::future::pending;

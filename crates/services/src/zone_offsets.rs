@@ -1,4 +1,5 @@
-//! Keeps the UTC offsets of the shop's time zone in the log, because rules may not read a time zone database.
+//! Stores the UTC offsets of the shop's time zone in the replicated log. The state machine must be
+//! deterministic, so it cannot read them from a time zone database.
 
 use firstcome_domain::command::ZoneOffsetsSet;
 use firstcome_domain::shop::zone::{OFFSETS_MAX, ZoneOffsets};
@@ -38,10 +39,10 @@ pub async fn store(node: &Node) -> Result<(), JobError> {
     propose(node, Action::ZoneOffsetsSet(ZoneOffsetsSet(wanted))).await
 }
 
-/// Returns up to `OFFSETS_MAX` of a time zone's UTC offsets and their start times, beginning at
-/// least a year before `now`. The beginning moves once a year, so the stored row rarely changes. An
-/// unknown zone gets the offset of UTC. Returns `None` if the beginning is outside the range of a
-/// `Timestamp`.
+/// Returns up to `OFFSETS_MAX` of a time zone's UTC offsets, each with the time at which it takes
+/// effect. The list starts at least a year before `now`. That start advances only once a year, so the
+/// stored list rarely changes. An unknown zone is treated as UTC. Returns `None` if the start is outside
+/// the range of a `Timestamp`.
 fn offsets_of(name: &str, now: Millis) -> Option<ZoneOffsets> {
     let zone = Zone::named(Some(name));
     let start = Timestamp::from_millisecond((now.get().div_euclid(YEAR_MS) - 1) * YEAR_MS).ok()?;

@@ -17,11 +17,11 @@ pub trait Books: Send + 'static {
     fn endpoint(&self, request: &Request) -> Option<&'static str>;
     /// Classifies a request by what it asks the provider to do.
     fn operation(&self, request: &Request) -> Operation;
-    /// Makes the checks that come before execution, such as that of the secret key. A refusal is
-    /// not stored under the request's idempotency key.
+    /// Checks a request before it is executed, for example that its secret key is valid. An error from
+    /// these checks is not stored for replay under the request's idempotency key.
     fn validate(&self, request: &Request) -> Result<(), Response>;
-    /// Executes a request that has passed [`Self::validate`]. `fault` makes a request that takes
-    /// money go wrong, and is ignored by other requests.
+    /// Executes a request that has passed [`Self::validate`]. `fault` injects a failure, such as a
+    /// declined card, into a request that captures money. Other requests ignore it.
     fn execute(&mut self, request: &Request, fault: Option<CaptureFault>) -> Response;
     /// Formats an error as this provider does.
     fn error(&self, error: Error) -> Response;
@@ -31,7 +31,8 @@ pub trait Books: Send + 'static {
 
     /// How long the provider remembers an idempotency key.
     fn key_life_seconds(&self) -> i64;
-    /// The namespace of a request's idempotency key. Equal keys in different ones are unrelated.
+    /// Returns the namespace of a request's idempotency key. Equal keys in different namespaces are
+    /// unrelated.
     fn key_scope(&self, request: &Request) -> String;
     /// Returns a text that is the same for a request and its retries, and differs for other
     /// requests with the same `key_scope`.

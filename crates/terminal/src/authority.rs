@@ -1,4 +1,5 @@
-//! A cluster's own certificate authority: `ca.pem` and `ca.key` in a directory, and what it issues.
+//! Creates a cluster's private certificate authority, stored as `ca.pem` and `ca.key` in a directory,
+//! and issues certificates with it.
 
 use std::fs::{DirBuilder, File, Permissions};
 use std::io::{self, Write as _};

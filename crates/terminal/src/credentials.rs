@@ -29,7 +29,8 @@ pub fn load(file: &Path) -> Result<MasterKey, ExitError> {
         let advice_on_owner = advice_on_owner(file, &error);
         let file = file.display();
         let cause = error.source().map_or_default(|cause| format!(": {cause}"));
-        // Do not suggest a new key if the file only has to be saved again or made private.
+        // Do not suggest creating a new master key if the user can fix the existing file, by saving it
+        // again or by restricting its permissions.
         let is_repairable = match &error {
             KeyError::Io { source, .. } => source.kind() == ErrorKind::InvalidData,
             other => matches!(other, KeyError::Copied { .. } | KeyError::ReadableByOthers { .. }),

@@ -1,4 +1,5 @@
-//! Writes to a path that the user has named, without ever replacing a link, a pipe or a device.
+//! Writes output to a path that the user has named. Only a regular file is ever replaced, never a
+//! symbolic link, a pipe or a device.
 
 use std::fs::{File, Metadata, OpenOptions};
 use std::io::{self, IsTerminal as _, Write};
@@ -16,7 +17,7 @@ pub enum OutputFile {
     /// A temporary file that only its owner can read, with the new content for the regular file at the
     /// path. It replaces that file once it is complete.
     Replacement(NamedTempFile, PathBuf),
-    /// Standard output, a pipe or a character device, which gets each part at once.
+    /// Standard output, a pipe or a character device. Each chunk of output is written to it immediately.
     Stream(File),
 }
 
@@ -76,8 +77,9 @@ fn stdout() -> io::Result<File> {
     io::stdout().as_fd().try_clone_to_owned().map(File::from)
 }
 
-/// Returns the file to rename new content to, so that `path` has that content and links stay. Fails if
-/// something other than a regular file is there.
+/// Returns the file that `path` resolves to after following symbolic links. Renaming a new file onto the
+/// result replaces the content of `path` and keeps the links intact. Fails if something other than a
+/// regular file is there.
 pub fn replaceable(path: &Path) -> io::Result<PathBuf> {
     let file = follow_links(path);
     let found = path.metadata().or_else(|_| file.symlink_metadata());

@@ -23,9 +23,10 @@ pub fn check(file: &Path) -> Result<(), ExitError> {
     check_for_backup(file)
 }
 
-/// Fails with a usage error if `file` is a readable master key or PEM private key, or has a name that
-/// a node uses in its data directory, even if it does not exist yet. Follows symbolic links. A new
-/// backup may replace an older one, as a nightly script expects.
+/// Fails with a usage error if writing to `file` would overwrite a readable master key or PEM private
+/// key. Also fails if `file` has a name that a node uses in its data directory, even if the file does
+/// not exist yet. Follows symbolic links. Overwriting an older backup is allowed, because nightly backup
+/// scripts rely on that.
 pub fn check_for_backup(file: &Path) -> Result<(), ExitError> {
     // Only regular files are opened, because opening a pipe would block.
     let text = if file.is_file() { secret::read_file(file).ok() } else { None };

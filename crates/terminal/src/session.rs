@@ -1,7 +1,8 @@
-//! The sessions of `firstcome login`, by the URL of the login, in a file that only its owner can read.
+//! Stores the sessions of `firstcome login`, keyed by URL, in a file that only its owner can read.
 //!
-//! The file is replaced as a whole, so that a reader sees the old or the new one. A lock beside it
-//! is held while it is read and written, and never while waiting for a node.
+//! The file is replaced atomically, so a reader sees either the old or the new version. An update holds
+//! a separate lock file while it reads and rewrites the session file, but never while it waits for a
+//! node.
 
 use std::collections::BTreeMap;
 use std::fs::{DirBuilder, File, OpenOptions};
@@ -76,7 +77,7 @@ pub struct StoredSession {
     /// The first URL of the login.
     pub url: String,
     pub session: Session,
-    /// A node that has proved to this process that it belongs to the same cluster.
+    /// The URL of a node that has proved to this process that it belongs to the session's cluster.
     pub(crate) proven: Option<String>,
 }
 
@@ -146,9 +147,10 @@ impl SessionFile {
         })
     }
 
-    /// Replaces the stored session with `next` if it still has the refresh token `presented`. Otherwise
-    /// another process has logged out or renewed the session, and storing an older token again would end
-    /// it. `space` must be reserved before the refresh request is sent.
+    /// Replaces the stored session with `next`, but only if the stored refresh token is still
+    /// `presented`, the one that this refresh used. If it is not, another process has logged out or
+    /// renewed the session, and writing back an older token would end the session. `space` must be
+    /// reserved before the refresh request is sent.
     pub fn renew(
         &self,
         space: Reservation,

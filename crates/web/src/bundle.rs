@@ -1,8 +1,8 @@
-//! Joins a script and the modules that it imports, so that a visitor needs one request for all.
+//! Bundles a script with the modules that it imports, so that a browser needs only one request.
 //!
-//! It knows only the forms that our scripts use: `import { a, b } from "./file.js";` on one line, and
-//! `export` before `function` or `const`. It leaves out indentation and lines of comment, so no
-//! string may span lines.
+//! The bundler supports only the syntax that our scripts use: `import { a, b } from "./file.js";` on one
+//! line, and `export` before `function` or `const`. It strips indentation and comment lines, so a string
+//! literal must not span lines.
 
 /// Joins JavaScript modules, given as `(file name, source)`, into one script. Each may import those
 /// before it. Indentation, blank lines and comment lines are dropped.

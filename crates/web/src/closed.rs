@@ -1,5 +1,6 @@
-//! What buyers see while the shop is closed, because its data was restored or is out of date. Its
-//! stock may be wrong then, and it sends them no mail, so no page shows stock or promises a code.
+//! The pages that buyers see while the shop is closed because its data was restored or is out of date. A
+//! closed shop may have wrong stock figures and sends no mail to buyers, so no page shows stock or
+//! offers to mail a sign-in code.
 
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -36,7 +37,8 @@ pub(crate) fn page(v: &Visit) -> Page {
     Page::Html(HtmlPage { refresh_seconds: Some(REFRESH_SECONDS), ..HtmlPage::new(title, body) })
 }
 
-/// Renders the note above the other pages of the storefront, which is empty while the shop is open.
+/// Renders the "shop is closed" banner for the storefront pages that stay available while the shop is
+/// closed. Renders nothing while it is open.
 pub(crate) fn note(v: &Visit) -> Markup {
     let is_due = v.shop.is_closed
         && v.home() != "/console"

@@ -1,7 +1,7 @@
-//! The cookies of the web pages. They hold a login's tokens, an action that is saved until after a
-//! login, and the revision at which a buyer last saw their waitlist entries. They also hold the buyer's
-//! language, unpaid orders and cart state. Scripts can read only the cart's count and the ids of the
-//! unpaid orders.
+//! The cookies of the web pages. They hold the session's tokens, a form to resume after login, and the
+//! buyer's language, unpaid orders and cart state. One also holds the log index at which the buyer last
+//! saw their waitlist entries, which prevents stale reads. Scripts can read only the cart's count and
+//! the ids of the unpaid orders.
 
 use std::collections::BTreeMap;
 use std::net::IpAddr;
@@ -20,8 +20,8 @@ const DEVICE: &str = "fc_dt";
 /// The cookie with an [`intent`](crate::intent): a form that was submitted before logging in, and runs
 /// after the login.
 const INTENT: &str = "fc_in";
-/// The cookie with the revision at which the browser was last shown a waitlist entry or an order, so
-/// that no node shows it older data.
+/// The cookie that prevents stale reads. It holds the log index (revision) at which the browser was last
+/// shown a waitlist entry or an order, so that a lagging node does not show older data.
 const SEEN: &str = "fc_sn";
 const SEEN_SECONDS: u64 = 24 * 60 * 60;
 /// The language that the buyer chose.
@@ -50,8 +50,9 @@ const REFRESH_SECONDS: u64 = 400 * 24 * 60 * 60;
 /// The cookies of one visit.
 #[derive(Default)]
 pub(super) struct Cookies {
-    /// Whether the cookies are `Secure` and `__Host-`, which browsers accept only over TLS. True
-    /// unless the site is `localhost` or an IP address and nothing shows that the browser uses TLS.
+    /// Whether cookies get the `Secure` attribute and the `__Host-` name prefix, which browsers accept
+    /// only over TLS. False only if the host is `localhost` or an IP address, and nothing in the request
+    /// indicates TLS.
     is_secure: bool,
     pub(super) access: Option<String>,
     pub(super) refresh: Option<String>,
@@ -64,10 +65,11 @@ pub(super) struct Cookies {
     pub(super) unfinished: BTreeMap<String, String>,
     /// Whether the browser sent any cookie of this shop.
     pub(super) were_sent: bool,
-    /// The revision at which the browser last saw a waitlist entry or an order, from its cookie.
+    /// The log index at which the browser was last shown a waitlist entry or an order, read from the
+    /// `SEEN` cookie.
     pub(super) seen: u64,
-    /// The revision at which this request has seen a waitlist entry or an order, to be stored in the
-    /// browser's cookie.
+    /// The log index at which this request read a waitlist entry or an order. The response stores it in
+    /// the `SEEN` cookie.
     pub(super) reached: Option<u64>,
     /// Whether this request has logged the browser in.
     pub(super) is_new_login: bool,
@@ -81,9 +83,10 @@ pub fn browser_tokens(headers: &HeaderMap) -> BrowserTokens {
 }
 
 impl Cookies {
-    /// Parses the cookies that the browser sent, and decides whether to use secure cookies. Only a
-    /// local host without a sign of TLS gets plain ones. Set `may_hide_tls` if a proxy may have
-    /// removed all such signs; plain cookies then also need an `http://` origin.
+    /// Parses the request's cookies, and decides whether to use `Secure` cookies. They are used unless
+    /// the host is `localhost` or an IP address and no header indicates TLS. Set `may_hide_tls` if a
+    /// proxy may have stripped such headers; non-secure cookies then also require an `Origin` header
+    /// that starts with `http://`.
     pub(super) fn sent(headers: &HeaderMap, may_hide_tls: bool) -> Self {
         let is_secure = !headers.get(header::HOST).is_some_and(is_local_host)
             || uses_tls(headers)
@@ -216,8 +219,9 @@ impl Cookies {
         self.set.extend(HeaderValue::try_from(text).ok());
     }
 
-    /// Returns the response's `Set-Cookie` headers. If this request saw a waitlist entry or order at a
-    /// revision other than the one in the browser's cookie, they include an update of that cookie.
+    /// Returns the response's `Set-Cookie` headers. They include an update of the `SEEN` cookie, which
+    /// prevents stale reads, if this request read a waitlist entry or order at a different log index
+    /// than that cookie holds.
     pub(super) fn changes(&mut self) -> impl Iterator<Item = &HeaderValue> {
         if let Some(revision) = self.reached.take().filter(|it| *it != self.seen) {
             self.set(SEEN, &revision.to_string(), SEEN_SECONDS);

@@ -84,9 +84,10 @@ fn busy(v: &Visit, code: Code, (status, retry_after): (StatusCode, u32)) -> Page
     Page::Html(HtmlPage { status, refresh_seconds, retry_after, ..HtmlPage::new(title, body) })
 }
 
-/// Renders the submitted form again, for the script to resubmit. It keeps its idempotency key, so
-/// it takes effect only once. Forms without a key are not repeated, and neither are webhook
-/// forms. A password must never be in a page, so [`retry_form`] repeats those forms.
+/// Renders the submitted form as hidden fields, for the page's script to resubmit. The form keeps its
+/// idempotency key, so it takes effect only once. Renders nothing for webhook forms or forms without a
+/// key. Forms with a password are left to [`retry_form`], because a page must never contain a password
+/// in clear text.
 fn repeat_form(v: &Visit) -> Markup {
     let counts_once = v.form().contains_key("key") && !v.path().starts_with("/console/webhooks");
     html! {

@@ -2,7 +2,7 @@
 
 use crate::accent::Color;
 
-/// Pixels of each side. At one bit a pixel, a row is a `u32`.
+/// The icon's width and height in pixels. At one bit per pixel, a row fits exactly in a `u32`.
 const SIDE: u8 = 32;
 const DIRECTORY_BYTES: u32 = 22;
 const HEADER_BYTES: u32 = 40;

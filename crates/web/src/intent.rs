@@ -19,16 +19,16 @@ use crate::{picture, url};
 use firstcome_api_types::rfc3339;
 
 const LIFE_SECONDS: u32 = 30 * 60;
-/// The encryption label of a saved action. It is not a request path, so the cookie cannot be decrypted
-/// as any other form.
+/// The label under which the action saved for after login is encrypted. Other encrypted forms use their
+/// request path as the label. This one is not a path, so the cookie cannot be passed off as one of them.
 const PURPOSE: &str = "waiting click";
 /// Browsers drop a cookie above 4096 bytes.
 const SEALED_BYTES_MAX: usize = 3900;
 /// The form fields that are saved until after the login, besides the price of the chosen variant.
 const FIELDS: [&str; 9] =
     ["target", "quantity", "add", "price", "currency", "no_shipping", "room", "next", ACCESS_CODE];
-/// The hidden field of a login form that holds the idempotency key of the saved action that the login
-/// will run.
+/// The name of a hidden field in login forms. It identifies, by idempotency key, the action (such as a
+/// purchase) that was saved to run after the login.
 const MARKER: &str = "clicked";
 /// The field of a saved action that holds when the buyer submitted it, in Unix milliseconds.
 const AT: &str = "clicked_at";
@@ -96,8 +96,8 @@ fn waiting(v: &Visit) -> Option<Intent> {
     is_meant.then_some(intent)
 }
 
-/// Returns the form that was saved before the login, and deletes its cookie. Returns `None` if
-/// there is none, or if the login page announced a different one.
+/// Returns the form that was saved to run after the login, and deletes its cookie. Returns `None` if
+/// there is none, or if the submitted login form was rendered for a different saved form.
 pub(super) fn take(v: &Visit) -> Option<Intent> {
     let announced = v.form().get(MARKER);
     let mut intent = waiting(v).filter(|it| announced.is_none_or(|key| key == it.field("key")))?;
@@ -106,8 +106,8 @@ pub(super) fn take(v: &Visit) -> Option<Intent> {
     Some(intent)
 }
 
-/// Checks whether this request resumes a click that was saved for after login, and made no later
-/// than `time` (RFC 3339).
+/// Checks whether this request resumes an action that was saved to run after login, and the buyer
+/// originally submitted that action at or before `time` (RFC 3339).
 pub(super) fn was_before(v: &Visit, time: &str) -> bool {
     let times = v.form_value(AT).parse().ok().zip(rfc3339::parse(time));
     times.is_some_and(|(clicked, time): (i64, _)| clicked <= time.get())

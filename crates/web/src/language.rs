@@ -39,8 +39,9 @@ fn here(v: &Visit) -> String {
         return path.to_owned();
     }
     if url::is_shared(path) {
-        // A cached page is shared between visitors, so its links may carry only the parameters in its
-        // cache key. The access code is safe to add, because a page with one is not cached.
+        // A cached page is shared between visitors, so its links may carry only the query parameters
+        // that are part of its cache key. Adding the visitor's presale access code is still safe,
+        // because a page requested with a code is never cached.
         let query = v.query_string(&["q", "cursor", "variant"]).replacen('&', "?", 1);
         return url::with_code(format!("{path}{query}"), v.access_code().as_deref());
     }

@@ -55,8 +55,8 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
     Bytes::from(page.into_string())
 }
 
-/// Renders a page's Open Graph tags and structured data. They need absolute URLs, so an uploaded
-/// picture is left out unless the profile has a `url`.
+/// Renders a page's Open Graph tags and structured data. They need absolute URLs, so an uploaded picture
+/// is left out unless the shop has configured its public `url`.
 fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
     let image = preview.image.as_ref().or(v.shop.details.logo_url.as_ref());
     let image = image.and_then(|it| v.shop.picture_url(it));
@@ -78,7 +78,8 @@ fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
         }
         @if preview.is_unlisted { meta name="robots" content="noindex"; }
         @if let Some(data) = &preview.data {
-            // Only `<` can end a script element early, and JSON has it only in strings.
+            // Escape `<`, the only character that could end the `script` element early. In JSON it
+            // occurs only inside strings, where a Unicode escape is equivalent.
             script type="application/ld+json" { (PreEscaped(data.to_string().replace('<', "\\u003c"))) }
         }
     }
@@ -90,7 +91,8 @@ fn shop_navigation(v: &Visit, shown: &HtmlPage) -> Markup {
         ("/orders", text!(v, "common-my-orders")),
         ("/account", text!(v, "common-account")),
     ];
-    // Omit this visitor's cart count from pages and refusals that may be served to other visitors too.
+    // Omit this visitor's cart count from pages that may be cached and served to other visitors: public
+    // pages, and the error pages of a failed purchase.
     let count = if shown.is_public || v.path() == "/orders" && !shown.status.is_success() {
         0
     } else {

@@ -64,7 +64,8 @@ use crate::profile::ProfileSource;
 use crate::serve::{respond, serve};
 use crate::visit::Visit;
 
-/// The first path segments of shared pages, of the storefront and of the console.
+/// The first path segments of all pages, in three lists: `SHARED` for pages that both the storefront and
+/// the console use, then the storefront's, then the console's.
 const SHARED: &[&str] = &["assets", "legal", "login", "logout", "password", "setup"];
 const STORE: &[&str] = &[
     "sales",
@@ -102,8 +103,8 @@ struct Pages {
     host: Arc<dyn Host>,
     profile: ProfileSource,
     cache: PageCache,
-    /// The cache of "sold out" pages. It is separate from `cache`, so that submitted forms cannot evict
-    /// ordinary pages.
+    /// The cache of the "sold out" pages that answer failed purchases. It is separate from `cache`, so
+    /// that purchase attempts cannot evict ordinary pages.
     refusals: PageCache,
 }
 
@@ -162,8 +163,8 @@ async fn unknown(pages: Arc<Pages>, request: Request<Body>) -> Response {
     }
 }
 
-/// Serves `/favicon.ico`, for clients that read no page first: the shop's logo, or else the
-/// generated icon.
+/// Serves `/favicon.ico`, for clients that request it directly instead of following a page's icon link.
+/// Responds with the shop's logo, or else the generated icon.
 async fn icon(State(pages): State<Arc<Pages>>, mut request: Request<Body>) -> Response {
     let shop = pages.profile.current();
     let mut response = match shop.details.logo_url.as_ref().and_then(|path| path.parse().ok()) {

@@ -34,8 +34,8 @@ pub(super) async fn parts(
     let delimiter = delimiter(content_type)?;
     let mut parts = Vec::new();
     let mut kept = 0;
-    // The bytes that may still contain a delimiter, and the current part (`None` before the first
-    // delimiter).
+    // `unread` buffers the received bytes that may still contain a delimiter. `current` collects the
+    // part being read, and is `None` before the first delimiter.
     let mut unread = b"\r\n".to_vec();
     let mut current = None::<Vec<u8>>;
     let keep = |current: &mut Option<Vec<u8>>, bytes: &[u8]| {

@@ -26,9 +26,10 @@ pub(super) fn has_parcel(order: &OrderBody) -> bool {
     order.lines.iter().any(|line| !line.no_shipping && (has_none || units_left(line) > 0))
 }
 
-/// Checks whether the buyer can withdraw from an order in a list, where the API provides no `actions`.
-/// They can if the shop offers withdrawal (or did for this order), and the order has not ended and has
-/// unrefunded units. An order paid in the external shop is excluded, because it is handled there.
+/// Checks whether the buyer can legally withdraw from an order. This is for order lists, where the API
+/// omits each order's `actions` field. Withdrawal is possible if the shop offers it (or did for this
+/// order), and the order has not ended and has unrefunded units. An order paid in the seller's external
+/// shop is excluded, because that shop handles it.
 pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
     let is_elsewhere = order.external && order.status != OrderStatus::PaymentPending;
     (v.shop.details.withdrawal || order.withdrawal_offered)
@@ -36,9 +37,9 @@ pub(super) fn may_withdraw(v: &Visit, order: &OrderBody) -> bool {
         && units_of(order).iter().any(|it| *it > 0)
 }
 
-/// Returns the order line that an item of a buyer's withdrawal refers to, matched by sale, or by
-/// product if it has no sale. Searches `lines` and then `paid_lines`, and returns `None` if neither
-/// has it.
+/// Returns the order line that `named`, an item in a buyer's withdrawal from the contract, refers to.
+/// Matches by sale id, or by product id if the item has no sale. Searches `order.lines` and then
+/// `order.paid_lines`, and returns `None` if neither has a match.
 pub(super) fn line_of<'o>(order: &'o OrderBody, named: &WithdrawnLine) -> Option<&'o LineBody> {
     let mut lines = order.lines.iter().chain(&order.paid_lines);
     lines.find(|it| {

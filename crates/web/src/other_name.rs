@@ -1,8 +1,9 @@
-//! Pages that are requested under one of the shop's other names are redirected to its address.
+//! Redirects page requests from the shop's secondary domain names to its primary one.
 //!
-//! Cookies belong to one name, so a redirect signs the visitor out. Anything that a buyer has begun under
-//! the old name is therefore not redirected: forms, the requests of an open page, the return from a
-//! payment, and the orders and places of a buyer who is signed in under that name.
+//! Cookies are tied to one domain, so a redirect signs the visitor out. Anything that a buyer has
+//! started on a secondary domain is therefore not redirected: form submissions, script requests from an
+//! open page, the return from a payment, and the order and waitlist pages of a buyer who is signed in on
+//! that domain.
 
 use axum::response::{IntoResponse as _, Response};
 use firstcome_http::Host;
@@ -18,7 +19,8 @@ pub(super) fn redirect<B>(host: &dyn Host, request: &Request<B>) -> Option<Respo
     let shop = host.redirect_from(request.headers().get(HOST)?.to_str().ok()?)?;
     let rest = request.uri().path_and_query()?.as_str();
     let location = format!("{shop}{rest}");
-    // A browser that remembered the redirect would loop after the shop returns to its old name.
+    // Forbid caching the redirect. If the shop later made this domain its primary one again, a cached
+    // redirect would cause a redirect loop.
     let headers = [(LOCATION, location.as_str()), (CACHE_CONTROL, "no-store")];
     (rest.starts_with('/') && !stays(request))
         .then(|| (StatusCode::PERMANENT_REDIRECT, headers).into_response())

@@ -1,6 +1,7 @@
-//! The outcome of a draw in plain words, the same for buyers and for staff.
+//! Describes the outcome of a draw in plain words, the same for buyers and for staff.
 //!
-//! The outcome is the shop's own claim. `draw-check.js` checks its signature, its places and its sums.
+//! The outcome is what the shop itself reports. In the browser, `draw-check.js` verifies its signature,
+//! the entrants' positions and the totals.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -27,7 +28,8 @@ pub(crate) enum Outcome {
     Early,
     ClosedBeforeDraw,
     Undisclosed,
-    /// No outcome was recorded, because the draw's list of entries was frozen below feature level 3.
+    /// No outcome was recorded, because the cluster was below feature level 3 when the draw's list of
+    /// entries was finalised.
     Missing,
     Signed(Arc<OutcomeBody>),
 }
@@ -153,7 +155,8 @@ pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
                 }
             }
         } @else if signed.len() == lines.len() && closed == 0 { p { strong { (text!(v, "intervention-none")) } } }
-        // For orders closed in the other shop, it is unknown whether the seller or the buyer closed them.
+        // These orders were closed in the seller's external shop. It is unknown whether the seller or
+        // the buyer closed them, so they are reported separately from interventions by staff.
         @if closed > 0 { p #closed-elsewhere .waiting { (counted(v, "intervention-closed-elsewhere", closed)) } }
     }
 }

@@ -1,6 +1,6 @@
-//! Caches public pages for a second, so a crowd that waits for a sale costs as much as one visitor.
-//! If a page cannot be rendered, a stale copy is served. That is safe, because its forms carry
-//! their prices.
+//! Caches public pages for a second, so a crowd that waits for a sale costs as much as one visitor. If a
+//! page cannot be rendered, a stale copy is served. That is safe because a purchase form submits the
+//! price that it displayed, so an outdated price is detected.
 
 use std::collections::HashMap;
 use std::time::Duration;
@@ -55,8 +55,9 @@ impl PageCache {
         Some(kept.page.clone())
     }
 
-    /// Returns the cached page if it is younger than `STALE_MAX`, for a caller that failed to
-    /// render it. Also releases the claim on its refresh, so that the next visitor tries again.
+    /// Returns the cached page if it is younger than `STALE_MAX`, for a caller that failed to render a
+    /// fresh one. Also clears the mark that a refresh is in progress, so that the next request tries to
+    /// render the page.
     pub(super) fn get_stale(&self, key: &Key) -> Option<Content> {
         let mut pages = self.pages.lock();
         let kept = pages.get_mut(key).filter(|kept| kept.made_at.elapsed() < STALE_MAX)?;

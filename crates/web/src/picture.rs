@@ -55,9 +55,9 @@ fn has_sizes(v: &Visit, url: &str) -> bool {
     v.shop.level.has(Feature::PictureSizes) && uploaded_id(url).is_some()
 }
 
-/// Renders a responsive `img` whose CSS width on a large screen is `width`. `is_lazy` defers
-/// loading. Phones are told that it is 200 pixels wide, so that they pick the 800-pixel file even
-/// at a high pixel ratio. Its real dimensions are included to prevent layout shift.
+/// Renders a responsive `img` whose CSS width on a large screen is `width`. `is_lazy` defers loading. On
+/// phones, the `sizes` attribute declares a width of 200 pixels, so that the browser picks the 800-pixel
+/// file even at a high pixel ratio. The picture's real dimensions are included to prevent layout shift.
 pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool) -> Markup {
     let id = uploaded_id(url);
     let (wide, high) = id.and_then(|id| v.host.picture_size(id)).unwrap_or((800, 800));

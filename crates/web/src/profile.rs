@@ -1,7 +1,8 @@
-//! The shop's profile, as every page needs it.
+//! The shop's profile, such as its name and colours, which every page needs.
 //!
-//! It is public, and read from this node's rows instead of through the API: a page that says that the
-//! node is busy has the shop's name and colour too, and no request counts against a limit for it.
+//! The profile is public, and is read from this node's local state instead of through the API. That way
+//! even the error page of an overloaded node has the shop's name and colour, and reading the profile
+//! counts against no request limit.
 
 use std::sync::Arc;
 
@@ -16,7 +17,8 @@ use parking_lot::RwLock;
 use crate::accent::Color;
 use crate::provider_limit::ProviderLimit;
 
-/// The profile, with the node's settings as defaults. Below feature level 2 it is empty.
+/// The shop's profile, with this node's configuration as defaults for unset values. Below feature level
+/// 2, the stored profile is empty.
 pub(crate) struct Profile {
     pub(crate) name: String,
     pub(crate) zone: Zone,
@@ -46,8 +48,8 @@ impl Profile {
         operation.missing_feature(self.level, |_| false).is_none()
     }
 
-    /// Returns whether the feature level supports the operation with this field. For a dotted name,
-    /// only the outermost field is checked.
+    /// Returns whether the cluster's feature level supports calling the API `operation` with the request
+    /// field `name`. For a nested name such as `seller.email`, only the top-level field is checked.
     pub(crate) fn offers_field(&self, operation: &Operation, name: &str) -> bool {
         let outermost = name.split('.').next();
         operation.missing_feature(self.level, |field| Some(field) == outermost).is_none()
@@ -86,7 +88,8 @@ impl Profile {
         Some(format!("{}{path}", self.details.url.as_ref()?.trim_end_matches('/')))
     }
 
-    /// Returns the full URL of a picture. An uploaded one has none unless the shop has a `url`.
+    /// Returns the absolute URL of a picture. Returns `None` for an uploaded picture if the shop has not
+    /// configured its public `url`.
     pub(crate) fn picture_url(&self, url: &str) -> Option<String> {
         if url.starts_with('/') { self.absolute(url) } else { Some(url.to_owned()) }
     }

@@ -1,7 +1,8 @@
-//! Retries a form with a password after a transient error, so nobody has to type it again.
+//! Retries a form that contains a password after a transient error, so that the user does not have to
+//! type the password again.
 //!
-//! The response is a page with the [sealed form](sealed_form). The script sends it by itself; without
-//! script, there is a button.
+//! The response is a page that holds the [encrypted form](sealed_form). The page's script resubmits it
+//! automatically; without JavaScript, the user presses a button.
 
 use firstcome_i18n::text;
 use http::StatusCode;

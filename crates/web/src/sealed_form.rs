@@ -1,5 +1,6 @@
-//! A whole form in one hidden field, encrypted under the master key, so that any node can read it and
-//! no page has a password in clear. It is valid for one path and for ten minutes.
+//! Encrypts a whole form into one hidden field, so that no page contains a password in clear text. It is
+//! encrypted with the cluster's master key, so any node can decrypt it. An encrypted form is valid for
+//! one URL path and for ten minutes.
 
 use std::collections::BTreeMap;
 

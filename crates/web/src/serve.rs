@@ -1,4 +1,5 @@
-//! One request for a page: admission, the cache, the page itself, and the response.
+//! Handles a page request from start to finish: admission control, the cache lookup, rendering the page,
+//! and building the response.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -136,7 +137,8 @@ async fn submit(v: &mut Visit) -> Result<Page, PageError> {
     v.priority = Some(turn.priority);
     let page = in_time(v).await;
     drop(turn);
-    // Look up unfinished orders only after the purchase, so that the lookup does not delay it.
+    // Look up the buyer's earlier unpaid orders only after running the purchase that was saved before
+    // the login, so that the lookup does not delay it.
     store::unfinished::recall(v).await;
     page
 }

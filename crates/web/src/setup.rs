@@ -24,9 +24,9 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         Err(error) => dead_link(v, &error).unwrap_or_else(|| error.page(v)),
     };
     Ok(match page {
-        // Give the page an explicit content security policy, because such pages also get a stricter
-        // referrer policy. The browser then sends only the origin as `Referer`, not the URL with the
-        // setup token.
+        // Setting `policy` (the content security policy) also gives the response a stricter referrer
+        // policy, which is the goal here. The browser then sends only the origin as `Referer`, not the
+        // URL with the setup token.
         Page::Html(page) => Page::Html(HtmlPage { policy: Some(HTML_POLICY), ..page }),
         other => other,
     })

@@ -7,7 +7,8 @@ use crate::visit::Visit;
 /// Marks where [`fill`] puts its markup. Pass it as an argument of `text!`.
 pub(super) const SLOT: &str = "\u{fffc}";
 
-/// Escapes a text and replaces its [`SLOT`] with markup, so that each language chooses the order.
+/// Escapes a translated text, and replaces the [`SLOT`] placeholder in it with `markup`. Each
+/// translation can thus put the markup where its word order needs it.
 pub(super) fn fill(text: &str, markup: &Markup) -> Markup {
     html! { @for (index, part) in text.split(SLOT).enumerate() { @if index > 0 { (markup) } (part) } }
 }

@@ -1,10 +1,10 @@
 //! Proposal batching.
 //!
-//! Much of a command's cost is per batch: a sync on each node, frames, acknowledgements, wake-ups. With
-//! fast disks and no deliberate waiting, batches stay small and that overhead uses up the CPU. So
-//! proposals that arrive while a batch is undecided are collected into the next one. A small batch also
-//! waits for more while the request threads are busy, much as Redis syncs once per turn of its event
-//! loop. An idle node does not wait.
+//! Much of a command's cost is paid once per batch: a disk sync on each node, network frames,
+//! acknowledgements and thread wake-ups. With fast disks and no deliberate waiting, batches stay small
+//! and that overhead uses up the CPU. So proposals that arrive while a batch is being committed are
+//! collected into the next one. A small batch also waits for more while the request threads are busy,
+//! much as Redis syncs once per turn of its event loop. An idle node does not wait.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -21,15 +21,15 @@ use crate::store::state_machine::Raft;
 /// docs/internals/adr/0018-speed-what-was-kept-and-rejected.md.
 const UNDECIDED_MAX: usize = 1;
 
-/// The longest that a batch waits for the previous one to be decided. The limit keeps the pipeline full
-/// with slow disks and distant peers.
+/// The longest that a batch waits for the result of the previous one. With slow disks or distant peers,
+/// this limit lets several batches be in flight at once.
 const WAIT_MAX: Duration = Duration::from_millis(4);
 
 /// The longest that a batch stays open for more proposals while all request threads are busy.
 const FILL_MAX: Duration = Duration::from_millis(10);
 
-/// A batch with this many proposals stops waiting for more. A batch that held every client's request
-/// would leave the request threads idle while it is decided.
+/// A batch with this many proposals stops waiting for more. If one batch held the requests of all
+/// clients, the request threads would have nothing to do until it is committed.
 const ENOUGH: usize = 24;
 
 /// The capacity of the proposal queue, which is also the maximum size of a batch.
@@ -76,12 +76,12 @@ pub(crate) async fn run(
     let turns = Arc::new(Semaphore::new(UNDECIDED_MAX));
     let mut batch = Vec::new();
     while let Some(first) = queue.recv().await {
-        // Proposals pile up while earlier batches are undecided, so a busy leader makes larger batches.
-        // If the wait times out, the batch goes ahead without a semaphore permit.
+        // Wait for the earlier batch to finish. Proposals pile up meanwhile, so a busy leader makes
+        // larger batches. If the wait times out, this batch goes ahead without a semaphore permit.
         let mut turn =
             tokio::time::timeout(WAIT_MAX, Arc::clone(&turns).acquire_owned()).await.ok();
-        // Wait for more proposals only with peers.
-        // A single node's batches are cheap, so waiting would just idle a core.
+        // Wait for more proposals only if the cluster has other nodes. Without replication a batch is
+        // cheap, so waiting would just leave a core idle.
         let has_peers =
             || raft.metrics().borrow_watched().membership_config.nodes().nth(1).is_some();
         batch.push(first);
@@ -99,8 +99,8 @@ pub(crate) async fn run(
         // Also take whatever else is already queued.
         batch.extend(std::iter::from_fn(|| queue.try_recv().ok()).take(QUEUE_MAX - batch.len()));
         for (proposal, answer) in batch.drain(..) {
-            // The permit limits the number of undecided batches. The batch's first proposal holds it
-            // until that proposal is decided or dropped.
+            // The semaphore permit limits the number of batches in flight. The batch's first proposal
+            // takes it, and releases it when that proposal gets its result or is dropped.
             let turn = turn.take();
             let responder = Callback::new(move |result| {
                 drop(turn);

@@ -1,5 +1,5 @@
-//! The keys for the files that leave a node. The embedding program supplies them once it has
-//! started.
+//! The encryption keys for backups and the log archive, which are stored outside the node. The program
+//! that embeds this crate supplies them after it has started.
 
 use std::sync::{Arc, OnceLock};
 
@@ -31,9 +31,9 @@ impl CipherSlot {
     /// Returns the cipher and active key version for encrypting backups and log archive files. Fails if
     /// encryption is required but no cipher is set yet.
     ///
-    /// Returns `None` if the files stay unencrypted. That is the case at feature level 1, so that the
-    /// previous release can read them, and while `rows` has no keyring, which is the first thing a shop
-    /// stores.
+    /// Returns `None` if the files are to stay unencrypted, which has two causes. While the cluster uses
+    /// feature level 1, the previous release must be able to read them. And a new shop's state (`rows`)
+    /// has no encryption keys until it stores its keyring, which is its first write.
     pub(crate) fn encryption(
         &self,
         rows: &dyn RowSource,

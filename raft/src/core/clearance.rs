@@ -11,13 +11,13 @@ use tokio::time::Instant;
 /// application normally times out a little earlier.
 const WAIT_MAX: Duration = Duration::from_secs(4);
 
-/// Tracks whether the application has checked this node's data since it last became the leader, and so
-/// allows it to run timers.
+/// Tracks whether the application has checked, since this node last became the leader, that the node's
+/// data is current. A new leader waits for that check before it runs timers.
 pub(crate) struct Clearance {
     /// The index at which the log ended when the node started.
     pub(crate) index_at_start: u64,
-    /// The latest term in which this node has led, and the deadline of that term's wait for the
-    /// application to check the data.
+    /// The latest term in which this node has been the leader, and the time until which it waits in that
+    /// term for the application to check that its data is current.
     latest: Mutex<Option<(u64, Instant)>>,
     /// Whether the backup bucket has not responded since the whole cluster started. See
     /// [`crate::Mode::Unconfirmed`].

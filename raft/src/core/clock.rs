@@ -1,9 +1,9 @@
-//! The wall clock, read in this one file.
+//! The wall clock, which is read only in this file.
 //!
-//! Log time is the leader's, so a leader must not follow a clock that jumps. Between two checks
-//! against the other voters the time advances by this machine's monotonic clock: a wall clock step
-//! of more than `max_ms` is not used until the voters' median confirms it. See
-//! docs/internals/adr/0006-a-clock-that-is-off-does-not-lead.md.
+//! Log entries are timestamped by the leader, so its time must not follow jumps of the system clock.
+//! Between two comparisons with the other voters' clocks, the time advances by this machine's monotonic
+//! clock. A wall clock jump of more than `max_ms` is ignored until the median of the voters' clocks
+//! confirms it. See docs/internals/adr/0006-a-clock-that-is-off-does-not-lead.md.
 
 use std::sync::atomic::{AtomicBool, AtomicI64, Ordering};
 use std::time::Instant;
@@ -25,7 +25,8 @@ pub(crate) struct Clock {
     offset_from_median_ms: AtomicI64,
     /// How far a test has moved log time ahead of the clocks.
     ahead_ms: AtomicI64,
-    /// How far log time is ahead of the clocks because a leader's clock was wrong.
+    /// How many ms the newest log entry's timestamp is ahead of the nodes' clocks. That happens when a
+    /// leader's clock was wrong.
     log_time_ahead_ms: AtomicI64,
 }
 
@@ -71,9 +72,9 @@ impl Clock {
         wall_ms() + self.offset_ms + firstcome_fault::clock_offset_ms()
     }
 
-    /// Returns the time reported to a voter that compares clocks. It is the machine's clock,
-    /// without the guard against jumps: the caller compares it with its own machine's clock, and
-    /// clocks that are all set at once must be seen to agree.
+    /// Returns the time to report to another voter that is comparing clocks. This is the raw system
+    /// clock, without the filter that ignores sudden jumps, because the other voter compares it with its
+    /// own raw clock. So if all machines' clocks are reset at once, they still agree.
     pub(crate) fn time_for_peers(&self) -> i64 {
         self.wall()
     }
@@ -84,8 +85,8 @@ impl Clock {
         self.now_plus(self.ahead_ms.load(Ordering::Relaxed))
     }
 
-    /// Returns the timestamp for a new log entry like `now`, but adds `ahead_ms` instead of the
-    /// stored test clock offset.
+    /// Returns the timestamp for a new log entry, like `now`, but adds `ahead_ms` instead of the offset
+    /// that `set_ahead` has stored for testing.
     pub(crate) fn now_plus(&self, ahead_ms: i64) -> Millis {
         let now = self.read(self.wall(), Instant::now());
         Millis::new(now.saturating_add(ahead_ms).max(0))
@@ -140,11 +141,11 @@ pub(crate) fn wall_ms() -> i64 {
     i64::try_from(since.as_millis()).unwrap_or(i64::MAX)
 }
 
-/// Decides whether this node's clock is within `max_ms` of the voters' median, and so fit to lead.
-/// `offsets` are the other voters' differences from it in ms.
+/// Decides whether this node's clock is within `max_ms` of the median of the voters' clocks, which a
+/// leader's must be. `offsets` has the difference of each other voter's clock from this one, in ms.
 ///
-/// Returns `None` if the known clocks, this one included, are no majority, or split into two equal
-/// halves that disagree. The caller then keeps its last verdict.
+/// Returns `None` if the known clocks, this one included, are not a majority of the voters, or split
+/// into two equal halves that disagree. The caller then keeps its previous result.
 pub(crate) fn verdict(offsets: &[i64], voters: usize, max_ms: i64) -> Option<bool> {
     let mut all: Vec<i64> = offsets.to_vec();
     all.push(0);

@@ -46,8 +46,8 @@ impl DiskSpace {
         self.is_low_for_majority.load(Ordering::Relaxed)
     }
 
-    /// Records whether a majority of the `voters` is low on disk space, given that `others` of
-    /// them, besides this node, are.
+    /// Records whether a majority of the `voters` is low on disk space. `others` is the number of voters
+    /// that are low on space, not counting this node.
     pub(crate) fn record_peers(&self, others: usize, voters: usize) {
         let all = others + usize::from(self.is_low());
         self.is_low_for_majority.store(all * 2 > voters, Ordering::Relaxed);

@@ -38,9 +38,9 @@ pub(crate) fn open(dir: &DataDir, options: &Options) -> Result<(Log, State), Err
     }
 }
 
-/// Checks that the log and the checkpoint fit together. They do not if one of them was replaced by an
-/// older copy. If damaged parts of the log were skipped, also purges all log entries that the checkpoint
-/// covers.
+/// Checks that the Raft log is consistent with the state machine's checkpoint. It is not if either was
+/// replaced by an older copy. If damaged parts of the log were skipped when it was opened, also purges
+/// all log entries that the checkpoint covers.
 pub(crate) fn align(dir: &DataDir, log: &Log, state: &State) -> Result<(), Error> {
     let last = meta_of(&state.applied())?.last;
     if let Some(detail) = mismatch(log.purged().as_ref(), log.vote().as_deref(), last) {

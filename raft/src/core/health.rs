@@ -22,8 +22,8 @@ pub(crate) enum AwaitedVote {
     Regained,
 }
 
-/// The health of this node. It is kept only in memory, so a node that restarts is no longer drained, and
-/// takes its measurements again.
+/// The health of this node. It is kept only in memory, so a restart clears the node's drained status and
+/// all measurements.
 #[derive(Default)]
 pub(crate) struct Health {
     is_drained: AtomicBool,
@@ -50,7 +50,8 @@ impl Health {
         self.is_stale.load(Ordering::Relaxed)
     }
 
-    /// Closes the shop on this node, because newer data than this node's exists elsewhere.
+    /// Marks this node's data as out of date, because newer data exists elsewhere. That closes the shop
+    /// on this node, and `why` is recorded for the alarm.
     pub(crate) fn set_stale(&self, why: String) {
         self.is_stale.store(true, Ordering::Relaxed);
         self.set_condition(STALE_DATA, Some(why));

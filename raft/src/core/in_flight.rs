@@ -1,8 +1,8 @@
-//! Tracks the idempotency keys of commands that this node has proposed, and whose stored outcomes
-//! (receipts) may not be in its local state yet.
+//! Tracks the idempotency keys of commands that this node has proposed, and whose stored results may not
+//! have reached its local state yet.
 //!
-//! A retry of such a command must not be refused from local state, because the first attempt may be
-//! about to succeed.
+//! A node can refuse some commands by looking only at its local state. It must not do so for a retry of
+//! one of these commands, because the first attempt may be about to succeed.
 
 use std::collections::{HashMap, VecDeque};
 use std::time::{Duration, Instant};
@@ -10,8 +10,9 @@ use std::time::{Duration, Instant};
 use firstcome_domain::receipt::ReceiptScope;
 use parking_lot::Mutex;
 
-/// How many expired attempts each new attempt evicts: more than one, so that the queues shrink, but few,
-/// because all commands with an idempotency key wait for the same lock.
+/// The most expired records that each new request removes. It is more than one, so that the queues
+/// shrink. It is small, because the removal holds a lock that every command with an idempotency key
+/// needs.
 const EVICT_MAX: usize = 8;
 
 /// Tracks the in-flight attempts of each command that has an idempotency key.
@@ -24,7 +25,8 @@ pub(crate) struct InFlightKeys {
 struct Scopes {
     /// The number of attempts for each idempotency key that are in flight or ended recently.
     copies: HashMap<ReceiptScope, usize>,
-    /// Attempts that were decided, each with the time until which it still counts as in flight.
+    /// The attempts whose command has got its result, each with the time until which it still counts as
+    /// in flight.
     decided: VecDeque<(Instant, ReceiptScope)>,
     abandoned: VecDeque<(Instant, ReceiptScope)>,
 }
@@ -47,8 +49,8 @@ enum Completion {
 }
 
 impl InFlightKeys {
-    /// Registers a request with this idempotency scope as in flight. The guard tells whether
-    /// another one was already registered.
+    /// Registers a request as in flight. `scope` is a hash of its caller, command name and idempotency
+    /// key. The returned guard tells whether another request with that hash was already registered.
     pub(crate) fn enter(&self, scope: ReceiptScope) -> InFlightGuard<'_> {
         let mut scopes = self.scopes.lock();
         scopes.evict(Instant::now());
@@ -87,13 +89,14 @@ impl Scopes {
 }
 
 impl InFlightGuard<'_> {
-    /// Checks whether an earlier request with the same idempotency scope may still be undecided.
+    /// Checks whether an earlier request with the same caller, command name and idempotency key may
+    /// still be in flight.
     pub(crate) const fn is_repeat(&self) -> bool {
         self.is_repeat
     }
 
-    /// Marks the command as proposed. If it ends without a decision, it still counts as in flight
-    /// for `linger`.
+    /// Records that the command was proposed to Raft. If the guard is dropped before the command's
+    /// result is known, the command still counts as in flight for the duration `linger`.
     pub(crate) const fn proposed(&mut self, linger: Duration) {
         self.completion = Completion::Abandoned(linger);
     }

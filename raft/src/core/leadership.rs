@@ -36,7 +36,8 @@ pub(crate) struct Leadership {
     voters: AtomicUsize,
     /// When the last append or heartbeat arrived.
     heard_leader: Mutex<Option<Instant>>,
-    /// The latest evidence of a quorum that the progress monitor has seen, as a leader or as a follower.
+    /// The latest time at which this node, as a leader or as a follower, knew that the cluster had a
+    /// quorum. The progress monitor updates it.
     quorum_seen: Mutex<Option<Instant>>,
     /// When this node last presumed its leader dead.
     lease_ended: Mutex<Option<Instant>>,
@@ -122,9 +123,9 @@ impl Leadership {
         *self.lease_ended.lock() = Some(Instant::now());
     }
 
-    /// Returns whether a leader was heard from recently, and later than the last `end_lease` call;
-    /// `false` if there was no such call. This check is needed because openraft does not renew an
-    /// ended lease.
+    /// Returns whether this follower has heard from a leader recently, and after it gave up on its
+    /// leader with `end_lease`. Returns `false` if it never did so. This is tracked here because
+    /// openraft does not renew a leader's lease once it was ended.
     pub(crate) fn has_leader_returned(&self) -> bool {
         let lease_ended = *self.lease_ended.lock();
         let heard = *self.heard_leader.lock();
@@ -171,8 +172,8 @@ impl Leadership {
     /// a leader does not end the wait.
     pub(crate) async fn replaced(&self, leader: u64) {
         let mut latest = self.latest.subscribe();
-        // Test openraft's metrics and use the `latest` channel only for wake-ups, because it may still
-        // name a leader from before `leader`.
+        // Read the leader from openraft's metrics, and use the `latest` channel only for wake-ups. That
+        // channel can lag, so it may still name a predecessor of `leader`.
         while self.server.borrow_watched().current_leader.is_none_or(|id| id == leader) {
             latest.changed().await.expect("the sender is a field of self");
         }
@@ -183,8 +184,8 @@ impl Leadership {
         self.is_suspended.load(Ordering::Relaxed)
     }
 
-    /// Records whether this node is barred from leading because it may be a clone. Elections follow
-    /// this only after `Core::update_candidacy`.
+    /// Records whether this node is barred from leading because it may be a clone of another host. The
+    /// change affects elections only after a call to `Core::update_candidacy`.
     pub(crate) fn set_suspended(&self, is_suspended: bool) {
         self.is_suspended.store(is_suspended, Ordering::Relaxed);
     }
@@ -205,8 +206,8 @@ impl Leadership {
         self.has_given_way.load(Ordering::Relaxed)
     }
 
-    /// Records whether this node has just stepped down and should not stand for election. Elections
-    /// follow this only after `Core::update_candidacy`.
+    /// Records whether this node has just stepped down as the leader and should not stand for election.
+    /// The change affects elections only after a call to `Core::update_candidacy`.
     pub(crate) fn set_given_way(&self, has_given_way: bool) {
         self.has_given_way.store(has_given_way, Ordering::Relaxed);
     }
@@ -282,8 +283,9 @@ impl Leadership {
         self.was_acked(&self.metrics.borrow_watched(), self.silence_max)
     }
 
-    /// Returns how long ago this node last had evidence of a quorum: from the voters if it leads,
-    /// otherwise from the leader, which needs one. `None` if it has had none since it started.
+    /// Returns how long ago this node last had evidence of a quorum, or `None` if it has had none since
+    /// it started. For a leader, the evidence is an acknowledgement from a majority. For a follower, it
+    /// is a message from a leader that has a majority.
     pub(crate) fn since_quorum_contact(&self) -> Option<Duration> {
         if !self.is_leader() {
             return self.heard_leader.lock().map(|at| at.elapsed());

@@ -13,7 +13,8 @@ use crate::interface::vitals::{Link, LinkState, Vitals};
 /// time spent connecting or queuing.
 const ROUND_TRIPS_KEPT: usize = 4;
 
-/// A persistent connection. Each is pinged separately, because one may work while the other fails.
+/// One of the two persistent connections to a peer. Each is pinged separately, because one may work
+/// while the other fails.
 #[derive(Clone, Copy)]
 pub(crate) enum PingChannel {
     Control,
@@ -43,8 +44,9 @@ impl Peer {
 
 /// What is known of each other member.
 pub(crate) struct Links {
-    /// How long a peer may go unheard before it counts as silent. This is less than it takes to mark a
-    /// link as blocked, so that a dead member counts as silent first.
+    /// How long a peer may go unheard before it counts as silent. This is shorter than the time that
+    /// pings must fail before a link counts as blocked, so that a dead peer is seen as silent before it
+    /// is seen as a network fault.
     silence_max: Duration,
     peers: Mutex<BTreeMap<u64, Peer>>,
 }
@@ -115,10 +117,12 @@ impl Links {
         Some(peer.state()).filter(|after| *after != before)
     }
 
-    /// Returns the measured links from this node to the other members, by member id. Each has its
-    /// state and its shortest recent round trip. Omits members for which neither an answered ping
-    /// nor a fault has been recorded. A link's `is_heard` is stricter than [`Self::is_heard`]: the
-    /// contact must also have lasted `silence_max` without a break.
+    /// Returns the state and the shortest recent round trip of this node's network link to each other
+    /// member, by member id. Omits members for which neither an answered ping nor a fault has been
+    /// recorded.
+    ///
+    /// The `is_heard` field of each link is stricter than [`Self::is_heard`]: the member must have been
+    /// heard from recently, and also without a break for at least `silence_max`.
     pub(crate) fn own(&self) -> BTreeMap<u64, Link> {
         let link = |peer: &Peer| Link {
             state: peer.state(),
@@ -193,15 +197,15 @@ impl Topology {
         [self.state(one, other), self.state(other, one)] == [LinkState::Up; 2]
     }
 
-    /// Returns whether member `id` is at least as well connected as member `other`: it has working
-    /// links, in both directions, to each of the `voters` that `other` has them to.
+    /// Returns whether member `id` is at least as well connected as member `other`. That is the case if
+    /// each of the `voters` that has a working two-way link to `other` also has one to `id`.
     pub(crate) fn reaches_as_far(&self, id: u64, other: u64, voters: &[u64]) -> bool {
         voters.iter().all(|voter| self.is_sound(id, *voter) || !self.is_sound(other, *voter))
     }
 
-    /// Returns whether member `id` has working links, in both directions, to a majority of each set of
-    /// voters in `halves`. During a joint change, these are the old and the new set. A member counts as
-    /// linked to itself.
+    /// Returns whether member `id` has working two-way links to a majority of each voter set in
+    /// `halves`. During a membership change (joint consensus), `halves` has both the old and the new
+    /// voters. A member counts as linked to itself.
     pub(crate) fn has_majority(&self, id: u64, halves: &[BTreeSet<u64>]) -> bool {
         let linked =
             |half: &BTreeSet<u64>| half.iter().filter(|it| self.is_sound(id, **it)).count();

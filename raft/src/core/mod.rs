@@ -60,8 +60,8 @@ use crate::store::applied::AppliedIndex;
 use crate::store::counters::Counters;
 use crate::store::state_machine::{Raft, meta_of};
 
-/// How far a requested index may be beyond this node's log and still be waited for. A cluster never
-/// decides this many entries during one wait.
+/// How far beyond the end of this node's log a client's requested index may be for the node to wait for
+/// it. A cluster never commits this many entries during one such wait.
 const REQUESTED_AHEAD_MAX: u64 = 100_000;
 
 /// How often an idle node checks for work even without a new log entry, because its clock may have been
@@ -141,8 +141,8 @@ impl Core {
         }
     }
 
-    /// Stops Raft and closes the peer port for good, so that this node neither votes nor confirms
-    /// anything. Its rows can still be read, and saved as a backup.
+    /// Stops Raft and closes the peer port for good, so that this node neither votes nor acknowledges
+    /// anything. Its stored data can still be read, and saved as a backup.
     pub(crate) async fn quarantine(&self) {
         self.member_tasks.lock().iter().for_each(AbortHandle::abort);
         self.leadership.quarantine();
@@ -193,7 +193,7 @@ impl Core {
         })
     }
 
-    /// Records `state` in `node.json`, which prevents this node from starting again and says why.
+    /// Prevents this node from starting again, by recording the reason (`state`) in `node.json`.
     pub(crate) fn forbid_restart(&self, state: IdentityState) {
         if let Some(dir) = self.dir.lock().as_mut()
             && let Err(error) = dir.set_identity(Identity { state, ..self.identity.clone() })
@@ -227,8 +227,8 @@ impl Core {
         self.wait_index(index, limit).await
     }
 
-    /// Waits for the next multiple of `period` since the start. Periodic work that waits this way shares
-    /// its wake-ups, which are most of what an idle node costs.
+    /// Sleeps until the node's uptime is the next multiple of `period`. Periodic tasks that use this
+    /// wake up together, which matters because wake-ups are most of an idle node's CPU use.
     pub(crate) async fn next_period(&self, period: Duration) {
         let now = Instant::now();
         let period_ns = period.as_nanos().max(1);

@@ -30,8 +30,8 @@ impl Core {
         match mode {
             Mode::Stopping => self.admission.is_draining(),
             Mode::Drained => self.health.is_drained(),
-            // Also ask the loss detector:
-            // a write may detect lost files up to a second before the quarantine begins.
+            // Also check whether the data directory is known to have lost a file. A write may discover
+            // that up to a second before the node is marked as quarantined.
             Mode::Quarantined => {
                 self.leadership.is_quarantined() || self.log.loss_detector().has_found_loss()
             }

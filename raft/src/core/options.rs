@@ -19,7 +19,8 @@ use crate::network::tls::PeerKeys;
 pub struct JoinOptions {
     /// Peer addresses of members, `host:port`; one that answers is enough.
     pub peers: Vec<String>,
-    /// Whether it stays a learner. Otherwise it becomes a voter once it is in sync.
+    /// Whether the joining node stays a non-voting learner. Otherwise it becomes a voter once it has
+    /// caught up with the leader.
     pub as_learner: bool,
 }
 
@@ -111,8 +112,9 @@ pub struct Options {
     pub forms_or_joins: bool,
     /// The feature level at which a new cluster begins, if all its nodes know it.
     pub first_level: Level,
-    /// Whether a cluster's only member waits at startup until the application has checked that it is not
-    /// a clone of a running host. See [`crate::Node::end_original_search`].
+    /// Whether a node that is its cluster's only member waits at startup until the application has
+    /// checked that the node is not a clone of a host that is still running. See
+    /// [`crate::Node::end_original_search`].
     pub awaits_original_search: bool,
     /// Join a running cluster instead of waiting to be added.
     pub join: Option<JoinOptions>,

@@ -12,8 +12,9 @@ pub(crate) const OUTAGE_MIN: Duration = Duration::from_secs(2);
 /// How often a node writes the time of its last contact with a quorum to disk.
 const SAVE_PERIOD: Duration = Duration::from_secs(2);
 
-/// How long a follower waits after regaining a leader before it considers an outage over. By then the
-/// leader has reported the outage to the application, or another node will.
+/// How long a follower waits, after it hears from a leader again, before it considers a loss of quorum
+/// to be over. By then that leader has reported the outage to the application, or else another node will
+/// report it.
 const FOLLOWER_GRACE: Duration = Duration::from_secs(2);
 
 /// Tracks when this node last had a quorum, to detect outages.
@@ -25,8 +26,8 @@ pub(crate) struct Outage {
 struct LastQuorum {
     /// The last instant at which this node knew of a majority.
     at: Instant,
-    /// How long before `at` the last quorum actually was. This is set at startup, when the last quorum
-    /// predates the process.
+    /// The time to subtract from `at` to get the actual time of the last quorum. It is set at startup,
+    /// when the last quorum predates this process.
     before: Duration,
     /// When the time of the last quorum was last saved to disk.
     saved: Option<Instant>,
@@ -51,8 +52,8 @@ impl Outage {
         known.at.elapsed().saturating_add(known.before)
     }
 
-    /// Returns whether the last recorded quorum is more than `OUTAGE_MIN` ago. On a leader, this
-    /// stays true until it has reported the outage to the application.
+    /// Returns whether there is an outage to report: the last recorded quorum was more than `OUTAGE_MIN`
+    /// ago. On a leader, this stays true until the leader has reported the outage to the application.
     pub(crate) fn is_unreported(&self) -> bool {
         self.time_without_quorum() > OUTAGE_MIN
     }

@@ -10,10 +10,11 @@ use tokio::time::Instant;
 use super::Core;
 use crate::interface::vitals::LinkState;
 
-/// How long an index has stood still while there was more to do.
+/// Measures how long a log index, such as the commit index, has not advanced although entries were
+/// waiting.
 ///
-/// It adds up the periods between checks and reads no clock, so that a paused or starved process
-/// does not mistake the gap for a stall.
+/// It adds up the nominal periods between checks instead of reading a clock, so that time in which the
+/// process was paused or starved of CPU does not count as a stall.
 #[derive(Default)]
 pub(crate) struct Stall(Mutex<(u64, Duration)>);
 
@@ -82,8 +83,8 @@ impl Core {
     pub(super) fn why_leaderless(&self) -> Option<&'static str> {
         let Some(leader) = self.leadership.leader() else { return Some("no leader is known") };
         if self.leadership.has_given_way() {
-            // The fault that made this node step down may persist, but stay hidden on a follower until
-            // the next large message. So the node does not count as recovered yet.
+            // The fault that made this node step down may still exist: as a follower, it would notice
+            // some faults only with the next large message. So it does not count as recovered yet.
             Some("it has just given up leadership")
         } else if self.is_leader_stalled() {
             Some("the leader cannot commit")
@@ -99,9 +100,9 @@ impl Core {
         self.is_stuck(self.commit_stall()) || told.is_some_and(|leader| leader.is_stalled)
     }
 
-    /// Describes the network fault between this node and the leader: this node cannot call it, or
-    /// large packets are lost in either direction. Returns `None` otherwise, even if the leader
-    /// cannot call this node.
+    /// Returns a description of the network fault between this node and the leader, if this node's
+    /// requests do not reach the leader, or large packets are lost in either direction. Otherwise
+    /// returns `None`, even if the leader's requests do not reach this node.
     fn leader_link_fault(&self, leader: u64) -> Option<&'static str> {
         let topology = self.links.topology(self.id());
         let states = [topology.state(self.id(), leader), topology.state(leader, self.id())];

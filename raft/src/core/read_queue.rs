@@ -79,8 +79,8 @@ impl ReadQueue {
         *fresh = (*fresh).max(Some(asked_at));
     }
 
-    /// Returns when the newest confirmed and applied read index was requested. Rows read from now
-    /// on are at least that fresh.
+    /// Returns the time at which this node requested the latest read index that has since been confirmed
+    /// and applied. Local reads now see every write that was committed before that time.
     pub(crate) fn fresh_since(&self) -> Option<Instant> {
         *self.fresh_since.lock()
     }

@@ -90,13 +90,14 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Records how far log time (the last applied timestamp) is ahead of this node's clock, or 0 if by
-/// no more than `max_ms`. Logs when that condition starts and ends. It follows from a leader's
-/// wrong clock, and since log time never goes back, only waiting fixes it.
+/// Records how far the last applied log entry's timestamp is ahead of this node's clock, or 0 if it is
+/// ahead by at most `max_ms`. Logs a message when it gets too far ahead, and when the clock has caught
+/// up. The cause is a leader whose clock was wrong, and since log timestamps never go back, only waiting
+/// fixes it.
 fn note_log_time(core: &Core, max_ms: i64) {
     let log_time = core.state.applied().now.get();
-    // Read the test clock's offset from the stored rows, because `core.clock` only learns of changes to
-    // it after a delay.
+    // Tests can advance the time by an offset. Read it from the replicated state, because `core.clock`
+    // learns of a new offset only after a delay.
     let advanced_ms = if core.options.follows_test_clock {
         let Ok(ms) = core.read(|rows| core.application.ahead_ms(rows)) else { return };
         ms

@@ -16,8 +16,9 @@ use crate::membership::admin;
 /// How often a node checks its free disk space.
 const PERIOD: Duration = Duration::from_secs(2);
 
-/// Periodically records the free disk space and the state's size, and creates the reserve file when
-/// there is room for it. A leader whose disk is almost full tries to transfer leadership.
+/// Periodically records the free disk space and the size of the state file. When there is room, creates
+/// the reserve file, which is ballast that a node with a full disk can delete in order to start. A
+/// leader whose disk is almost full tries to transfer leadership.
 pub(crate) async fn run(core: Arc<Core>) {
     // Do not create the disk reserve file in the first round, because startup needs the disk's
     // bandwidth.

@@ -1,8 +1,9 @@
-//! A leader steps down when the other voters would make more progress without it.
+//! Makes a leader step down when the other voters would make more progress without it.
 //!
-//! Raft replaces a leader only when its heartbeats stop. They are small, and go out on connections that
-//! the leader opens, so they survive many faults that stop the sale. The test here is progress instead,
-//! whatever the cause: see docs/internals/adr/0027-health-is-progress.md.
+//! Raft replaces a leader only when its heartbeats stop. But heartbeats are small, and use connections
+//! that the leader opens, so they survive many faults that keep the cluster from serving requests. This
+//! module therefore checks whether the cluster makes progress, whatever the fault: see
+//! docs/internals/adr/0027-health-is-progress.md.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -19,15 +20,16 @@ use crate::membership::admin;
 use crate::monitor::progress::PERIOD;
 use crate::network::protocol::{Request, TransferRequest};
 
-/// The longest time for which a leader that stepped down does not stand for election. Its log may be
-/// the longest, so it would win again.
+/// The longest time for which a leader that has stepped down stays out of elections. Without this pause
+/// it could win again at once, because its log may be the longest.
 const HOLD_OFF: Duration = Duration::from_secs(10);
 
 /// How often a former leader checks during `HOLD_OFF` whether the others can elect a leader without it.
 const HOLD_OFF_PERIOD: Duration = Duration::from_millis(50);
 
-/// How many consecutive checks must find a fault in the leader's links before it steps down. Together
-/// they last longer than it takes to notice that a link has recovered.
+/// How many consecutive checks must find a fault in the leader's network links before it steps down.
+/// These checks take longer than noticing that a link has recovered, so a fault that is already over
+/// does not trigger a step-down.
 const LINK_CHECKS: u32 = 3;
 
 /// The most round trips that a new leader needs for its first commit: two dials and two appends.
@@ -54,8 +56,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             step_down(&core, fault, successor).await;
             cut_off_checks = 0;
         } else if stranding_checks >= LINK_CHECKS {
-            // This leader can still commit, so an ordinary leadership transfer works, and it may stand
-            // for election again at once.
+            // Another voter is better connected, but this leader can still commit. So use an ordinary
+            // leadership transfer, after which this node may stand for election again at once.
             if let Ok(successor) = admin::transfer_leadership(&core, better).await {
                 tracing::warn!(
                     successor,
@@ -78,7 +80,8 @@ async fn step_down(core: &Core, fault: Fault, successor: u64) {
 
     let end = Instant::now() + HOLD_OFF;
     while Instant::now() < end {
-        // Running for election again cannot unseat a healthy successor, whose followers refuse to vote.
+        // If the others cannot elect a leader without this node, stand for election again. That cannot
+        // unseat a healthy new leader, because its followers would refuse to vote.
         if is_needed(core) && !armed(Bug::GivesWayToNobody) {
             tracing::warn!(
                 "the others cannot lead without this node, so it stands for election again"
@@ -109,9 +112,9 @@ fn situation(core: &Core) -> Situation {
             let links = seen.voter_ids().map(|to| (to, heard)).collect();
             Vitals { may_lead: true, links, ..Vitals::default() }
         });
-        // Also use the index that the follower has acknowledged. Its health report arrives only with
-        // pings, so it lags behind a busy leader's last commit, and by the report alone no follower
-        // would ever qualify as a successor.
+        // A follower's reported last log index arrives only with pings, so on a busy leader it always
+        // lags behind the commit index, and no follower would qualify as a successor. Use the index that
+        // the follower has acknowledged through replication if that is higher.
         told.last = told.last.max(admin::matched(core, id).unwrap_or_default());
         vitals.insert(id, told);
     }
@@ -128,9 +131,9 @@ fn situation(core: &Core) -> Situation {
     }
 }
 
-/// Starts a leadership transfer to `successor`, and then asks it to take over even if it lacks
-/// uncommitted entries. In between, waits `election_min` for it to catch up, unless the fault is
-/// `NotReplicating`. Does not check that it has taken over.
+/// Starts a leadership transfer to `successor`, and waits `election_min` for it to catch up, unless the
+/// fault is `NotReplicating`. Then asks it to take over even if it still lacks uncommitted entries. Does
+/// not check that it has taken over.
 async fn hand_over(core: &Core, fault: Fault, successor: u64) {
     let vote = core.leadership.metrics().borrow_watched().vote;
     // This stops writes and heartbeats. The successor takes over once it has the whole log.

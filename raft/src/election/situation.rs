@@ -43,8 +43,8 @@ impl Situation {
         if next.last < own.committed {
             return None;
         }
-        // If a majority has received the first uncommitted entry, a stalled commit is due to their slow
-        // disks, and another leader would not help.
+        // Check whether a majority has received the first uncommitted entry. If so, a stalled commit
+        // means that those nodes are slow to write it to disk, and another leader would not help.
         let has_arrived =
             self.is_majority(|id| self.vitals.get(&id).is_some_and(|it| it.last > own.committed));
         let fault = if self.is_commit_stalled && !has_arrived {
@@ -71,9 +71,9 @@ impl Situation {
         self.candidates().filter(can_win).max_by_key(|(_, vitals)| vitals.last)
     }
 
-    /// Returns a voter that would serve more nodes than this leader does, if the leader cannot reach
-    /// some member of a healthy majority. Such a member cannot sell, and it cannot start an election
-    /// either, because the others still hear the leader.
+    /// Returns a better connected voter to hand leadership to, if this leader cannot reach some voter
+    /// that belongs to a fully connected majority. Without a new leader, that unreachable voter could
+    /// not sell anything. Nor could it get a new leader elected, because the others still hear this one.
     pub(super) fn better_connected(&self) -> Option<u64> {
         let is_stranded = |voter: &u64| !self.topology.is_sound(self.id, *voter);
         if !self.voters().iter().any(is_stranded) || armed(Bug::StrandedVoterIgnored) {

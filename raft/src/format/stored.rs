@@ -128,7 +128,8 @@ impl Membership {
     }
 }
 
-/// Raft's row in the state: how far it has applied, and who the members are.
+/// The Raft metadata that is stored in the state machine: the last applied log entry, and the cluster's
+/// membership.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Meta {
     pub(crate) last: Option<LogId>,

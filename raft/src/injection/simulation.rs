@@ -1,8 +1,8 @@
-//! The simulated machine under a node: sockets, wall clock, disk timing.
+//! The simulated machine that a node runs on: its sockets, wall clock and disk timing.
 //!
-//! Compiled only with `--cfg simulation`, which `jepsen/sim` sets. The machine is the thread's
-//! current one: a simulation has one thread, and says whose turn it is with [`enter`]. A node calls
-//! its machine only during its own turn.
+//! Compiled only with `--cfg simulation`, which `jepsen/sim` sets. A simulation runs all nodes on one
+//! thread. Before it runs a node, it calls [`enter`] to make that node's machine the thread's current
+//! one. A node uses its machine only while that machine is current.
 
 use std::cell::RefCell;
 use std::future::poll_fn;

@@ -1,4 +1,5 @@
-//! What a healthy node does for a damaged one: it raises the alarm, and has the member removed.
+//! How a healthy node helps to repair a damaged one: it raises an alarm about the damage, and asks the
+//! leader to remove the damaged node from the cluster so that it can join again.
 
 use std::sync::Arc;
 
@@ -81,9 +82,9 @@ async fn carry_out(
     }
 }
 
-/// Records the damage that member `id` reports, so that an alarm can show it. Also compares this node's
-/// data with what that member remembers of it. Returns `false` if this node is out of date, or has lost
-/// entries that the member has committed.
+/// Records the damage that member `id` reports, so that an alarm can show it. Also checks this node's
+/// own data against the state that it had earlier reported to that member. Returns `false` if this node
+/// is out of date, or has lost entries that the member has committed.
 fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
     let reported = request.reported.get(&core.id()).copied().unwrap_or_default();
     let is_current = core.memory.compare(id, &PeerState { reported, ..PeerState::default() });
@@ -114,8 +115,8 @@ fn roster_for(roster: Roster, caller: &RepairRequest) -> Roster {
     Roster { node_id: found.map(|(id, _)| *id), ..roster }
 }
 
-/// Returns the committed members and the caller's id among them. Fails unless a healthy majority works
-/// without the caller, and also if an operator has removed the caller.
+/// Returns the committed membership, with the member id of the damaged node that sent `request`. Fails
+/// unless a healthy majority works without that node, and also if an operator has removed it.
 async fn confirm(core: &Arc<Core>, request: &RepairRequest) -> Result<Roster, Refusal> {
     let state = core.state.clone();
     let lost_file = files::spawn_blocking(move || state.lost_file()).await;
@@ -135,8 +136,8 @@ async fn confirm(core: &Arc<Core>, request: &RepairRequest) -> Result<Roster, Re
     }
 }
 
-/// Returns whether a caller that is no longer a member was removed by an operator, and not only for
-/// its repair.
+/// Returns whether the damaged node that sent `request`, which is no longer a member, was removed by an
+/// operator, and not just automatically as a step of its repair.
 async fn is_removed_by_operator(
     core: &Arc<Core>,
     request: &RepairRequest,
@@ -150,12 +151,14 @@ async fn is_removed_by_operator(
 async fn remove(core: &Arc<Core>, request: &RepairRequest) -> Result<Roster, Refusal> {
     let before = confirm(core, request).await?;
     let Some(id) = before.node_id else { return Ok(before) };
-    // A delayed request must not remove the caller if it has since rejoined under a new id.
+    // A delayed removal request must not remove the damaged node if it has since rejoined under a new
+    // id.
     if request.node_id != Some(id) {
         return Err(Refusal::Rejoined(id));
     }
     let removal = MembershipChange::Remove(id);
-    // Check the removal before writing the audit entry, or every retry of a refused request would add one.
+    // Check that the member can be removed before writing the audit log entry. Otherwise every retry of
+    // a refused request would add another audit log entry.
     let status = report::settled(core).await.map_err(|_| Refusal::NoMajority)?;
     status.plan(removal).map_err(Refusal::NotRemoved)?;
     admin::audit(core, AutomaticChange::RemoveDamaged(id))

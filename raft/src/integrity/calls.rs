@@ -1,7 +1,8 @@
-//! The calls of a damaged node to its peers. They need neither its log nor its databases.
+//! The requests that a damaged node sends to its peers. Sending them needs neither the node's log nor
+//! its databases.
 //!
-//! Each call also says what the node remembers, because it may be the only one that has seen a later
-//! state of another member.
+//! Each request also includes what the damaged node remembers of the other members. It may be the only
+//! node that can tell that one of them once had newer data than it has now.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -90,8 +91,9 @@ impl Call<'_> {
         replies.into_iter().flatten().flatten().collect()
     }
 
-    /// Asks the peers in turn for a step of the repair, and returns the first answer that a majority
-    /// has confirmed. If there is none, the error has the reason of each peer.
+    /// Asks one peer after another to carry out `step` of this node's repair, and returns the member
+    /// list from the first response that a majority has confirmed. If every peer says to retry later,
+    /// the error lists each peer's reason.
     pub(crate) async fn confirmed(&self, step: RepairStep) -> Result<Roster, Unconfirmed> {
         let mut reasons = Vec::new();
         for address in addresses(self.options, self.roster) {

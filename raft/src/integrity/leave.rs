@@ -27,8 +27,8 @@ const BAD_BLOCK_SEARCH_TIME: Duration = Duration::from_mins(1);
 /// Handles the fatal error of a running node. Returns whether the next start will repair it.
 pub(crate) async fn after_failure(core: &Core) -> bool {
     let is_due = record_failure(core).await;
-    // Record again that this node should become a voter. An earlier repair was still under way, and the
-    // new damage may have destroyed that record.
+    // If an earlier repair was still under way, write the marker file again that says that this node
+    // should become a voter. The new damage may have destroyed that file.
     if is_due
         && core.is_in(Mode::Repairing)
         && let Err(error) = promotion::intend(&core.options, AwaitedVote::Regained)
@@ -56,7 +56,8 @@ async fn record_failure(core: &Core) -> bool {
         // Damage other than corruption may leave no other trace, so it is recorded before anything else
         // is done.
         save(&core.options, &record);
-        // Also mark the identity as diverged, because earlier releases do not know the damage record.
+        // Also mark the node as diverged in its identity file. That keeps earlier releases from
+        // restarting it, since they do not read the damage record.
         core.forbid_restart(IdentityState::Diverged);
     }
     core.quarantine().await;
@@ -128,16 +129,16 @@ async fn after_io_error(options: &Options, roster: Roster, now_ms: i64) -> bool 
     may_repair(options, &record).await && save(options, &record)
 }
 
-/// Decides whether a node whose id was removed should restart and rejoin instead of exiting, and records
-/// that. It should if a repair is under way, or if its disk was rolled back to a time before its last
-/// repair.
+/// Handles the discovery that this node's member id was removed from the cluster. Records a repair and
+/// returns `true` if the node should restart and rejoin instead of exiting. That is the case if a repair
+/// is already under way, or if its disk was rolled back to a time before its last repair.
 async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
     if !options.repair {
         return false;
     }
-    // The node was removed while it was rejoining, so restart the repair. The cluster removes a learner
-    // whose joining was interrupted. In case an operator did it instead, the repair asks the peers
-    // before it moves any file again.
+    // The node was removed while it was rejoining, so restart the repair. This normally happens because
+    // the cluster removes a learner whose join was interrupted. An operator may have removed the node on
+    // purpose, though, so the repair checks with the peers before it moves any file again.
     if let Ok(Some(record)) = DamageRecord::read(&*options.disk, &options.data_dir)
         && record.stage == Stage::Joining
     {
@@ -153,9 +154,10 @@ async fn after_removal(options: &Options, roster: Roster, now_ms: i64) -> bool {
     may_repair(options, &record).await && save(options, &record)
 }
 
-/// Records the damage, and returns whether the next start will repair it. The record is written even
-/// without a repair, because it keeps `recover` from counting this node as a healthy survivor. It is
-/// skipped only if there is no repair and the directory has no readable node identity.
+/// Writes the damage record, and returns whether the next start will repair the node. The record is
+/// written even if no repair is allowed, because it keeps `recover` from counting this node as a healthy
+/// survivor. It is skipped only if no repair is allowed and the data directory has no readable node
+/// identity.
 async fn decide_repair(options: &Options, record: &DamageRecord) -> bool {
     let repairs = may_repair(options, record).await;
     let has_identity = dir::read_identity(&*options.disk, &options.data_dir).is_ok();

@@ -1,5 +1,6 @@
-//! Reports this node's durable position to the other members, and stores what they have reported.
-//! [`crate::network::memory`] explains what for.
+//! Sends this node's Raft term and checkpoint revision, as saved on its disk, to the other members, and
+//! stores the values that they report. They are used to detect a member that has lost data: see
+//! [`crate::network::memory`].
 
 use std::io;
 use std::sync::Arc;
@@ -15,8 +16,8 @@ use crate::network::protocol::Request;
 const REPORT_PERIOD: Duration = Duration::from_millis(250);
 const SAVE_PERIOD: Duration = Duration::from_millis(500);
 
-/// Sends this node's durable position to all other members whenever it changes. A member that misses
-/// a report gets the position with the next connection.
+/// Sends this node's saved Raft term and checkpoint revision to all other members whenever they change.
+/// A member that misses a report gets the values when the next connection to it is opened.
 pub(crate) async fn report(core: Arc<Core>) {
     let mut sent = core.memory.own_position();
     loop {

@@ -1,8 +1,10 @@
-//! Keeps track of nodes in the middle of their repair, when they are not members.
+//! Keeps track of damaged nodes that have left the cluster to repair themselves and have not rejoined
+//! yet.
 //!
-//! The membership says nothing of such a node, so the cluster would look complete without it. Each peer
-//! remembers its calls for the alarm and for `cluster remove`, until it is back or an operator gives it
-//! up. That begins with its first call, because it may crash as soon as it has been removed.
+//! Such a node is not in the membership, so the cluster would look complete without it. Each peer
+//! therefore keeps a record of it, for the alarm and for `cluster remove`, until the node rejoins or an
+//! operator removes it. The record is made on the node's first repair request, because the node may
+//! crash right after it leaves the membership.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,8 +30,9 @@ pub(super) async fn record(core: &Arc<Core>, request: &RepairRequest, member_id:
     core.memory.record_rejoining(Rejoining { old_id, name, peer, reason });
 }
 
-/// Returns the member id that the caller had, or `None` if that id is from another cluster or
-/// incarnation, and so means nothing here.
+/// Returns the member id that the sender of `request` had before its repair. Returns `None` if that id
+/// is from another cluster, or from before or after a restore or recovery of this one, and so means
+/// nothing here.
 pub(super) fn old_id(core: &Core, request: &RepairRequest) -> Option<u64> {
     if request.cluster == core.roster().cluster { request.node_id } else { None }
 }
@@ -64,9 +67,9 @@ pub(crate) async fn forget_finished(core: Arc<Core>) {
     }
 }
 
-/// While this node's repair is unfinished, asks the leader to remove the node again if an operator has
-/// removed its old member id. The operator may have done so just before the node rejoined, too late for
-/// its peers to refuse it.
+/// Until this node's repair is finished, checks whether an operator has removed its former member id,
+/// and if so asks the leader to remove its new id too. The operator may have acted just before the node
+/// rejoined, too late for the peers to refuse the join.
 pub(crate) async fn leave_if_given_up(core: Arc<Core>, old_id: u64) {
     while core.health.repair.lock().is_some() {
         if is_given_up(&core, &core.options.name, old_id).await == Some(true) {

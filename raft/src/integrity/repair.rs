@@ -1,9 +1,10 @@
-//! Repair: a damaged node has its member id removed, moves its files aside, and joins again.
+//! Repair: a damaged node has its member id removed from the cluster, moves its files aside, and joins
+//! again under a new id.
 //!
-//! This one way covers every file and every kind of damage. Single blocks cannot be fetched from a
-//! peer, because the files of two nodes are not the same bytes. And a node that may have forgotten a
-//! vote must never vote under that id again. No file is touched before a majority without this node
-//! has committed its removal, which proves that the others have every confirmed entry.
+//! This procedure covers every file and every kind of damage. Fetching only the damaged blocks from a
+//! peer would not work, because the files of two nodes are not byte-identical. Also, a node that may
+//! have forgotten a vote must never vote under the same id again. No file is touched until a majority of
+//! other nodes has committed the removal, which proves that they have every confirmed entry.
 
 use std::time::Duration;
 
@@ -31,8 +32,9 @@ const JOIN_REPORT_PERIOD: Duration = Duration::from_secs(1);
 const COPY_CHECK_PERIOD: Duration = Duration::from_secs(2);
 const COPYING: &str = "it is copying the shop's data for its repair";
 
-/// Continues a recorded repair before the node opens its files, and changes `options` so that it
-/// joins. Waits for as long as there is no majority. Returns the record that still applies, if any.
+/// Continues the repair that the damage record describes, before the node opens its files, and changes
+/// `options` so that the node rejoins the cluster. Blocks for as long as the other nodes have no
+/// majority. Returns the damage record if it still applies.
 pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>, StartError> {
     let disk = options.disk.clone();
     let path = options.data_dir.clone();
@@ -45,9 +47,10 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
         return Ok(Some(record));
     }
     let _lock = dir::take_lock(&*disk, &path)?;
-    // An operator may have removed this node while it was down, so ask the peers if it is moving its
-    // files or has yet to get its new id. Earlier stages ask the peers anyway, and a node with its new
-    // id learns of a removal like any member.
+    // An operator may have removed this node while it was down. Check that with the peers if the repair
+    // was interrupted while moving the files aside, or before the node got its new member id. Earlier
+    // stages contact the peers anyway, and a node that has its new id learns of a removal as any member
+    // does.
     let has_no_id = record.stage == Stage::Joining && DataDir::is_vacant_on(&*disk, &path)?;
     if record.stage == Stage::Moving || has_no_id {
         wait_for(RepairStep::Confirm, options, &record).await?;
@@ -96,14 +99,16 @@ pub(crate) async fn resume(options: &mut Options) -> Result<Option<DamageRecord>
     Ok(Some(record))
 }
 
-/// While a repaired node tries to join, keeps telling its peers what it waits for. Returns only if an
-/// operator has removed the node, and never without a `record`.
+/// Periodically tells the peers what this node is waiting for, while it tries to rejoin after a repair.
+/// Returns only if an operator has removed the node. If `record` is `None`, does nothing and never
+/// returns.
 pub(crate) async fn watch_joining(options: &Options, record: Option<&DamageRecord>) -> StartError {
     let Some(record) = record else { return std::future::pending().await };
     loop {
         tokio::time::sleep(JOIN_REPORT_PERIOD).await;
-        // Report the damage as `Corrupt`, because this call may arrive just after the node has joined.
-        // That is the only kind of damage that peers clear once the new member reports to them.
+        // Always report the damage as `Corrupt`, because this report may arrive just after the node has
+        // rejoined, and the peers must be able to discard it. `Corrupt` is the only kind of damage that
+        // they clear once the rejoined node reports its progress.
         let damage = Some((DamageKind::Corrupt, options.starting.reason()));
         let call = Call { options, roster: &record.roster, damage, committed: None };
         call.report().await;
@@ -113,8 +118,9 @@ pub(crate) async fn watch_joining(options: &Options, record: Option<&DamageRecor
     }
 }
 
-/// If the node is being repaired, waits until it has applied the log up to its own joining, or has
-/// failed. Buyers still reach its address, and must not be answered from an empty shop.
+/// If this node is being repaired, waits until it has applied the log up to the entry that added it to
+/// the cluster again, or until it fails. Buyers can still reach the node's address, and must not get
+/// responses based on its empty state.
 pub(crate) async fn catch_up(core: &Core) {
     if core.health.repair.lock().is_none() {
         return;
@@ -148,8 +154,9 @@ async fn watch_copy(core: &Core) {
             has_warned = false;
             continue;
         }
-        // Without a log this node knows no members, so it would never learn that it was removed. Call
-        // the members: if it was removed, their response says so, which stops the node.
+        // This node has no log yet, so Raft knows no members to contact and would never learn that the
+        // node was removed. Call the members listed in the damage record instead. If the node was
+        // removed, their response says so, which stops it.
         for (id, address) in members.iter().filter(|(_, it)| it.name != core.options.name) {
             let member = core.pool.unshared(*id, &address.clone().into_raft());
             drop(member.call(Request::Clock, core.options.rpc_timeout).await);
@@ -164,9 +171,10 @@ async fn watch_copy(core: &Core) {
     }
 }
 
-/// Asks the peers for a step of the repair until a majority has confirmed it, and returns the members
-/// that they report. Meanwhile the log, the health checks and the peers' alarm say why it waits. Fails
-/// if an operator has removed this node, or the cluster was restored or recovered without it.
+/// Keeps asking the peers to carry out `step` of this node's repair until a majority has confirmed it,
+/// and returns their member list. Meanwhile, reports the reason for waiting in the log, the health
+/// checks and the peers' alarm. Fails if an operator has removed this node, or the cluster was restored
+/// or recovered without it.
 async fn wait_for(
     step: RepairStep,
     options: &Options,
@@ -187,8 +195,9 @@ async fn wait_for(
         }
         let damage = Some((record.kind, text));
         let call = Call { options, roster: &record.roster, damage, committed };
-        // Report to all peers first, so that each can compare its data with what this node remembers of
-        // it before any of them confirms a repair step.
+        // Report to all peers before requesting the repair step. The report includes what this node
+        // remembers of each peer, so each can check whether it has lost data itself before any of them
+        // confirms the step.
         call.report().await;
         match call.confirmed(step).await {
             Ok(roster)

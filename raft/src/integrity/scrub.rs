@@ -43,9 +43,9 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Verifies all of the node's database and log files once. Returns `None` early if the state has failed,
-/// which stops the node. Also does so if a file was deleted or replaced, because the data that is still
-/// in memory must then stay readable.
+/// Verifies all of the node's database and log files once. Returns `None` early after a storage error,
+/// which stops the node. Also returns `None` early if a file was deleted or replaced, because verifying
+/// it could stop the node while the data that it still has in memory must stay readable.
 async fn scrub(core: &Core) -> Option<()> {
     let mut step = Scrub::default();
     loop {
@@ -59,13 +59,15 @@ async fn scrub(core: &Core) -> Option<()> {
     }
 }
 
-/// Puts the time of the latest repair into the node's report, for as long as its old files exist.
+/// Stores the time of this node's latest repair in its disk health report. The time comes from the
+/// folders into which repairs moved the damaged files, so it is no longer reported once those folders
+/// are deleted.
 pub(crate) fn report_repairs(core: &Core) {
     let times = quarantine::times(&*core.options.disk, &core.options.data_dir);
     core.health.disk.lock().repaired_at = times.into_iter().max().map(Millis::new);
 }
 
-/// Deletes the old files of each repair that is at least 14 days old.
+/// Deletes the damaged files that a repair moved aside, once that repair is at least 14 days old.
 fn delete_expired(core: &Core, now: Millis) {
     let dir = &core.options.data_dir;
     for at in quarantine::times(&*core.options.disk, dir) {

@@ -44,7 +44,7 @@ struct SavedState {
     name: Arc<str>,
 }
 
-/// The result of a search for this node's history in `backup.dir` and the log archive.
+/// The result of searching `backup.dir` and the log archive for saved copies of this cluster's data.
 #[derive(Default)]
 struct Search {
     found: Vec<SavedState>,
@@ -52,7 +52,8 @@ struct Search {
     failures: Vec<String>,
 }
 
-/// Closes the shop if it is out of date. This must run before the node stands for election.
+/// Closes the shop if this node is the only voter and a backup or the log archive has data that the node
+/// has lost. This must run before the node stands for election.
 pub(crate) async fn check(core: &Arc<Core>) -> Result<(), Error> {
     if !applies(core).await {
         return Ok(());
@@ -70,8 +71,9 @@ pub(crate) async fn check(core: &Arc<Core>) -> Result<(), Error> {
     close_if_lost(core, &found)
 }
 
-/// Records this start, and keeps searching the backups and the log archive until it finds data that this
-/// node has lost, which closes the shop. Stops searching once the node is not the only voter.
+/// Records the log position at which this node resumed after starting, and keeps searching the backups
+/// and the log archive for data that the node has lost. Finding any closes the shop. The search ends
+/// once the node is no longer the only voter.
 pub(crate) async fn keep_checking(core: Arc<Core>) {
     if applies(&core).await {
         tokio::join!(record_start(&core), search_repeatedly(&core));
@@ -177,7 +179,8 @@ async fn search(core: &Arc<Core>) -> Search {
     search.await.unwrap_or_default()
 }
 
-/// Lists the backups of this node's history in a directory. It skips files that are not backups.
+/// Lists the backups in `dir` that have the same cluster id and incarnation as this node's identity,
+/// `own`. Skips files that are not backups.
 fn backups(dir: &str, own: &Identity) -> io::Result<Vec<SavedState>> {
     let mut found = Vec::new();
     for entry in fs::read_dir(dir)? {

@@ -1,7 +1,8 @@
-//! Notices that the log or a database was deleted, replaced or cut short under the running node.
+//! Detects that the log or a database file was deleted, replaced or truncated while the node is running.
 //!
-//! The node is then quarantined at once, because nothing that it confirms would survive a restart. But its
-//! open files may be the last copy of the shop, so it ends only when a majority works without it.
+//! The node then stops taking part in Raft at once, because no write that it acknowledges would survive
+//! a restart. Its open files may be the last copy of the shop's data, though, so the process exits only
+//! once the other nodes have a working majority.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -19,8 +20,9 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// to notice if they have lost their files too.
 const PEER_PAUSE: Duration = Duration::from_secs(2);
 
-/// Checks the node's open files every second. Once one is lost, quarantines the node,
-/// and makes it fail as soon as the other nodes have a majority.
+/// Checks every second whether one of the node's open files was deleted, replaced or truncated. If so,
+/// takes the node out of Raft, and raises a fatal error as soon as the other nodes have a majority
+/// without it.
 pub(crate) async fn run(core: Arc<Core>) {
     let error = wait_for_loss(&core).await;
     let text = format!(
@@ -34,8 +36,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     let mut call = Call { options: &core.options, roster: &roster, damage: None, committed: None };
     loop {
         tokio::time::sleep(PEER_PAUSE).await;
-        // Check that it is still the same cluster:
-        // one that was restored meanwhile may have less data than this node.
+        // Exit only if the majority still belongs to the same cluster. A cluster that was restored from
+        // a backup in the meantime may have less data than this node.
         let is_spared = match call.confirmed(RepairStep::Confirm).await {
             Ok(confirmed) => confirmed.cluster == roster.cluster,
             Err(Unconfirmed::Removed) => true,

@@ -58,8 +58,9 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
-    /// Returns whether nobody has taken ownership of the cluster yet; for a shop, that it has no admin.
-    /// Such a cluster stops if it turns out to have been formed by mistake in place of an existing one.
+    /// Returns whether the cluster has no owner yet, which for a shop means that it has no admin. A node
+    /// of such a cluster stops if it finds that the cluster was formed by mistake in place of an
+    /// existing one.
     fn is_unclaimed(&self, _rows: &ReadView) -> bool {
         false
     }
@@ -115,8 +116,8 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
-    /// Whether a command of [`Application::due`] or [`Application::housekeeping`] should be
-    /// proposed again at once, because this outcome says that it has not finished.
+    /// Returns whether `outcome` shows that a command from [`Application::due`] or
+    /// [`Application::housekeeping`] has work left, and so should be proposed again at once.
     fn is_unfinished(&self, outcome: &Outcome) -> bool;
 
     /// Whether a command is one of those that [`Application::due`] asks for.

@@ -1,9 +1,10 @@
-//! The modes of a node, and the table of what each allows.
+//! The modes of a node, which are states that restrict what it may do, and the table of what each mode
+//! allows.
 //!
-//! Whatever asks whether a node may act asks this table: `/readyz`, event streams, the port for
-//! browsers, the reports behind alarms and `doctor`, timers, workers and backups. So they cannot
-//! disagree. A node can be in several modes at once, such as on hold and leaderless, and may then do only
-//! what all of them allow. A node that is in none may do everything.
+//! All code that checks whether a node may act uses this table, so the checks cannot disagree:
+//! `/readyz`, event streams, the port for browsers, the reports behind alarms and `doctor`, timers,
+//! workers and backups. A node can be in several modes at once, such as `OnHold` and `Leaderless`, and
+//! may then do only what all of them allow. A node in no mode may do everything.
 
 /// A state that restricts what a node may do.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
@@ -15,7 +16,8 @@ pub enum Mode {
     /// The node has stopped taking part in Raft, because its files are damaged or gone. It may hold the
     /// last copy of the data.
     Quarantined,
-    /// The node is a clone of a member that runs elsewhere, or that has not been ruled out yet.
+    /// The node is a copy of a member that is running on another host, or the check that rules this out
+    /// has not passed yet.
     Cloned,
     /// The node cannot reach a leader that is able to commit, or has just stepped down because of a
     /// fault.
@@ -36,8 +38,8 @@ pub enum Mode {
     Disputed,
     /// The node is a new leader, and the application is still comparing its data with the backup bucket.
     Comparing,
-    /// The backup bucket has not answered since the whole cluster started, so another cluster may have
-    /// replaced this one.
+    /// The S3 bucket for backups has not responded since the whole cluster started, so the node cannot
+    /// check whether another cluster has replaced this one.
     Unconfirmed,
 }
 
@@ -103,8 +105,9 @@ impl Mode {
             // Stale, on-hold and disputed nodes still take traffic, because admins must reach the shop
             // to reopen it.
             Self::Stale => &[Write, RunTimers, RunEffects, BackUp, DeleteBackups],
-            // This table does not forbid writes or timers while on hold. The domain rules stop sales and
-            // timers instead, so that all nodes reach the same decisions.
+            // The hold after a restore does not forbid writes or timers here. The domain logic pauses
+            // sales and timers instead, so that every node gets the same result from applying a log
+            // entry.
             Self::OnHold => &[RunEffects, DeleteBackups],
             Self::Disputed => &[Write],
             Self::Comparing => &[RunTimers, RunEffects],

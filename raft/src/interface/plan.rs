@@ -125,8 +125,9 @@ impl ClusterStatus {
             }
             return Err(why);
         }
-        // The order archive is checked only for a reachable member: an unreachable one cannot hand
-        // over files.
+        // Before a member leaves the voters, check that enough of the remaining ones have the files of
+        // archived orders. Skip that check for an unreachable member, which could not hand over any
+        // missing files.
         let leaves = matches!(
             change,
             MembershipChange::Demote(_)
@@ -195,8 +196,8 @@ impl ClusterStatus {
             let is_drained = match change {
                 Some(Drain(id)) if id == member.id => true,
                 Some(Undrain(id)) if id == member.id => false,
-                // When removing a damaged member, count drained voters as available, because the damaged
-                // member could not stand in for them anyway.
+                // When removing a damaged member, count drained voters as available. The damaged member
+                // cannot vote in their place, so keeping it would not make the cluster any safer.
                 Some(Remove(id)) if self.member(id).is_ok_and(is_damaged) => false,
                 _ => member.is_drained(),
             };

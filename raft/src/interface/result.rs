@@ -59,8 +59,9 @@ pub(crate) fn outcome_unknown() -> Failure {
 pub struct Reply {
     /// The answer.
     pub outcome: Outcome,
-    /// The revision and log time of the entry that decided the command, which for a replay is its first
-    /// execution. For a refusal without a log entry, those of the state that was read.
+    /// The log index and time of the entry that executed the command. For a replayed outcome, that is
+    /// the entry of the first execution. If the command was refused without a log entry, they are the
+    /// index and time of the state that was read.
     pub decided: Stamp,
     /// Whether the outcome was replayed from an earlier request with the same idempotency key.
     pub replayed: bool,

@@ -42,9 +42,10 @@ pub struct Member {
     pub vitals: Option<Vitals>,
     /// Why this node and the member last refused each other, if they have not talked since.
     pub refusal: Option<String>,
-    /// The faults that the member has found in itself, as descriptions by name. Unlike `report`, this
-    /// can gain entries without a new peer protocol. For a member that did not answer, it holds only the
-    /// damage that the member reported when it left.
+    /// The faults that the member has detected in itself, as a map from fault name to description.
+    /// Unlike the fields of `report`, new kinds of fault need no new version of the peer protocol. If
+    /// the member did not respond, the map holds only the data damage that it reported when it stopped
+    /// taking part in Raft.
     pub conditions: BTreeMap<String, String>,
 }
 
@@ -53,8 +54,9 @@ pub const CLOCK_UNDECIDED: &str = "clock_undecided";
 /// The condition of a node that has found another process running as the same member, and so serves no
 /// requests.
 pub const CLONED: &str = "cloned";
-/// The condition of a node that has found that a configured founding node is not a member of its
-/// cluster, but has the log of another shop or incarnation.
+/// The name of the fault that a node reports when one of the founding nodes in its settings is not a
+/// member of its cluster, but has a Raft log of its own. That log belongs to another shop, or to this
+/// one before or after a restore or recovery.
 pub const SECOND_SHOP: &str = "second_shop";
 
 /// The condition of a member that has stopped taking part in Raft, because its data is damaged or out of
@@ -77,7 +79,8 @@ pub const COMMAND_SKIPPED: &str = "command_skipped";
 pub struct DiskReport {
     /// When it last finished reading all its files; `None` if it has not since it started.
     pub scrubbed_at: Option<Millis>,
-    /// When it last repaired itself, for as long as it keeps the old files.
+    /// When the member last repaired itself. It is reported only for as long as the member keeps the
+    /// damaged files that the repair moved aside.
     pub repaired_at: Option<Millis>,
     /// Whether the member repairs damaged data by itself; `None` if it cannot, because its certificate
     /// file ties it to its member id.
@@ -131,7 +134,7 @@ pub struct NodeReport {
     pub is_clock_fit: bool,
     /// How many ms the member's clock is ahead of the voters' median; 0 until the clocks were compared.
     pub clock_offset_ms: i64,
-    /// How far log time is ahead of its clock; 0 if it is not.
+    /// How many ms the time in the Raft log is ahead of the member's own clock; 0 if it is not ahead.
     pub log_time_ahead_ms: i64,
     /// Whether less than `disk.low` is free.
     pub is_disk_low: bool,
@@ -202,8 +205,8 @@ pub enum CertificateUsage {
     Api,
     /// Signs the certificates of clients.
     ClientCa,
-    /// Presented to browsers, and renewed by the cluster. Only from feature level 4 on, because
-    /// earlier releases cannot read it.
+    /// A certificate that is presented to browsers, and that the cluster renews itself. This variant is
+    /// used only from feature level 4 on, because earlier releases cannot decode it.
     Acme,
 }
 
@@ -292,8 +295,8 @@ pub struct ClusterStatus {
     /// By how many ms the cluster's test clock was advanced, if this node is configured to ignore the
     /// test clock; otherwise 0.
     pub ignored_ahead_ms: i64,
-    /// How many voters may fail without losing the majority. During a joint change, that is the
-    /// majority of both the old and the new voters.
+    /// How many voters may fail without the cluster losing its quorum. While the set of voters is being
+    /// changed, a quorum needs a majority of both the old and the new voters.
     pub can_lose: u64,
     /// What needs an operator's attention, as this node sees it.
     pub warnings: Vec<String>,
@@ -324,9 +327,9 @@ impl ClusterStatus {
         self.rejoining.iter().any(|it| it.old_id == old_id)
     }
 
-    /// Returns whether a member reports that it is not ready while another member is ready. A
-    /// reachable member without a health report counts as ready. If none is ready, the cluster
-    /// lacks a working leader, which says nothing about this member.
+    /// Returns whether `member` reports that it is not ready while another member is ready. A reachable
+    /// member without a health report counts as ready. If no member is ready, returns `false`, because
+    /// the cause is then the lack of a working leader rather than a fault of `member`.
     pub fn is_left_out(&self, member: &Member) -> bool {
         member.is_unready()
             && self

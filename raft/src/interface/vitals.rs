@@ -76,6 +76,7 @@ pub struct LeaderChange {
     /// Whether the previous leader transferred leadership, as opposed to failing or becoming
     /// unreachable.
     pub is_transfer: bool,
-    /// Whether this node was away at the time, and so may have missed that it was a transfer.
+    /// Whether this node was out of contact when the leader changed. If so, `is_transfer` may be `false`
+    /// although leadership was transferred.
     pub was_missed: bool,
 }

@@ -41,9 +41,9 @@ fn rejected(reason: impl Into<String>) -> PeerError {
     PeerError::Rejected(reason.into())
 }
 
-/// Has the leader execute an admin request, with retries, and returns the id of the member
-/// concerned. The work continues if the caller is cancelled, because removing the leader takes one
-/// step on it and another on its successor.
+/// Sends an admin request to the leader, with retries, and returns the id of the member that it affects.
+/// The work continues even if the caller is cancelled, so that a removal of the leader is not left half
+/// done: it takes one step on that leader and another on its successor.
 pub(crate) async fn send_to_leader(
     core: &Arc<Core>,
     request: AdminRequest,
@@ -140,9 +140,9 @@ pub(crate) async fn audit(core: &Arc<Core>, change: AutomaticChange) -> Result<(
     propose::propose_with_retries(core, &command).await.map(drop).map_err(|_| PeerError::NoQuorum)
 }
 
-/// Returns `seen` unchanged, or fails as busy if it is a joint configuration, in which a change of
-/// voters is under way. A second change would be computed from voters that are on their way out,
-/// perhaps including the leader.
+/// Returns the membership `seen` unchanged, or fails as busy if it is a joint configuration, which means
+/// that a change of voters is under way. A second change would be based on voters that the first one is
+/// removing, perhaps including the leader.
 fn require_uniform_config(seen: Arc<StoredMembership>) -> Result<Arc<StoredMembership>, PeerError> {
     if seen.membership().get_joint_config().len() > 1 {
         return Err(rejected(BUSY));
@@ -162,8 +162,8 @@ async fn change(
 ) -> Result<(), PeerError> {
     let unchanged: Precondition<TypeConfig> =
         Precondition::LastMembershipLogId { last_membership_log_id: *seen.log_id() };
-    // A change of voters has two steps, and openraft takes the second only if the first is still
-    // being awaited. So the change runs in a task of its own, which outlives the caller.
+    // A change of voters has two steps, and openraft takes the second only if the future that started
+    // the change has not been dropped. So run the change in its own task, which outlives the caller.
     let raft = core.raft.clone();
     let changing = core
         .pool
@@ -174,9 +174,10 @@ async fn change(
     match changed {
         Ok(_) => Ok(()),
         Err(openraft::errors::RaftError::APIError(error)) => match error {
-            // If the membership has changed by now, only the second step of the joint change failed, and
-            // it may still happen, so the outcome is unknown. `UncommittedLeaderLog` means that a new
-            // leader has yet to commit an entry of its own, and accepts no change until then.
+            // A change of voters has two steps. If the membership differs from `seen` by now, the first
+            // step succeeded and the second may still happen, so the outcome is unknown.
+            // `UncommittedLeaderLog` means that a new leader has yet to commit an entry of its own, and
+            // accepts no change until then.
             ClientWriteError::ForwardToLeader(_)
             | ClientWriteError::ChangeMembershipError(UncommittedLeaderLog(_)) => {
                 let unchanged = core.membership().log_id() == seen.log_id();
@@ -200,9 +201,10 @@ pub(crate) fn committed_joint_config(core: &Core) -> Option<LogId> {
     if is_half && is_decided { *seen.log_id() } else { None }
 }
 
-/// Completes a half-done change of voters, if this node leads with a quorum. If it is not among the
-/// new voters, it transfers leadership instead. Normally the caller of the first step completes the
-/// change, unless its leader went away or the step was refused.
+/// Completes a change of voters that is stuck in its joint configuration, if this node leads with a
+/// quorum. If this node is not among the new voters, transfers leadership instead. Normally the task
+/// that began the change also completes it, so this is needed only if that leader went away or the
+/// second step was refused.
 pub(crate) async fn leave_joint_config(core: &Arc<Core>) {
     if !core.leadership.is_leader() || !core.leadership.has_quorum() {
         return;
@@ -247,7 +249,8 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
     }
     let _turn = core.membership_lock.try_lock().map_err(|_| rejected(BUSY))?;
     let mut seen = require_uniform_config(core.membership())?;
-    // A learner of this name and address whose directory is empty is left from an interrupted attempt.
+    // An existing learner with the joining node's name and address is left over from an interrupted
+    // join, provided that the node's data directory is empty.
     let leftover = match seen.nodes().find(|(_, node)| node.name == address.name) {
         Some((id, node)) if is_voter(&seen, *id) || node.peer != address.peer => {
             return Err(rejected(format!(
@@ -284,8 +287,8 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
         change(core, &seen, ChangeMembers::RemoveNodes([id].into()), false).await?;
         seen = core.membership();
     }
-    // Adds the member before giving it its identity, so that an id that was handed out is never
-    // reused.
+    // Add the node to the membership before sending it its new id. The log then records every id that a
+    // node has received, so none is ever reused.
     change(core, &seen, ChangeMembers::AddNodes(BTreeMap::from([(id, address)])), true).await?;
     let adopt = BootstrapRequest::Adopt {
         cluster_uuid: core.identity.cluster_uuid.clone(),
@@ -306,9 +309,9 @@ async fn add(core: &Arc<Core>, address: Address, initiator: Initiator) -> Result
     )))
 }
 
-/// Changes the API and peer addresses of member `id`, and returns `id`. Fails unless that member
-/// answers at `peer`, because another node there would get two votes. A move that the node itself
-/// initiated is entered in the audit log.
+/// Changes the API and peer addresses of member `id`, and returns `id`. Fails unless that same member
+/// answers at `peer`: if a different member were there, it would vote both as itself and as `id`. A move
+/// that the node itself initiated is entered in the audit log.
 async fn move_member(
     core: &Arc<Core>,
     id: u64,

@@ -56,8 +56,8 @@ async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64,
             >= core.options.remove_dead_learner_after
             && admin::audit(core, AutomaticChange::RemoveDeadLearner(id)).await.is_ok()
         {
-            // Restarts the wait, so that a refused removal does not fill the audit log with
-            // retries.
+            // Restart this learner's timeout, so that a refused removal is not retried on every check,
+            // which would fill the audit log.
             silent_since.remove(&id);
             if admin::execute(core, AdminRequest::Change(MembershipChange::Remove(id)))
                 .await

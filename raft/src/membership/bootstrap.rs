@@ -95,8 +95,9 @@ pub(crate) fn is_initialized(log: &Log) -> bool {
     log.last_index().is_some() || log.vote().is_some()
 }
 
-/// Gives a node without data its identity and its directory. A node that starts alone generates its
-/// identity; the others get theirs from the first node of the list, or from a running cluster.
+/// Creates the identity and the data directory of a node that has no data. A node that starts alone
+/// generates its own identity. Any other node gets it from the first node in the configured peer list,
+/// or from a running cluster.
 pub(crate) async fn first_start(
     options: &Options,
     listener: Option<&mut Listener>,
@@ -250,8 +251,8 @@ pub(super) async fn assign_identities(
     create(options, &identity(&uuid, 0, 1, &options.name), true)
 }
 
-/// Fails if at least half of the configured nodes are incompatible with this one. With fewer, the wrong
-/// key or release is probably theirs, and this node waits until they are corrected.
+/// Fails if at least half of the configured nodes are incompatible with this one. If fewer are, they are
+/// probably the ones with the wrong key or release, so this node keeps waiting for them to be fixed.
 fn refuse_if_outnumbered(
     options: &Options,
     incompatible: Vec<StartError>,
@@ -467,10 +468,10 @@ async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
 /// Stops this node if it has bootstrapped a second cluster by mistake, and writes a marker file that
 /// prevents its restart. It stops even if the marker cannot be written.
 ///
-/// The mistake shows when this node's cluster has no admin yet, as confirmed by a linearizable read, and
-/// `hello` comes from another cluster. That peer has proved that it shares this node's key or
-/// certificate authority, and expects one of its own members at this address. A restored or recovered
-/// cluster is never stopped, because it was created on purpose.
+/// Two facts together reveal the mistake. This node's cluster has no admin yet, as a linearizable read
+/// confirms. And the handshake `hello` comes from a member of another cluster, which has proved that it
+/// shares this node's key or certificate authority, and which expects one of its own members at this
+/// address. A restored or recovered cluster is never stopped, because it was created on purpose.
 pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
     let own = &core.identity;
     // A restored or recovered cluster was created on purpose, so it does not count as formed twice.

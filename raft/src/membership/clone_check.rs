@@ -28,9 +28,10 @@ const SEARCH_TIME: Duration = Duration::from_secs(2);
 /// How long [`cluster_at`] waits for each step of its call.
 const CALL_TIME: Duration = Duration::from_secs(3);
 
-/// Periodically checks whether this node is a clone of a running host, and if so bars it from leading
-/// and returns. A node with data starts out barred, until the first check passes. Without
-/// `has_peer_port`, the node cannot probe its own address, and relies on the application's check alone.
+/// Periodically checks whether this node is a copy of a node that is still running on another host. If
+/// so, bars it from becoming leader, and returns. A node that starts with existing data is barred until
+/// the first check passes. The node looks for the original by probing its own peer address; without
+/// `has_peer_port` it cannot, and relies only on the application's separate search.
 pub(crate) async fn run(core: Arc<Core>, has_peer_port: bool) {
     let probe = || async { if has_peer_port { original(&core).await } else { None } };
     let is_alone = is_alone(&core).await;
@@ -43,8 +44,8 @@ pub(crate) async fn run(core: Arc<Core>, has_peer_port: bool) {
     let (mut found, ()) = tokio::join!(probe(), search_of_application);
     if found.is_none() && core.leadership.is_suspended() {
         core.leadership.set_suspended(false);
-        // Bar this node from leading again if the application has found that it is a clone. That may
-        // have happened just as the bar was lifted.
+        // The application runs its own clone check, which may have found a clone just as this node was
+        // allowed to lead again. In that case, bar the node from leading once more.
         if core.health.conditions().contains_key(CLONED) {
             core.leadership.set_suspended(true);
         }
@@ -91,8 +92,9 @@ async fn original(core: &Core) -> Option<String> {
         return None;
     }
     let address = &seen.get_node(&core.id())?.peer;
-    // Use a new nonce for each probe, because a clone made from a snapshot of a running machine has a
-    // copy of its memory.
+    // The node recognizes a probe that it sent to itself by the nonce. Use a new one for each probe,
+    // because a clone made from a snapshot of a running machine has a copy of the original's memory,
+    // including any earlier nonce.
     let nonce = uuid::Uuid::new_v4().as_u64_pair().1;
     core.health.set_probe_nonce(nonce);
     let keys = &core.options.peer_keys;

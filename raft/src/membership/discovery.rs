@@ -33,8 +33,8 @@ use crate::network::protocol::{BootstrapReply, BootstrapRequest, RepairStep, Ros
 use crate::recovery::damage::{DamageRecord, Stage};
 
 const ROUND_PAUSE: Duration = Duration::from_millis(250);
-/// How long all configured founding nodes must be without data before they form a new shop. The members
-/// of a running shop call each other several times in this period.
+/// How long all configured founding nodes must be without data before they form a new shop. If a shop is
+/// already running, its members call them several times in this period, which prevents that.
 const EMPTY_TIME: Duration = Duration::from_secs(5);
 /// How long a member must be silent before it is replaced. Its container may only be restarting.
 const SILENCE_TIME: Duration = Duration::from_secs(10);
@@ -100,8 +100,9 @@ struct EmptyNode<'a> {
     announced: Mutex<Option<(Instant, String)>>,
     /// Since when every probe of the founding nodes has found all their data directories empty.
     vacant_since: Mutex<Option<Instant>>,
-    /// The id of a member that called while all founding nodes were empty. It is not a founding node, so
-    /// the probes cannot tell whether it has stopped since.
+    /// The id of a running shop's member that called this node while all founding nodes had no data.
+    /// That member cannot be a founding node, and only founding nodes are probed, so this node cannot
+    /// tell whether it is still running.
     survivor: Mutex<Option<u64>>,
     /// Whether a running shop was found in the latest round.
     has_seen_shop: Mutex<bool>,
@@ -167,8 +168,9 @@ impl EmptyNode<'_> {
         if at.elapsed() < EMPTY_TIME { Some(id) } else { *self.survivor.lock() }
     }
 
-    /// Tracks since when all founding nodes have been empty. If a shop's member has called in that time,
-    /// records it as `survivor`, because it cannot be one of the founding nodes.
+    /// Tracks since when all founding nodes have been without data. If a member of a running shop has
+    /// called this node during that time, that member cannot be a founding node, and is recorded in
+    /// `survivor`.
     fn note_survivor(&self, are_all_vacant: bool) {
         let mut vacant_since = self.vacant_since.lock();
         if !are_all_vacant {
@@ -245,8 +247,9 @@ impl EmptyNode<'_> {
         for (id, Peer { name, peer, .. }, reply) in replies {
             match reply {
                 Ok(BootstrapReply::Taken { initialized: true, .. }) => return Founders::Shop,
-                // Only the expected id means an interrupted attempt to form the cluster. A founding node
-                // with a different id has just joined a running shop.
+                // A founding node that has an id but no log indicates an interrupted attempt to form the
+                // cluster only if the id is the one that a new cluster would give it. With any other id,
+                // it has just joined a running shop.
                 Ok(BootstrapReply::Taken { cluster_uuid, node_id, .. })
                     if node_id == id && cluster.as_ref().is_none_or(|it| *it == cluster_uuid) =>
                 {
@@ -314,8 +317,9 @@ impl EmptyNode<'_> {
     ) -> Result<Round, StartError> {
         let options = self.options;
         let silent_before = silent_since.take();
-        // A node certificate is issued for a new member id, so a node that has one can only join, and
-        // cannot replace a member.
+        // A node certificate is valid for one member id, and is issued for an id that is still unused.
+        // So a node that has a certificate can only join as a new member, and cannot replace an existing
+        // one.
         if options.peer_keys.has_certificate() {
             return self.join().await;
         }
@@ -380,9 +384,9 @@ impl EmptyNode<'_> {
         Ok(Round::Wait("it is joining the running shop".to_owned()))
     }
 
-    /// Begins a repair, which replaces this node's former member id, once that member has been silent
-    /// for long enough. Until then, tells the other members what this node waits for, which raises their
-    /// alarm.
+    /// Starts a repair of this empty node once the member that has its name has been silent for long
+    /// enough. The repair removes that member id, and rejoins under a new one. Until then, tells the
+    /// other members what this node is waiting for, so that they raise an alarm.
     async fn replace(&self, roster: Roster, silent_since: Instant) -> Result<Round, StartError> {
         let options = self.options;
         let damage = (DamageKind::Corrupt, LOST.to_owned());

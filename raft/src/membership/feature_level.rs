@@ -1,10 +1,11 @@
-//! The initial feature level: a new cluster starts at the highest one that all its members support.
+//! Raises a new cluster to its initial feature level (the version of its rules and stored formats): the
+//! highest one that all its members support.
 //!
 //! The level is raised by ordinary log entries, so a node of an earlier release that is added later
-//! stops at them. `node.json` of each initial member names the level to reach, so whichever of them
-//! leads after a crash finishes the job; until then it lets no other command into the log.
-//! Directories that an earlier release or a restore made name no level, and only an operator raises
-//! theirs.
+//! stops when it reaches them. Each initial member has the target level in its `node.json`, so whichever
+//! of them leads after a crash can finish raising it, and accepts no other command until then. A data
+//! directory created by an earlier release or by a restore has no target level, and only an operator can
+//! raise the level of such a cluster.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

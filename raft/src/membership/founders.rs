@@ -1,8 +1,9 @@
-//! A member with `--form-or-join` keeps in touch with the founders that are not members of its shop.
+//! A member started with `--form-or-join` periodically contacts the founders that are not members of its
+//! shop. Founders are the nodes that the settings list for forming a new cluster.
 //!
-//! After a restore, a recovery or a removal, a shop can run without its founders, and Raft calls only
-//! members. An empty founder must learn of that shop, or it would form another. A founder that still has
-//! a log belongs to another history, and could sell the same units.
+//! After a restore, a recovery or a removal, a shop can run without its founders, and Raft contacts only
+//! members. A founder without data must be told about the running shop, or it would form a second one. A
+//! founder that still has a log holds a separate copy of the shop, and could sell the same stock again.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -33,8 +34,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Tells each founder that is not a member where this shop is, and returns the names of those that have a
-/// log.
+/// Sends this node's peer address to each configured founding node that is not a member of the cluster.
+/// Returns the names of those that have a Raft log of their own.
 async fn call_outsiders(core: &Core) -> Vec<String> {
     let membership = core.membership();
     if membership.get_node(&core.id()).is_none() {
@@ -66,8 +67,9 @@ fn describe(founders: &[String]) -> Option<String> {
     ))
 }
 
-/// Stops a container whose volume predates a restore or recovery. This is detected by a `hello` from a
-/// later incarnation of the same cluster, which expects a member at this address.
+/// Stops this node if it runs in a container whose data volume predates a restore or recovery of the
+/// cluster. That is the case if the handshake `hello` has this cluster's id but a higher incarnation
+/// number, so that the restored cluster expects one of its members at this address.
 pub(crate) fn stop_if_superseded(core: &Core, hello: &Hello) {
     let own = &core.identity;
     let is_later = hello.cluster_uuid == own.cluster_uuid && hello.incarnation > own.incarnation;

@@ -1,8 +1,9 @@
-//! A learner that is meant to be a voter asks for its promotion, once it is in sync.
+//! A learner that is meant to be a voter asks for its own promotion, once its log has caught up.
 //!
-//! A node that repairs itself or joins by itself records that intention in a file. Its membership says
-//! only that it is a learner, so a restart or a second repair would otherwise leave the cluster one voter
-//! short. It takes no traffic while the file exists, so that a rolling restart waits for its vote.
+//! A node that repairs itself or joins by itself writes a marker file that says that it should become a
+//! voter. The membership lists it only as a learner, so without the file a restart or a second repair
+//! would leave the cluster one voter short. The node takes no traffic while the file exists, so that a
+//! rolling restart waits until it is a voter.
 
 use std::io;
 use std::sync::Arc;
@@ -84,8 +85,8 @@ pub(crate) async fn become_voter(core: Arc<Core>) {
     }
 }
 
-/// Checks whether this node could be promoted, and asks for that if it could have been for long enough.
-/// Fails with the reason why it cannot be.
+/// Checks whether this learner is eligible to become a voter, and requests its promotion once it has
+/// been eligible for `promote_after`. The error gives the reason why it cannot be promoted.
 async fn advance(core: &Arc<Core>, in_sync_since: &mut Option<Instant>) -> Result<(), String> {
     // Its promotion is in the log already, and only has to be committed.
     if core.membership().voter_ids().any(|id| id == core.id()) {

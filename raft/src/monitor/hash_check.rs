@@ -1,9 +1,9 @@
-//! Divergence detection: compares the state hashes of the members, on request and every few
-//! seconds.
+//! Divergence detection: compares the state hashes of the members, on request and every few seconds.
 //!
-//! Hashes differ only after a bug or undetected damage. A node that differs from a majority of the
-//! voters stops, so that no client reads its rows. Without such a majority nobody knows who is right,
-//! and each node refuses writes until there is one.
+//! Hashes differ only after a bug or undetected damage. A node whose hash differs from the one that a
+//! majority of the voters share stops, so that no client reads its data. If the hashes differ and none
+//! has a majority, there is no telling which is right, so every node refuses writes until one hash has a
+//! majority.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -82,8 +82,8 @@ pub(crate) async fn compare(core: &Core) {
         }
         Some(_) => core.health.set_disputed(false),
         None if differs => core.health.set_disputed(true),
-        // Without a majority for any hash, missing answers alone neither mark the state as disputed nor
-        // clear that mark.
+        // No hash has a majority, but only because some voters did not respond. That shows neither
+        // agreement nor divergence, so leave the `disputed` flag as it is.
         None => {}
     }
     if differs || voters.iter().all(Option::is_some) {

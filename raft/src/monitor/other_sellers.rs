@@ -1,4 +1,5 @@
-//! Checks whether other members may be serving clients, so that clients are better off there.
+//! Checks whether other members of the cluster may be serving clients, in which case clients should use
+//! those instead of this node.
 
 use std::collections::BTreeSet;
 
@@ -6,8 +7,9 @@ use futures_util::future::join_all;
 
 use crate::core::Core;
 
-/// Returns whether other members may be selling: one says that it is ready, or those that are
-/// silent could be a majority among themselves. A member that refuses connections is not running.
+/// Returns whether other members may be serving clients. That is the case if one reports that it is
+/// ready, or if the members that this node does not hear from could form a majority among themselves. A
+/// member that refuses connections counts as stopped.
 pub(crate) async fn others_may_serve(core: &Core) -> bool {
     let seen = core.membership();
     let others = || seen.nodes().filter(|(id, _)| **id != core.id());

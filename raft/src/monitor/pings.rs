@@ -112,9 +112,9 @@ async fn probe(core: &Core, id: u64) -> Option<()> {
     }
 }
 
-/// Pings a member to exchange health reports, and returns whether it responded within `limit`.
-/// `padding` enlarges the request. A response is recorded in `core.links`, as a contact with the
-/// member's report. A release without pings is asked for its clock instead.
+/// Pings a member to exchange health reports, and returns whether it responded within `limit`. `padding`
+/// enlarges the request. On a response, records the contact and the member's report in `core.links`. If
+/// the member runs an older release that does not support pings, sends it a clock request instead.
 pub(crate) async fn ping(
     core: &Core,
     id: u64,

@@ -25,8 +25,9 @@ pub(crate) async fn run(core: Arc<Core>) {
         let topology = core.links.topology(core.id());
         let halves = seen.membership().get_joint_config();
         core.leadership.set_connected(topology.has_majority(core.id(), halves));
-        // A leader also reports itself as not ready just after its election. So conclude that it has
-        // lost its majority only if its links show that too.
+        // A leader that reports itself as not ready may simply have just been elected. So conclude that
+        // it has lost its majority only if the reported connections between members also show that it
+        // cannot reach one.
         let lacks_majority = |leader: u64| {
             core.links.vitals(leader).is_some_and(|vitals| !vitals.is_ready)
                 && !topology.has_majority(leader, halves)

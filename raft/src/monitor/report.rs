@@ -99,8 +99,9 @@ pub(crate) async fn of_member(core: &Core, id: u64) -> Option<NodeReport> {
     }
 }
 
-/// Returns the faults that a member reports about itself, by name. Another node is queried only if
-/// `is_asked`; without a response, the map has only the damage that it reported when it left.
+/// Returns the faults that member `id` has detected in itself, as a map from fault name to description.
+/// A member other than this node is queried only if `is_asked`. Without a response, the map holds only
+/// the data damage that the member reported when it stopped taking part in Raft.
 async fn conditions(core: &Core, id: u64, is_asked: bool) -> BTreeMap<String, String> {
     if id == core.id() {
         return core.health.conditions();
@@ -282,8 +283,8 @@ pub(crate) fn warnings(core: &Core) -> Vec<String> {
     warnings
 }
 
-/// Returns how many voters may fail without losing the majority; during a joint change, that of
-/// both the old and the new voters.
+/// Returns how many voters may fail without the cluster losing its quorum. While the set of voters is
+/// being changed, `halves` holds both the old and the new set, and a quorum needs a majority of each.
 fn can_lose(halves: &[BTreeSet<u64>], reachable: &BTreeSet<u64>) -> u64 {
     let spare = |half: &BTreeSet<u64>| {
         half.intersection(reachable).count().saturating_sub(half.len() / 2 + 1) as u64

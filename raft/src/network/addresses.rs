@@ -14,7 +14,8 @@ use crate::format::types::Address;
 /// How often a member that does not answer is named in the log.
 const LOG_PERIOD: Duration = Duration::from_mins(1);
 
-/// A configured node: first contact and bootstrap only; afterwards membership lives in the log.
+/// A node as listed in the settings. It is used only for first contact and for bootstrapping a cluster;
+/// after that, the membership is stored in the Raft log.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Peer {
     /// Label, unique in the cluster.

@@ -1,7 +1,9 @@
-//! The append stream to one follower: requests go out as they come, responses come back in order.
+//! The stream of append requests to one follower. Requests are sent without waiting for earlier
+//! responses, and responses come back in order.
 //!
-//! It paces itself as TCP does. Appends begin small, and grow while they are answered quickly. Only a
-//! few of that size are in flight, so that heartbeats do not queue behind them on a narrow link.
+//! The stream paces itself as TCP does. The size limit for one append starts small, and grows while
+//! responses arrive quickly. Only a few appends of that size may be in flight, so that heartbeats do not
+//! queue behind them on a slow link.
 
 use std::collections::VecDeque;
 use std::io;

@@ -185,7 +185,8 @@ impl PeerNetwork {
 }
 
 /// Records a follower's acknowledgement. Fails if the entries that the follower needs next are damaged
-/// in this node's log. The error ends the stream, without which openraft would not purge those entries.
+/// in this node's log. The error ends the append stream to that follower, which is necessary because
+/// openraft does not purge the damaged entries while the stream is open.
 fn on_acknowledged(
     memory: &PeerMemory,
     follower: u64,
@@ -228,8 +229,8 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
         S: Stream<Item = AppendEntriesRequest<TypeConfig>> + OptionalSend + Unpin + 'static,
     {
         Box::pin(async move {
-            // Waits for the first request before dialling, because openraft's backoff delays this
-            // stream.
+            // Connect only once the first request arrives. openraft applies its retry backoff by
+            // delaying the `input` stream, so connecting earlier would bypass the backoff.
             let Some(first) = input.next().await else { return Ok(stream::empty().boxed()) };
             if self.is_for_heartbeats
                 && let Some(result) = self.heartbeat(&first).await

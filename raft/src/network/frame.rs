@@ -62,9 +62,9 @@ const ITEM_HEAD_BYTES: usize = 8 + 1 + LENGTH_BYTES;
 const VALUE: u8 = 0;
 const BYTES: u8 = 1;
 
-/// The frame size (16 KiB) from which received entries are cached as slices of the read buffer, without
-/// copying. The entries of a smaller frame are copied out together, because a single entry could
-/// otherwise keep a 64 KiB buffer alive.
+/// The frame size (16 KiB) from which received log entries are cached as slices of the read buffer,
+/// without copying. The entries of a smaller frame are copied into one new buffer, because a single
+/// cached slice would keep the whole 64 KiB read buffer alive.
 const SLICED_BYTES_MIN: usize = 16 << 10;
 
 fn error(what: &str) -> DecodeError {

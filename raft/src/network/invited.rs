@@ -1,8 +1,10 @@
-//! Joining hosts: callers at the peer port that hold an invitation instead of the master key.
+//! Serves hosts that want to join the cluster, and connect to the peer port with an invitation instead
+//! of the master key.
 //!
-//! A joining host verifies the member by its public key, and shows any key of its own. It may send one short
-//! line, and gets one reply from the embedding program, which decides what that key is worth. Its
-//! connection never becomes a peer's.
+//! The joining host verifies the member's public key, and may present any key of its own. It then sends
+//! one short line, and gets one reply from the application that embeds this crate. That application
+//! decides whether the host's key belongs to a valid invitation. The connection is never used for the
+//! peer protocol.
 
 use std::io;
 use std::net::IpAddr;
@@ -18,7 +20,8 @@ use super::socket::TcpStream;
 const REQUEST_BYTES_MAX: u64 = 4 << 10;
 const REPLY_BYTES_MAX: u64 = 16 << 20;
 const REQUEST_TIME: Duration = Duration::from_secs(5);
-/// How long the reply may take. It needs a check of the joining host's ports, and a log entry.
+/// The time limit for replying to a host that joins by invitation. Before it replies, this node must
+/// check that host's ports and commit a log entry.
 const REPLY_TIME: Duration = Duration::from_secs(30);
 
 /// The request of a joining host, with the channel for its reply.

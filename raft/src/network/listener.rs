@@ -24,7 +24,8 @@ const HANDSHAKES_PER_NETWORK_MAX: usize = 64;
 /// The limit on handshakes for all networks together.
 const HANDSHAKES_MAX: usize = 1024;
 
-/// Connections that may wait to be accepted: as many as may be in their handshake.
+/// The listen backlog: how many connections may wait to be accepted. It equals the limit on concurrent
+/// handshakes.
 #[cfg(not(simulation))]
 const BACKLOG: u32 = 1024;
 

@@ -1,10 +1,10 @@
-//! What a node remembers of the other members, so that a member that has lost data is stopped.
+//! What a node remembers of the other members, so that a member that has lost data can be stopped.
 //!
 //! Raft assumes that a node keeps its votes and the entries that it has acknowledged. A host that is
-//! rolled back to a disk snapshot breaks that assumption, and cannot detect it alone. But it has to
-//! reconnect, and both ends of each new connection first send what they remember of the other. Each
-//! member compares that with its own data, because only it knows its current position: its reports to
-//! others may arrive late and out of order.
+//! rolled back to a disk snapshot breaks that assumption, and cannot detect the rollback by itself. It
+//! has to reconnect, though, and both ends of each new connection first send what they remember of the
+//! other's progress. Each member then compares that with its own data. A peer could not make this
+//! comparison, because the member's progress reports may reach it late and out of order.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -50,7 +50,8 @@ pub(crate) struct Remembered {
     lone_starts: Vec<LoneStart>,
 }
 
-/// The point at which the only voter continued its log after a start. See [`crate::integrity::stale`].
+/// Records where the log ended and where it resumed, for one start of a node that is its cluster's only
+/// voter. See [`crate::integrity::stale`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct LoneStart {
     /// The last revision in the node's log when it started.
@@ -76,8 +77,9 @@ pub(crate) struct PeerMemory {
     applied: Arc<AppliedIndex>,
     fatal: FatalErrorSlot,
     remembered: Mutex<Remembered>,
-    /// The last index that each follower has acknowledged, with this leader's vote at that time. It
-    /// is not stored, because a leader that restarts begins a new term.
+    /// The last log index that each follower has acknowledged to this node as leader, with the Raft vote
+    /// under which this node was leading. It is kept only in memory, because a leader that restarts
+    /// begins a new term.
     acknowledged: Mutex<BTreeMap<u64, (Vote, u64)>>,
     pub(crate) is_quarantined: AtomicBool,
 }
@@ -115,8 +117,9 @@ impl PeerMemory {
         Position { term, checkpoint: self.state.checkpointed().index() }
     }
 
-    /// Records the position that a member has reported. If it is not behind the member's earlier
-    /// reports, this also ends an alarm about a damaged file there.
+    /// Records the term and checkpoint revision that member `id` has reported. If neither is lower than
+    /// in its earlier reports, also clears any file corruption that the member has reported, which ends
+    /// the alarm about it.
     pub(crate) fn record_position(&self, id: u64, position: Position) {
         let mut remembered = self.remembered.lock();
         let known = remembered.positions.entry(id).or_default();
@@ -176,8 +179,8 @@ impl PeerMemory {
 
     /// Forgets former members, and returns what [`FILE`] should hold.
     pub(crate) fn to_store(&self, roster: Roster) -> Remembered {
-        // Keep ids above the highest known one, because they may belong to members that this node has
-        // yet to hear of.
+        // Forget the ids that are not in the member list `roster`, except those above its highest id.
+        // They may belong to new members that this node has yet to hear of.
         let newest = roster.members.keys().max().copied().unwrap_or(0);
         let is_kept = |id: &u64| *id > newest || roster.members.contains_key(id);
         let checkpoint = meta_of(&self.state.checkpointed()).ok().and_then(|meta| meta.last);
@@ -217,8 +220,8 @@ impl PeerMemory {
         self.require_undamaged()
     }
 
-    /// Describes the term, checkpoint or entry that a member remembers of this node, but that this
-    /// node does not have. Returns `None` if nothing is missing.
+    /// Checks whether this node has lost a term, checkpoint or log entry that a peer remembers it
+    /// having, according to `told`. Returns a description of the loss, or `None` if nothing is missing.
     fn loss(&self, told: &PeerState) -> Option<String> {
         let own = self.own_position();
         let Position { term, checkpoint } = told.reported;
@@ -229,8 +232,9 @@ impl PeerMemory {
             ));
         }
         let (vote, index) = told.acknowledged?;
-        // Read the vote after the log. A later leader may legitimately have truncated the log, but only
-        // after this node saved its vote for that leader.
+        // Read this node's log position first, and its saved vote second. A later leader may
+        // legitimately have truncated the log, but only after this node saved its vote for that leader,
+        // so in this order such a truncation is never mistaken for lost entries.
         let last = self.log.last_index().unwrap_or(0).max(self.state.applied().index());
         let has_lost = last < index && self.voted_for() <= Some(vote.into_raft().leader_id);
         if has_lost && !armed(Bug::LostEntriesUnnoticed) {
@@ -240,8 +244,9 @@ impl PeerMemory {
         }
     }
 
-    /// Checks log ids that a leader has sent, before Raft acts on them. Fails if they conflict with
-    /// applied entries, which stops this node, or if it is damaged already.
+    /// Checks the log ids that a leader has sent, before Raft acts on them. If they conflict with
+    /// entries that this node has applied, stops the node and fails. Also fails if this node is already
+    /// known to be damaged.
     pub(crate) fn check_leader(
         &self,
         vote: &types::Vote,

@@ -63,8 +63,9 @@ pub(crate) struct Dialer {
     pub(crate) silence_max: Duration,
     pub(crate) keys: PeerKeys,
     pub(crate) fatal: FatalErrorSlot,
-    /// What this node remembers of its peers. The reference is weak, so that an open connection does not
-    /// keep the files of a stopped node locked.
+    /// What this node remembers of its peers. `PeerMemory` also holds the node's log and state, so the
+    /// reference is weak: otherwise an open connection would keep their files locked after the node has
+    /// stopped.
     pub(crate) memory: Weak<PeerMemory>,
     /// Members that this node cannot talk to.
     pub(crate) incompatible_peers: IncompatiblePeers,

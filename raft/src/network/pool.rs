@@ -12,8 +12,8 @@ use super::rpc::RpcClient;
 use crate::format::types::Address;
 use crate::network::protocol::Channel;
 
-/// How long the connection for order archive files may be silent. It carries no pings, so it is silent
-/// for as long as the peer's disk takes.
+/// How long the connection that transfers files of archived orders may be silent. No pings are sent on
+/// it, so it is silent for as long as the peer takes to read or write a file.
 const FILES_SILENCE_MAX: Duration = Duration::from_secs(5);
 
 struct Connections {
@@ -91,8 +91,8 @@ impl ConnectionPool {
         self.connections.lock().retain(|id, _| is_member(*id));
     }
 
-    /// Spawns a task on the runtime of the connections, whichever one the caller is on. It runs to
-    /// its end, but not beyond [`ConnectionPool::stop`].
+    /// Spawns a task on the async runtime that runs the peer connections, regardless of the caller's
+    /// runtime. The task runs until it finishes or [`ConnectionPool::stop`] is called.
     pub(crate) fn spawn<T: Send + 'static>(
         &self,
         task: impl Future<Output = T> + Send + 'static,

@@ -33,7 +33,8 @@ pub(crate) const PROTOCOL_OLDEST: u16 = 1;
 /// damaged node retries. Release 0.6.0 retries after this one too.
 pub(crate) const REMOVED_BY_OPERATOR: &str = "an operator has removed this node";
 
-/// What a connection is for; each kind has its own, so that none waits behind another.
+/// The purpose of a peer connection. Each kind of traffic has its own connection, so that one kind never
+/// waits behind another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Channel {
     /// Pipelined appends of one leader.
@@ -91,8 +92,8 @@ pub(crate) struct PeerState {
     pub(crate) own: Option<Position>,
     /// The highest position that the receiver has reported.
     pub(crate) reported: Position,
-    /// The last index that the receiver acknowledged while the sender was the leader, with the sender's
-    /// vote at that time.
+    /// The last log index that the receiver of this message acknowledged while the sender was the
+    /// leader, with the Raft vote under which the sender was leading.
     pub(crate) acknowledged: Option<(Vote, u64)>,
     /// The id of the first committed entry of each recent leader.
     pub(crate) leader_starts: Vec<LogId>,
@@ -231,13 +232,14 @@ pub(crate) enum Request {
     Drain(bool),
     /// Has the node read its certificates again. It answers with its status.
     ReloadCertificates,
-    /// Stores a file of the order archive. For this, `FetchFile` and `CheckFiles`, see
-    /// [`crate::recovery::order_archive`].
+    /// Asks the receiver to store a file of archived orders. This request, `FetchFile` and `CheckFiles`
+    /// are explained in [`crate::recovery::order_archive`].
     StoreFile(FileId, Bytes),
     FetchFile(FileId),
     CheckFiles(Vec<FileId>),
-    /// An append without entries. The control connection is always open, so a new leader is heard
-    /// half a round trip after its election, however long a dial takes.
+    /// An append request without entries, sent over the control connection. That connection is always
+    /// open, so followers hear from a new leader half a round trip after its election, however long it
+    /// takes to open a new connection.
     Heartbeat(AppendHeader),
     /// Exchanges health reports. The padding tests whether large packets get through.
     Ping {

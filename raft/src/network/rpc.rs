@@ -1,8 +1,8 @@
 //! Multiplexed RPC: requests and responses share one persistent connection, in any order.
 //!
-//! Everything in the queue goes out in one frame, so forwarded commands travel in batches without
-//! added delay. Callers learn the difference that matters: a request that never left this node
-//! certainly did not run; one that left and got no answer may have.
+//! All queued requests are sent in one frame, so forwarded commands travel in batches without added
+//! delay. Errors distinguish two cases: a request that was never sent certainly did not run, while one
+//! that was sent and got no response may have.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -182,9 +182,9 @@ impl ConnectionTask {
     }
 }
 
-/// Collects `first` and further queued calls into one frame's worth of numbered requests, and
-/// registers them in `waiting`. Calls that the peer's protocol lacks fail. Calls that timed out are
-/// dropped, so that a command whose caller has given up does not run later.
+/// Takes `first` and further queued calls, as many as fit in one frame, numbers their requests, and
+/// registers them in `waiting`. A call fails if the peer's protocol version does not support it. Calls
+/// that have timed out are dropped, so that a command whose caller has given up does not run later.
 fn batch(
     first: Call,
     queue: &mut mpsc::UnboundedReceiver<Call>,

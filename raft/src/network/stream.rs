@@ -41,9 +41,10 @@ async fn dial(address: &str, limit: Duration) -> io::Result<TcpStream> {
     Ok(stream)
 }
 
-/// Sends a line to a member as a joining host, and returns its reply. The error is `NotConnected`
-/// if nothing answers there, and `PermissionDenied` if TLS rejects the handshake, as when the other
-/// end does not show the members' key.
+/// Sends a one-line request to the cluster member at `address`, from a host that is joining by
+/// invitation, and returns the reply. The error is `NotConnected` if nothing answers there. It is
+/// `PermissionDenied` if the TLS handshake is rejected, for example because the other end does not
+/// present the public key `member`.
 pub async fn call_with_invitation(
     address: &str,
     (own, member): (&InvitationKey, MemberKey),

@@ -355,8 +355,9 @@ impl ResolvesServerCert for KeyResolver {
 /// Accepts these public keys, and nothing else.
 #[derive(Debug)]
 struct PinnedKeys {
-    /// The accepted keys. It is `None` for joining hosts: they must still prove that they hold their key,
-    /// but it is checked against the invitations later.
+    /// The public keys that the other end may present. `None` accepts any key, and is used for hosts
+    /// that join by invitation. Such a host must still prove that it holds the private key, and its
+    /// public key is checked against the invitations later.
     keys: Option<Vec<CertificateDer<'static>>>,
     provider: Arc<CryptoProvider>,
 }

@@ -1,7 +1,9 @@
-//! Keeps a follower that catches up from taking entries much faster than it applies them.
+//! Backpressure for a follower that is catching up, so that it does not accept entries much faster than
+//! it applies them.
 //!
-//! openraft reads all entries that are committed and not yet applied into memory at once. A follower can
-//! append several times faster than it applies, so a backlog of pictures would take memory without limit.
+//! openraft reads all committed but unapplied entries into memory at once. A follower can append several
+//! times faster than it applies, so a backlog of large entries, such as uploaded pictures, would use
+//! memory without limit.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -14,8 +16,9 @@ const UNAPPLIED_BYTES_MAX: usize = 3 << 20;
 /// The longest delay of one append. It is far below the leader's timeout for the response.
 const WAIT_MAX: Duration = Duration::from_millis(50);
 
-/// The appends of one connection that were already committed when they arrived, and are not applied yet.
-/// No client waits for this follower to acknowledge those, so they can be delayed.
+/// The append requests on one connection whose entries were already committed when they arrived, and are
+/// not applied yet. Such appends can safely be delayed, because no client is waiting for this follower
+/// to acknowledge them.
 #[derive(Default)]
 pub(super) struct Backlog {
     /// The last index and the size of each append.

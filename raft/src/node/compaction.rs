@@ -16,8 +16,9 @@ pub(crate) async fn run(core: Arc<Core>) {
     let options = &core.options;
     let period = options.snapshot_interval.min(Duration::from_secs(1));
     let mut marked_at = Instant::now();
-    // The previous process may have skipped a command whose rule panicked, and died before it purged
-    // that entry.
+    // With `skip_failed_commands`, a command that panics while it is applied is skipped, and its entry
+    // is then purged from the log. The previous process may have died between the two steps, so also
+    // purge everything that was applied before this start.
     let skipped_before = if options.skip_failed_commands { Some(core.applied.get()) } else { None };
     loop {
         core.next_period(period).await;
@@ -38,8 +39,8 @@ pub(crate) async fn run(core: Arc<Core>) {
     }
 }
 
-/// Purges the damaged files of the log, as far as a verified checkpoint covers them. Stops the node if
-/// an entry is damaged that it has not applied.
+/// Purges the log up to the end of its damaged files, but only entries that a verified checkpoint
+/// covers. Stops the node if a damaged entry has not been applied yet.
 async fn purge_damage(core: &Arc<Core>) -> Result<(), ()> {
     let Some(upto) = core.log.end_of_damage() else { return Ok(()) };
     if let Some(index) = core.log.last_unreadable()
@@ -60,8 +61,9 @@ async fn purge_damage(core: &Arc<Core>) -> Result<(), ()> {
     core.raft.trigger().purge_log(upto).await.map_err(drop)
 }
 
-/// Reports a command that was skipped because its rule panicked, and purges the log up to it. Otherwise
-/// a node could replay it later with a fixed release, and end up with different rows.
+/// Reports a command that was skipped because applying it panicked, and purges the log up to that entry.
+/// Otherwise a node running a release with the bug fixed could replay the command later, and end up with
+/// different data than the others.
 async fn purge_skipped(core: &Core, before_start: Option<u64>) -> Result<(), ()> {
     let skipped = core.applied.history.last_skipped();
     let why = skipped
@@ -76,7 +78,8 @@ async fn purge_skipped(core: &Core, before_start: Option<u64>) -> Result<(), ()>
 }
 
 /// Asks Raft for a new snapshot, and then to purge the log up to the last durable checkpoint. Keeps the
-/// retained entries, those that are not archived yet, and those that snapshot receivers still need.
+/// last `retain_entries` entries before that checkpoint, those not yet copied to the log archive, and
+/// those that a member still needs after the snapshot that it is being sent.
 pub(crate) async fn mark_and_purge(core: &Core) -> Result<(), ()> {
     core.raft.trigger().snapshot().await.map_err(drop)?;
     let saved = core.state.checkpointed().revision.map_or(0, firstcome_domain::Revision::get);

@@ -17,9 +17,9 @@ impl Node {
         Box::pin(leave::after_failure(&self.core))
     }
 
-    /// Describes the damage that this node has repaired, once the node has its old role again. Keeps
-    /// returning it until [`Self::close_repair`], even after a restart, so that the mail about the
-    /// repair is not lost.
+    /// Returns a description of the damage that this node has repaired, once it has rejoined and, if it
+    /// was a voter, is one again. Keeps returning it until [`Self::close_repair`] is called, even after
+    /// a restart, so that the mail that reports the repair is not lost.
     pub fn finished_repair(&self) -> Option<String> {
         let reason = self.core.health.repair.lock().clone()?;
         if self.is_in(Mode::Repairing) || !self.may(Activity::Serve) {
@@ -41,8 +41,8 @@ impl Node {
         Ok(())
     }
 
-    /// Returns how many gaps this process has left in its log archive. Earlier backups cannot be
-    /// replayed across one.
+    /// Returns how many gaps this process has left in its log archive. When a backup from before a gap
+    /// is restored, the archived log can be replayed only up to that gap.
     pub fn archive_gaps(&self) -> u64 {
         self.core.log_archive.gaps()
     }

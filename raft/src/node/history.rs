@@ -23,8 +23,8 @@ use crate::store::counters::Counters;
 impl Node {
     /// Packs the applied entries from index `next` on as one log archive file, and returns its name and
     /// bytes. If entry `next` was purged, the file starts at a later one. The name includes the time of
-    /// the newest command, by which [`Self::differs_from_log_file`] recognises the file. Returns `None`
-    /// if nothing can be packed now.
+    /// the file's newest command, which [`Self::differs_from_log_file`] compares with a node's log.
+    /// Returns `None` if nothing can be packed now.
     pub async fn pack_log_file(&self, next: u64) -> io::Result<Option<(FileName, Vec<u8>)>> {
         self.on_disk_thread(move |core| {
             let Some(source) = AppliedLog::of(core)? else { return Ok(None) };
@@ -36,9 +36,9 @@ impl Node {
         .await
     }
 
-    /// Returns whether this node has other entries at the revisions of a file from
-    /// [`Self::pack_log_file`]. Returns `None` if it cannot tell, because it has purged some of them,
-    /// or none of them is a command.
+    /// Returns whether this node's log differs from the file `name`, made by [`Self::pack_log_file`], in
+    /// the range of entries that the file covers. Returns `None` if it cannot tell, because this node
+    /// has purged some of those entries, or none of them is a command.
     pub async fn differs_from_log_file(&self, name: FileName) -> io::Result<Option<bool>> {
         self.on_disk_thread(move |core| {
             let first = *name.revisions.start();
@@ -77,8 +77,8 @@ impl Node {
         .await
     }
 
-    /// Returns whether one of these applied entries is a command that satisfies `is_wanted`. An entry
-    /// that was purged counts as one.
+    /// Returns whether any applied entry in `revisions` is a command that satisfies `is_wanted`. Also
+    /// returns `true` if an entry in that range was purged, and so cannot be checked.
     pub async fn has_logged(
         &self,
         revisions: RangeInclusive<u64>,

@@ -319,7 +319,8 @@ impl Node {
             tasks.push(tokio::spawn(log_archive::run(Arc::clone(&core))));
         }
         let node = Self { core, tasks: Arc::new(Mutex::new(tasks)) };
-        // No global triggers in a simulation, which runs many nodes in one process and calls them directly.
+        // Do not register the process-wide fault-injection handlers in a simulation. It runs many nodes
+        // in one process, and calls each of them directly.
         if firstcome_fault::is_installed() && !cfg!(simulation) {
             node.register_fault_triggers();
         }
@@ -419,9 +420,9 @@ impl Node {
         Stamp { revision: applied.revision.unwrap_or_default(), now: applied.now }
     }
 
-    /// Returns the timestamp that a new log entry would get now, for countdowns. It is never before
-    /// the last applied entry's. A node whose clock is off uses the voters' median, because it is
-    /// their time that decides.
+    /// Returns the timestamp that a new log entry would get now, for use in countdowns. It is never
+    /// earlier than that of the last applied entry. If this node's clock is wrong, uses the median of
+    /// the voters' clocks instead, because new entries are timestamped by a voter.
     pub fn log_time(&self) -> Millis {
         let core = &self.core;
         let now = if core.clock.is_fit() {
@@ -467,8 +468,8 @@ impl Node {
         self.core.leadership.leader() == Some(self.core.id())
     }
 
-    /// Whether this node has heard of a leader within a span of time: otherwise its rows may be
-    /// older than that.
+    /// Returns whether this node has heard of a leader within the last `span`. If not, its data may be
+    /// out of date by more than `span`.
     pub fn heard_leader_within(&self, span: Duration) -> bool {
         self.core.leadership.leader_within(span).is_some()
     }
@@ -569,8 +570,9 @@ impl Node {
         Box::pin(report::settings(&self.core))
     }
 
-    /// Whether most of the others seem to have another master key. Only a hint: the keyring of the
-    /// cluster tells whose key is wrong.
+    /// Returns whether a majority of the voters seems to have a different master key than this node.
+    /// This is only a hint: to tell whose key is wrong, check the cluster's stored record of master key
+    /// versions.
     pub fn peers_have_other_key(&self) -> bool {
         self.core.pool.incompatible_peers().have_other_key()
     }
@@ -631,8 +633,9 @@ impl Node {
         admin::send_to_leader(&self.core, AdminRequest::Transfer(to)).await
     }
 
-    /// Makes everything applied here durable, and returns that revision. Also asks Raft to advance its
-    /// snapshot position to that revision, and to purge what retention allows; it does both soon after.
+    /// Saves all state that this node has applied to disk, and returns the revision saved. Also asks
+    /// Raft to advance its snapshot position to that revision, and to purge the log entries that need
+    /// not be retained. Raft does both shortly afterwards.
     pub async fn snapshot(&self) -> Result<Revision, Failure> {
         let state = self.core.state.clone();
         let saved = files::spawn_blocking(move || state.checkpoint()).await;
@@ -674,7 +677,8 @@ impl Node {
         self.core.order_archive.read(id, OrderFiles::contents).await
     }
 
-    /// The name of each member and, if it answers, whether each of these files is intact there.
+    /// Asks every member whether its copies of the order archive files `ids` are intact. Returns each
+    /// member's name, with one flag per file, or `None` if the member did not respond.
     pub async fn check_archive_files(&self, ids: &[FileId]) -> Vec<(String, Option<Vec<bool>>)> {
         order_archive::check_all(&self.core, ids).await
     }
@@ -773,8 +777,9 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         election_timeout_min: ms(options.election_min),
         election_timeout_max: ms(options.election_max),
         enable_pre_vote: Some(true),
-        // openraft's own check for quorum loss is disabled, because one lost packet would silence a
-        // distant leader. `give_way` handles quorum loss instead.
+        // openraft's own check for quorum loss is disabled, because a single lost packet could trigger
+        // it on a leader that is far from its followers. This crate handles quorum loss in `give_way`
+        // instead.
         quorum_loss_probe_interval: None,
         enable_leader_restore: Some(false),
         allow_log_reversion: Some(false),
@@ -792,8 +797,9 @@ fn raft_config(options: &Options) -> Result<Arc<openraft::Config>, StartError> {
         replication_lag_threshold: 10_000_000,
         removed_leader_step_down: openraft::StepDownPolicy::After(500),
         install_snapshot_timeout: ms(options.chunk_timeout),
-        // Keep the backoff well below the deadline of a write. A node that comes back counts towards the
-        // majority from its first heartbeat, but gets no entries until the backoff is over.
+        // Keep the retry backoff for an unreachable follower well below the deadline of a write. A
+        // follower that comes back counts towards the majority from its first heartbeat, but gets no
+        // entries until the backoff is over, so writes that need it must wait that long.
         backoff: Some("100ms 200ms 400ms ...800ms".to_owned()),
         ..openraft::Config::default()
     };

@@ -8,8 +8,8 @@ use crate::format::stored;
 use crate::format::types::LogId;
 use crate::node::Node;
 
-/// Who wrote an entry: term and node. openraft orders leaders by both, so a term may have more than
-/// one, one after the other.
+/// The leader that wrote an entry, as its term and node id. openraft orders leaders by both values, so
+/// one term may have several leaders in succession.
 pub type Leader = (u64, u64);
 
 /// The position of a log entry: the leader that wrote it, and its index.
@@ -18,8 +18,8 @@ pub type Position = (Leader, u64);
 /// An entry of the log: index, who wrote it, hash of the stored bytes.
 pub type Written = (u64, Leader, u64);
 
-/// Raft's view on one node at one instant, and the progress of its files, which may be ahead of
-/// that.
+/// One node's Raft state at one instant, together with how far its log and state files have got. The
+/// files may be ahead of what Raft reports.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Observed {
     /// Raft id.

@@ -46,9 +46,9 @@ const APPENDS_BYTES_MAX: u32 = 1 << 20;
 /// 22 KiB, and this many of those stay below the frame limit of 16 MiB.
 const RESPONSES_MAX: usize = 512;
 
-/// The most keep-alives that a node sends while it processes one part of a received snapshot: enough for
-/// 50 minutes by default. After that its disk is presumed hung, and the leader may purge the log that
-/// the node would need.
+/// The most keep-alives that a node sends to the leader while it processes one part of a received
+/// snapshot: enough for 50 minutes by default. After that the node's disk is presumed hung, and the
+/// leader may purge the log entries that it was keeping for the node to catch up from.
 const BUSY_MAX: u32 = 100;
 
 /// If writing a response takes longer, the caller is presumed gone.
@@ -113,8 +113,9 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     }
 }
 
-/// Resolves a while after a node was removed, so that its connections can be closed: a stolen node
-/// would not disconnect by itself.
+/// Waits until node `id` has been removed from the cluster and a grace period has passed. The caller
+/// then closes that node's connection, because a node in an attacker's hands would not disconnect by
+/// itself.
 async fn revoked(core: &Core, id: u64) {
     while !is_removed(core, id) {
         tokio::time::sleep(REMOVED_GRACE).await;
@@ -143,8 +144,9 @@ async fn serve_channel(
 
 fn check_hello(core: &Core, hello: &Hello) -> Welcome {
     let own = &core.identity;
-    // Nodes that a recovery left behind must stop: together they could elect a leader and sell
-    // again.
+    // Tell a caller from before a recovery of this cluster that it is superseded, so that it stops.
+    // Otherwise the nodes that the recovery left out could elect their own leader and sell the same
+    // stock again.
     let is_for_this_node = hello.cluster_uuid == own.cluster_uuid && hello.to == own.node_id;
     if is_for_this_node && hello.incarnation < own.incarnation {
         return Welcome::Superseded;
@@ -410,8 +412,9 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             if !r.pre {
                 core.leadership.record_vote_request(rpc.vote.leader_id.term, r.transfer);
             }
-            // A vote request does not name the leader that transferred leadership, so take the leader of
-            // the previous term.
+            // openraft needs to know which leader transferred leadership to the candidate, but the vote
+            // request does not say. Use the leader from this node's own vote, if that is for the term
+            // just before the candidate's.
             let own = core.leadership.metrics().borrow_watched().vote;
             let is_next = rpc.vote.leader_id.term == own.leader_id.term + 1;
             rpc.leadership_transfer_from = if r.transfer && is_next { Some(own) } else { None };
@@ -483,9 +486,9 @@ async fn serve_snapshot(
     let silence = Arc::<AtomicU32>::default();
     let replying = reply_to_snapshot(writer, limit / 4, reply, Arc::clone(&silence));
     let replying = tokio::spawn(replying);
-    // A bad stream only closes the connection. A disk error stops the node, and so do rows in a format
-    // that only a later release can read. But a leader on an earlier release cannot have written such
-    // rows, so in that case they count as damage and the snapshot is just discarded.
+    // A malformed snapshot stream only closes the connection. A disk error stops the node, and so does
+    // data in a format that only a later release can read. If the leader runs an earlier release,
+    // though, it cannot have written such data, so the snapshot must be damaged and is just discarded.
     let may_be_later = reader.protocol == PROTOCOL;
     let refused = |error: firstcome_storage::Error| {
         use firstcome_storage::Error;

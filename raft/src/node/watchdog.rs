@@ -59,7 +59,8 @@ pub(crate) async fn run(core: Arc<Core>) {
                 return;
             }
             // A master key mismatch is not fatal, because a man in the middle could fake it. The
-            // application knows whose key is wrong.
+            // application, rather than this crate, can determine whether this node or its peers have the
+            // wrong key.
             Some((Incompatibility::Key(_), why)) if !has_other_key => {
                 has_other_key = true;
                 tracing::error!(%why, "the master key of this node is not that of the others");

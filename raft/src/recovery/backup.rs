@@ -17,8 +17,8 @@ use crate::store::state_machine::meta_of;
 /// Opens a consistent snapshot of this node's applied state, and returns a writer that yields it as
 /// a backup file, part by part.
 pub(crate) async fn open(core: &Arc<Core>) -> Result<BackupWriter, Failure> {
-    // Fetches missing archive files before the snapshot is opened, because an open snapshot keeps
-    // pages from being reused.
+    // Fetch any missing files of archived orders before opening the database snapshot. The database
+    // cannot reuse its pages while a snapshot is open, so it should not stay open during the fetch.
     order_archive::catch_up(core).await;
     let unavailable = || not_executed(FailureReason::Draining);
     let node = Arc::clone(core);
@@ -33,7 +33,8 @@ pub(crate) async fn open(core: &Arc<Core>) -> Result<BackupWriter, Failure> {
 /// backup must be encrypted and the node has no keys yet.
 fn writer(core: &Core) -> Result<Option<BackupWriter>, Error> {
     let state = &core.state;
-    // Reads the key versions before and after the snapshot, because a rotation may be in progress.
+    // Read the master key versions in use both before and after opening the snapshot, and list them all
+    // in the backup, because a key rotation may be in progress.
     let keys_before = state.read(|rows| versions_in_use(rows))?;
     // Save a checkpoint first. Otherwise, soon after a start, the snapshot would only be as recent as
     // the previous checkpoint.

@@ -42,8 +42,9 @@ pub(crate) enum Stage {
     Joining,
 }
 
-/// Says why a stopped node would not serve although each of its files is intact: they do not fit
-/// together, or it has found that they are out of date.
+/// Returns why a stopped node would refuse to serve although each of its files is intact, or `None` if
+/// there is no such reason. Either its log and state are inconsistent with each other, or the node has
+/// recorded that its data is out of date.
 pub fn why_refused(dir: &Inspection) -> Option<String> {
     match DamageRecord::read(dir.disk(), dir.path()) {
         Err(error) => return Some(error.to_string()),

@@ -1,8 +1,9 @@
-//! Log archiving: copies the committed log to `backup.archive_dir`, and holds back compaction until
-//! it is there.
+//! Log archiving: copies committed log entries to `backup.archive_dir`, and keeps compaction from
+//! purging them until they are copied.
 //!
-//! The shop matters more than its archive. A failing archive never stops the node, and compaction
-//! waits only while there is room for the log. After that, the archive has a gap.
+//! Keeping the shop running matters more than a complete archive. So a failure to archive never stops
+//! the node, and compaction waits only while there is room for the log to grow. After that, entries are
+//! purged without being copied, which leaves a gap in the archive.
 
 use std::error::Error as _;
 use std::path::Path;
@@ -82,7 +83,8 @@ fn writer(core: &Core) -> ArchiveWriter {
 /// Copies the applied log entries that the log archive lacks into it. Copies nothing while the
 /// encryption keys are missing, or the log lacks the last applied entry.
 fn catch_up(core: &Core) -> Result<(), Error> {
-    // A stale node must not write, because the archive may hold the correct entries for these revisions.
+    // A node whose data is known to be out of date must not write to the archive, which may already hold
+    // the correct entries for the same log indexes.
     if core.health.is_stale() {
         return Ok(());
     }

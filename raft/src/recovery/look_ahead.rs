@@ -1,5 +1,6 @@
-//! Finds the archived actions after a restore point, including those past gaps and in later
-//! incarnations.
+//! Finds the commands that a restore leaves out: those in the log archive after the restore point. That
+//! includes commands after a gap in the archive, and those logged after a later restore or recovery of
+//! the cluster.
 
 use std::collections::BTreeMap;
 
@@ -23,8 +24,8 @@ const SCRATCH: &str = "look-ahead";
 pub struct LaterActions {
     /// Those that took effect, oldest first.
     pub done: Vec<Action>,
-    /// The actions that replay cannot reach, as after a gap in the archive. They were requested, but it
-    /// is unknown whether they took effect.
+    /// The commands that could not be replayed, for example because they follow a gap in the log
+    /// archive. They were requested, but it is unknown whether they took effect.
     pub asked: Vec<Action>,
     /// Errors of unreadable files, which may hide more actions.
     pub unreadable: Vec<Error>,
@@ -46,9 +47,9 @@ pub fn next_node_id(backup: &BackupHeader, archive: Option<&Archive>) -> u64 {
     later.flatten().flatten().map(|entry| highest(entry) + 1).fold(backup.next_node_id, u64::max)
 }
 
-/// Finds the archived commands that match `is_wanted` and come after the state of `node`. Replays
-/// on a scratch copy to learn which took effect; those beyond replay's reach are listed as only
-/// requested.
+/// Finds the commands in the log archive that match `is_wanted` and are newer than the state of `node`.
+/// Replays the archive on a scratch copy of that state, to learn which of them took effect. Commands
+/// that the replay cannot reach, such as those after a gap, are listed in `asked`.
 pub(crate) fn later_actions(
     node: &OfflineNode,
     archive: &Archive,

@@ -1,10 +1,10 @@
-//! Offline replay: changes the log and state of a stopped node without Raft, for restore and
-//! recover.
+//! Offline replay: changes the log and state of a stopped node without Raft, for the restore and recover
+//! commands.
 //!
-//! Both end in a new incarnation of the cluster, with this node as its only member. Nodes of
-//! earlier ones are turned away. Incarnations and revisions are derived from the clock, so that no
-//! two restores share them, and any revision that a client saw in a lost entry is lower than the
-//! new ones.
+//! Both commands leave this node as the only member of a new incarnation of the cluster, which refuses
+//! nodes from earlier incarnations. The new incarnation number and the new revisions (log indexes) are
+//! derived from the clock. So no two restores share them, and the new revisions are higher than any that
+//! a client saw before the data was lost.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -29,18 +29,20 @@ use crate::store::command;
 use crate::store::counters::Counters;
 use crate::store::state_machine::meta_of;
 
-/// A new incarnation's revisions start at this many per millisecond since 1970, which is more than any
-/// cluster decides.
+/// After a restore or recovery, revisions (log indexes) start at the Unix time in ms multiplied by this
+/// factor. No cluster commits this many entries per millisecond, so they are higher than all earlier
+/// revisions.
 const REVISIONS_PER_MS: u64 = 1_000;
 /// The least amount by which revisions jump after a restore or recovery, in case the clock is behind the
 /// data.
 const REVISION_JUMP_MIN: u64 = 1_000_000_000;
 
-/// Returns the first revision after a restore or recovery. It is above `next`, where the data would
-/// have continued, and is derived from the clock `wall_ms`.
+/// Returns the first revision (log index) to use after a restore or recovery. It is derived from the
+/// wall clock `wall_ms`, and is higher than `next`, the index at which the log would otherwise have
+/// continued.
 ///
-/// Without the clock, two restores of one backup would give the same revisions and order numbers to
-/// different orders, and a reader of events could not tell the two histories apart.
+/// Without the clock, two restores of the same backup would give the same revisions and order numbers to
+/// different orders, and a consumer of events could not tell those orders apart.
 fn first_revision(next: u64, wall_ms: u64) -> u64 {
     let by_clock = wall_ms * REVISIONS_PER_MS;
     if by_clock > next.max(REVISION_JUMP_MIN) {
@@ -63,8 +65,8 @@ impl OfflineNode {
     pub(crate) fn open(dir: DataDir) -> Result<Self, Error> {
         let log = Log::open_inline(&dir, LogOptions::default())?;
         let state = State::open_inline(&dir, StateOptions::default(), log.clone())?;
-        // Skip commands whose rule panics. That is safe, because the cluster either skipped them too, or
-        // never answered them.
+        // Skip any command that panics while it is applied. That is safe, because the running cluster
+        // either skipped it too, or never responded to it.
         state.skip_failed_commands();
         Ok(Self { state, log, files: OrderFiles::of(&dir), dir })
     }
@@ -132,8 +134,9 @@ impl OfflineNode {
         Ok(decided)
     }
 
-    /// Recreates the order archive file of a replayed commit from the rows that it is about to
-    /// remove, because the log does not carry these files.
+    /// Recreates the file of archived orders that the replayed command `commit` refers to, because the
+    /// log does not contain such files. The file is built from the rows that the command is about to
+    /// remove from the state.
     fn rebuild_file(&self, commit: &ArchiveCommit) -> Result<(), Error> {
         let Some(contents) = self.state.read(|rows| Contents::load(rows, commit))? else {
             return Ok(());

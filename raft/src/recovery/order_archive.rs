@@ -1,8 +1,9 @@
-//! Replication of the order archive: keeps a copy of each of its files on every member.
+//! Replication of the order archive, the files that hold old orders: keeps a copy of each file on every
+//! member.
 //!
-//! The rows say which files there are, but neither the log nor a snapshot carries them. The leader
-//! sends a new file to all members. Each node compares its files with the rows, and fetches what is
-//! missing or damaged from any other. What goes into a file is up to the application.
+//! The replicated state lists the files, but neither the Raft log nor a snapshot contains them. Instead,
+//! the leader sends each new file to all members. Each node also compares its files with that list, and
+//! fetches missing or damaged ones from any other member. The application decides what goes into a file.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

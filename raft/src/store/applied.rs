@@ -8,8 +8,8 @@ use tokio::sync::{Notify, oneshot};
 
 use super::history::History;
 
-/// The last index that is applied here. A task that waits for an index is woken only when that
-/// index is reached, so that waiting costs the others nothing.
+/// The index of the last log entry that this node has applied. A task that waits for a given index is
+/// woken only once that index is reached, so waiting tasks add no cost to applying earlier entries.
 #[derive(Default)]
 pub(crate) struct AppliedIndex {
     pub(crate) history: History,
@@ -60,8 +60,9 @@ impl AppliedIndex {
         let (wake, woken) = oneshot::channel();
         let key = (index, self.next_waiter.fetch_add(1, Ordering::Relaxed));
         {
-            // `advance` stores first and then locks, so either its index is seen here or it finds
-            // this waiter.
+            // Check the applied index while holding the lock, so that no wake-up is lost. `advance`
+            // stores the new index before it takes this lock, so either the check below sees that index
+            // or `advance` finds this waiter.
             let mut waiting = self.waiting.lock();
             if self.get() >= index {
                 return;

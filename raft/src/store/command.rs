@@ -1,8 +1,9 @@
-//! Command encoding. To consensus, a command is opaque bytes with a header and an optional
+//! Command encoding. The consensus code treats a command as opaque bytes with a header and an optional
 //! idempotency key.
 //!
-//! The one file of this crate that encodes or decodes a command. A command is encoded once, by the
-//! node that took the request, and decoded once per node, when it is applied; both are counted.
+//! This is the only file in this crate that encodes or decodes commands. A command is encoded once, by
+//! the node that received the request, and decoded once per node, when it is applied. Metrics count both
+//! operations.
 
 use bytes::Bytes;
 use firstcome_domain::kernel::version::Level;
@@ -29,10 +30,12 @@ pub(crate) fn decode(bytes: &[u8], counters: &Counters) -> Result<Command, Decod
     codec::decode_command(bytes)
 }
 
-/// Whether bytes that a peer forwarded begin as a command of a format that this release reads.
+/// Returns whether a command that a peer has forwarded begins with the header of a format that this
+/// release can read.
 ///
-/// A member of the cluster is trusted with the rest. This keeps the commands of another release
-/// out of the log, where they would stop every node that cannot read them.
+/// The check keeps commands from another release out of the log, where they would stop every node that
+/// cannot read them. The bytes after the header are not checked, because the sender is a trusted cluster
+/// member.
 pub(crate) fn has_known_header(bytes: &[u8]) -> bool {
     codec::is_known_command(bytes)
 }

@@ -1,7 +1,7 @@
-//! Which leaders wrote the entries that this node has applied.
+//! Tracks which leaders wrote the entries that this node has applied.
 //!
-//! In one log, a later entry never has an earlier leader. So a few log ids are enough to show that
-//! two nodes have committed different entries.
+//! Within one log, an entry is never from an earlier leader than the entry before it. So comparing a few
+//! log ids is enough to show that two nodes have committed different entries.
 
 use std::collections::VecDeque;
 
@@ -34,7 +34,8 @@ impl History {
         self.0.lock().last = last;
     }
 
-    /// Records the committed entry with which a leader began. A replay of a known one is ignored.
+    /// Records the log id of a leader's first committed entry. Ignores an id that is not newer than the
+    /// last one recorded, as happens when the log is replayed.
     pub(crate) fn add_start(&self, id: LogId) {
         let starts = &mut self.0.lock().starts;
         if starts.back() < Some(&id) {

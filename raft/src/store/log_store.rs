@@ -42,8 +42,9 @@ async fn durable(queue: impl FnOnce(firstcome_storage::log::OnDurable)) -> io::R
     rx.await.unwrap_or_else(|_| Err(io::Error::other("the log thread is gone")))
 }
 
-/// Fails if a write has found that a file of the node is lost. The error stops Raft before it can
-/// acknowledge that write, but not the process: see [`crate::integrity::watch`].
+/// Fails if a log write has detected that one of the node's files was deleted, replaced or truncated.
+/// The error stops Raft before it can acknowledge that write, but the process keeps running: see
+/// [`crate::integrity::watch`].
 fn require_files(loss: &LossDetector) -> io::Result<()> {
     if loss.has_found_loss() {
         return Err(io::Error::other("a file of this node is lost"));
@@ -60,8 +61,8 @@ impl LogStore {
         self.readable(codec::decode(bytes))
     }
 
-    /// Passes a decoded value through. A decoding error is recorded as fatal before it becomes an
-    /// I/O error, because openraft would keep only its text.
+    /// Returns the decoded value, or turns a decoding error into an I/O error for openraft. The original
+    /// error is first recorded as fatal, because openraft would keep only its text.
     fn readable<T>(&self, decoded: Result<T, DecodeError>) -> io::Result<T> {
         decoded.map_err(|error| {
             let error = Error::undecodable("log".as_ref(), error);
@@ -131,8 +132,9 @@ impl RaftLogReader<TypeConfig> for LogStore {
         end: u64,
     ) -> io::Result<Vec<entry::Entry>> {
         match self.read(start, end, READ_BYTES_MAX) {
-            // Only replication calls this. The damaged entries will be purged, and the follower gets a
-            // snapshot instead: see `crate::node::compaction`.
+            // Only replication calls this method, so damage need not be fatal here: return no entries.
+            // The damaged entries will be purged, and the follower then gets a snapshot instead. See
+            // `crate::node::compaction`.
             Err(Error::Corrupt { .. }) if self.log.end_of_damage().is_some() => Ok(Vec::new()),
             read => self.decoded(read),
         }

@@ -1,10 +1,10 @@
-//! Quorum outages. Nobody can pay during one, so the application is told how long it lasted, and
-//! can extend deadlines before anything else is decided.
+//! Tracks outages in which the cluster has no quorum. Nobody can pay during an outage, so the
+//! application is told how long it lasted, and can respond with a command that extends deadlines. The
+//! leader admits no other command until that one has been applied.
 //!
-//! Every node records when it last saw a quorum, on disk too while that may matter, because all
-//! nodes may have been down. When the quorum is back, the leader admits no other command until the
-//! application's own is decided. A running node measures with its monotonic clock, so setting the
-//! wall clock causes no outage.
+//! Every node records when it last saw a quorum. While an outage would matter to the application, the
+//! node also saves that time to disk, in case all nodes go down. A running node measures with its
+//! monotonic clock, so a change of the wall clock is not mistaken for an outage.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -34,8 +34,8 @@ pub(crate) async fn run(core: Arc<Core>) {
             PERIOD
         })
         .await;
-        // A stalled leader counts as having no quorum: a majority that answers heartbeats but stores
-        // nothing is of no use.
+        // Treat a leader that cannot commit entries as having no quorum. A majority that answers
+        // heartbeats but stores nothing is of no use.
         if core.is_leader_stalled() {
             continue;
         }
@@ -64,9 +64,9 @@ pub(crate) async fn run(core: Arc<Core>) {
             else {
                 return;
             };
-            // If the whole cluster was down, its data may be stale, so delay the outage report until the
-            // data has been compared with the backup bucket. Like every command, the report would run
-            // due timers.
+            // If the whole cluster was down, its data may be stale. So do not propose the command that
+            // reports the outage until the data has been compared with the backup bucket: like every
+            // command, it would run the timers that are due.
             let was_shop_down = outage.time_without_quorum() > core.started.elapsed();
             let is_reported = match command {
                 Some(_) if was_shop_down && core.is_in(Mode::Comparing) => false,

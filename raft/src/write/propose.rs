@@ -1,9 +1,11 @@
-//! Proposing a command: admission, early answer, then an append on the leader or forwarding to it.
+//! Proposes commands. A command passes admission control, and is answered from local state if possible.
+//! Otherwise the leader appends it to the log, and a follower forwards it to the leader.
 //!
-//! Failures say whether the command may have run. One that was refused before it entered a log is
-//! `executed: no`, and the client may retry it anywhere. One that may be in a log is `executed:
-//! maybe`: it is proposed again only if it carries a receipt key, because then the second copy
-//! finds the receipt of the first. Such a command also follows a new leader as soon as there is one.
+//! A failure says whether the command may have run. With `executed: no`, the command was refused before
+//! it entered a log, and the client may retry it on any node. With `executed: maybe`, it may be in a
+//! log. It is then proposed again only if it has an idempotency key, because the second copy then gets
+//! the stored outcome of the first. A command with such a key is also sent to a new leader as soon as
+//! there is one.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -36,10 +38,11 @@ const LEADER_WAIT_MAX: Duration = Duration::from_millis(300);
 /// that thousands of waiting callers leave the CPU to the election.
 const RETRY_PAUSE: Duration = Duration::from_millis(10);
 
-/// Longest pause before a retry: the most that a buyer waits on top of a failover.
+/// The longest pause before a retry. It limits the extra time that a buyer waits once a new leader is
+/// ready.
 const RETRY_PAUSE_MAX: Duration = Duration::from_millis(100);
 
-/// The maximum age of the applied rows that an early answer may be read from.
+/// How stale this node's state may be when it is used to answer a command without writing a log entry.
 const EARLY_AGE_MAX: Duration = Duration::from_millis(200);
 
 /// Has the leader commit and apply a client's command, and returns the outcome. Answers from the
@@ -51,7 +54,8 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
         Some(Mode::Stale) if !core.application.is_for_repair(command) => {
             return Ok(early_reply(Outcome::Refused(Refusal::ShopClosed), &core.state.applied()));
         }
-        // `Mode::Disputed` is checked later, on the path that the node's own commands also take.
+        // `Mode::Disputed` is checked later, in `propose_with_retries`, so that the check also covers
+        // commands that the node proposes itself.
         _ => {}
     }
     let Some(_permit) = core.admission.enter() else {
@@ -72,8 +76,8 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
     {
         return Ok(reply);
     }
-    // Mark the key as proposed now, because the caller may disconnect at any time and retry with the
-    // same key.
+    // Mark the idempotency key as proposed before awaiting the result, because the caller may disconnect
+    // at any time and retry with the same key.
     if let Some(guard) = &mut guard {
         guard.proposed(core.options.admission_deadline);
     }
@@ -102,8 +106,8 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
 /// state without a log entry.
 pub(crate) type Wanted = fn(&Outcome) -> bool;
 
-/// Answers a command from local rows, as [`propose`] would, without writing to the log. `None` if
-/// there is no such early answer, or `is_wanted` rejects it.
+/// Answers a command from this node's state, as [`propose`] would, but never writes to the log. Returns
+/// `None` if the command needs a log entry, or `is_wanted` rejects the outcome.
 pub(crate) async fn only_early(
     core: &Arc<Core>,
     command: &Command,
@@ -116,9 +120,9 @@ pub(crate) async fn only_early(
     early(core, command, is_wanted).await
 }
 
-/// Submits a command to the leader, and returns its result. Retries until the deadline, unless a
-/// retry could run the command twice. While state hashes are disputed, refuses all but repair
-/// commands.
+/// Submits a command to the leader, and returns its result. Retries until the deadline, unless a retry
+/// could run the command twice. While the voters' state hashes differ and none has a majority, accepts
+/// only commands that repair the cluster.
 pub(crate) async fn propose_with_retries(
     core: &Arc<Core>,
     command: &Command,
@@ -159,7 +163,8 @@ pub(crate) async fn propose_with_retries(
             PeerError::Rejected(ref reason) => FailureReason::Rejected(reason.clone()),
             PeerError::Removed => FailureReason::Draining,
         };
-        // An election is under way, or its winner has not heard from a majority yet.
+        // Expect a leader soon if this node reaches a majority, or has only just begun to wait. An
+        // election may be under way, or its winner may not have heard from a majority yet.
         let expects_leader = core.leadership.is_connected() || began.elapsed() < LEADER_WAIT_MAX;
         let again = matches!(failed, PeerError::NotLeader | PeerError::Unknown)
             || (failed == PeerError::NoQuorum && expects_leader);
@@ -172,11 +177,12 @@ pub(crate) async fn propose_with_retries(
     }
 }
 
-/// Makes one attempt, within `left`, to have the current leader decide a command. A command with an
-/// idempotency key (`is_keyed`) fails with `Unknown` when the leader changes, so that it can be
-/// retried; it may have been decided all the same. A command without a key cannot be retried once
-/// sent, so it fails with `NotLeader` instead of going to a silent leader. Fails with `NoQuorum` if
-/// no leader is known after a short wait.
+/// Makes one attempt, lasting at most `left`, to have the current leader commit and apply a command.
+/// Fails with `NoQuorum` if no leader is known after a short wait.
+///
+/// If the leader changes, a command with an idempotency key (`is_keyed`) fails with `Unknown`: it may
+/// have run, but can be retried. A command without a key cannot be retried once sent. So if the leader
+/// has not been heard from recently, such a command is not sent, and fails with `NotLeader`.
 async fn attempt(
     core: &Arc<Core>,
     command: Bytes,
@@ -195,7 +201,8 @@ async fn attempt(
             () = core.leadership.replaced(leader) => Err(PeerError::Unknown),
         };
     }
-    // A command without a key gets only one attempt, which is not spent on a silent leader.
+    // A command without an idempotency key can be sent only once, so do not send it to a leader that has
+    // not been heard from recently.
     if leader != core.id() && core.leadership.leader_within(core.options.election_min).is_none() {
         return Err(PeerError::NotLeader);
     }
@@ -258,8 +265,8 @@ pub(crate) async fn accept_forwarded(
     .await;
 }
 
-/// Proposes, on the leader, a command that must precede all others after an outage or in a new
-/// cluster. Returns whether it was decided.
+/// Proposes a command on the leader while all other commands are still held back, as they are after an
+/// outage or in a new cluster. Returns whether the command was committed and applied in time.
 pub(crate) async fn propose_first(core: &Arc<Core>, command: &Command) -> bool {
     let bytes = command::encode(command, core.state.level(), &core.counters);
     let (tx, rx) = oneshot::channel();
@@ -268,7 +275,8 @@ pub(crate) async fn propose_first(core: &Arc<Core>, command: &Command) -> bool {
 }
 
 /// Queues a command for this node's log, and calls `answer` with the result. Refuses while a new
-/// cluster's feature level is being raised, or an outage has yet to be reported.
+/// cluster's feature level is being raised, or while the application has yet to be told about a quorum
+/// outage.
 async fn append(
     core: &Arc<Core>,
     command: Bytes,
@@ -298,8 +306,8 @@ async fn append_now(
     if !core.leadership.has_quorum() || core.is_stuck(core.commit_stall()) {
         return answer(Err(PeerError::NoQuorum));
     }
-    // The timestamp is clamped when the entry is applied, so one that is behind the previous entry's
-    // cannot turn log time back.
+    // This node's clock may be behind the previous entry's timestamp. That is safe: when the entry is
+    // applied, its timestamp is clamped so that time in the log never goes back.
     let proposal = Proposal { now: core.clock.now().get(), command };
     core.counters.stages.proposed();
     drop(core.proposals.send((proposal, Box::new(|result| answer(decided(result))))).await);
@@ -323,9 +331,9 @@ fn rejected(error: &WriteError) -> PeerError {
     PeerError::Rejected(error.to_string())
 }
 
-/// Returns a refusal if the cluster's feature level lacks this command, and otherwise `None`. In
-/// the log, such a command would stop nodes of earlier releases. Confirms the level with a
-/// linearizable read before refusing, in case it was just raised.
+/// Returns a refusal if the command needs a higher feature level than the cluster has, and otherwise
+/// `None`. Such a command must not enter the log, where it would stop nodes that run earlier releases.
+/// Confirms the level with a linearizable read before refusing, in case it was just raised.
 async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply>, Failure> {
     let refusal = || command::unavailable(command, core.state.level());
     if refusal().is_none() {
@@ -339,8 +347,8 @@ async fn unavailable(core: &Arc<Core>, command: &Command) -> Result<Option<Reply
 /// cannot, or `is_wanted` rejects the outcome. Does a linearizable read first if the answer needs
 /// one, or the state may be older than [`EARLY_AGE_MAX`].
 async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option<Reply> {
-    // While commands whose rule panics are skipped, answer nothing without a log entry: a panic can only
-    // be skipped when an entry is applied.
+    // The `skip_failed_commands` option skips commands whose business logic panics, but that works only
+    // when a log entry is applied. So with this option, every command must go through the log.
     if core.options.skip_failed_commands {
         return None;
     }
@@ -354,7 +362,8 @@ async fn early(core: &Arc<Core>, command: &Command, is_wanted: Wanted) -> Option
         .ok()
         .flatten()
     };
-    // Take this time before reading the rows, so that they are at least this fresh.
+    // Get the time at which the local state was last known to be current. Do so before reading the
+    // state, so that what is read is at least that fresh.
     let known_at = core.read_queue.fresh_since();
     let mut found = answer()?;
     let is_fresh =

@@ -17,12 +17,14 @@ const DUE_PERIOD: Duration = Duration::from_millis(20);
 /// How often the leader asks whether there is something to clean up.
 const HOUSEKEEPING_PERIOD: Duration = Duration::from_mins(1);
 
-/// How long the leader waits before it proposes a timer again whose rule has panicked.
+/// How long the leader waits before it proposes a scheduled command again, after the business logic
+/// panicked on that command.
 const RULE_FAILURE_PAUSE: Duration = Duration::from_secs(10);
 
-/// Keeps proposing the application's due timer and cleanup commands while this node leads. Two
-/// leaders may do so at once. On every node, it also keeps the test clock's offset up to date,
-/// and notices when the rows say that they are out of date.
+/// Proposes the application's timer and cleanup commands as they become due, while this node is the
+/// leader. Two nodes that both believe they lead may do so at once. On every node, this task also keeps
+/// the test clock's offset up to date, and closes the shop if the application finds that the stored data
+/// is out of date.
 pub(crate) async fn run(core: Arc<Core>) {
     let mut housekept = Instant::now();
     let mut ahead_ms = 0;
@@ -76,7 +78,8 @@ async fn propose_until_finished(core: &Arc<Core>, command: &Command) {
             Err(failure) => {
                 tracing::debug!(%failure, "due work was not decided");
                 if failure.reason == FailureReason::RuleFailed {
-                    // Back off, because the rule would fail again and each attempt adds a log entry.
+                    // Back off, because the command would panic again, and each attempt adds a log
+                    // entry.
                     tokio::time::sleep(RULE_FAILURE_PAUSE).await;
                 }
                 return;

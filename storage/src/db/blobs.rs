@@ -43,7 +43,8 @@ const NAMES: Definition = Definition::new("names");
 
 /// The page cache is small, because the kernel caches the file too.
 const CACHE_BYTES: usize = 2 << 20;
-/// Bytes per transaction. Well below half the cache, or redb would write its pages twice.
+/// The most bytes of blobs that one transaction writes. It must be well below half the page cache's
+/// size, or redb would write the transaction's pages twice.
 const BATCH_BYTES: usize = 512 << 10;
 
 /// Returns the key under which a row is stored as a blob: its table, its key and its hash.
@@ -59,7 +60,8 @@ pub(crate) struct BlobFile {
     db: Mutex<Option<Database>>,
     /// Whether there may be blobs that the state no longer refers to, and that should be deleted.
     wants_sweep: AtomicBool,
-    /// The number of snapshots that are being received. The state does not refer to their blobs yet.
+    /// The number of snapshots that are being received. While there are any, unused blobs are not
+    /// deleted, because the state does not refer to an incoming snapshot's blobs yet.
     receivers: AtomicUsize,
     pub(crate) pages: PageCheck,
     locked: Arc<LockedDir>,
@@ -197,9 +199,9 @@ impl BlobFile {
         })
     }
 
-    /// Deletes the blobs that `state` no longer refers to. Does nothing unless a sweep was
-    /// requested, or while a snapshot is being received. The caller ensures that `state` is the
-    /// node's durable state, and does not change meanwhile.
+    /// Deletes the blobs that `state` no longer refers to. Does nothing if `wants_sweep` is not set, or
+    /// if a snapshot is being received. The caller must ensure that `state` is the node's durable state,
+    /// and that it does not change during the call.
     pub(crate) fn sweep(&self, state: &Database, state_path: &Path) -> Result<(), Error> {
         if !self.wants_sweep.load(Ordering::SeqCst) {
             return Ok(());
@@ -300,8 +302,8 @@ impl BlobReceiver {
 }
 
 impl Drop for BlobReceiver {
-    /// Unregisters the receiver and requests a sweep. Some blobs may now be unused, whether the
-    /// snapshot was installed or abandoned.
+    /// Unregisters the receiver, and requests that unused blobs be deleted. Some blobs may now be
+    /// unused, whether the snapshot was installed or abandoned.
     fn drop(&mut self) {
         self.0.wants_sweep.store(true, Ordering::SeqCst);
         self.0.receivers.fetch_sub(1, Ordering::SeqCst);

@@ -32,7 +32,8 @@ pub(crate) struct FileIdentity {
     pub(crate) format: u32,
     /// The cluster.
     pub(crate) cluster_uuid: String,
-    /// The node's id. Only the log has one, because a state file may have come from another node.
+    /// The id of the node that owns the file. Only the Raft log records it, because a state file may
+    /// have come from another node.
     pub(crate) node_id: Option<u64>,
 }
 

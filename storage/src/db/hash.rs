@@ -1,5 +1,5 @@
-//! The hash of a row. These hashes are summed to form the state hash, and one is part of each blob's
-//! name.
+//! Hashes a row. The hash of the whole state is the sum of its rows' hashes. For a row that is stored as
+//! a blob, the hash is also part of the blob's name.
 
 use firstcome_domain::kernel::row::TableId;
 use xxhash_rust::xxh3::xxh3_128;

@@ -9,8 +9,8 @@ use crate::db::blobs::BlobFile;
 use crate::db::panics;
 use crate::dir::LockedDir;
 
-/// An open redb file. Readers share it, so that it stays open, and its directory locked, until the
-/// last of them is done, also when a snapshot has taken its place meanwhile.
+/// An open redb file that readers share. The file stays open, and its directory locked, until the last
+/// reader is done, even if a snapshot has replaced the file meanwhile.
 pub(crate) struct OpenFile {
     /// Always `Some`, until `drop` takes it.
     db: Option<Database>,

@@ -1,8 +1,9 @@
-//! As much of redb's file format, version 3, as it takes to verify one page at a time.
+//! Parses just enough of redb's file format, version 3, to verify one page at a time.
 //!
-//! The file is a Merkle tree. Its header has the checksums of two catalogues, a catalogue has those of
-//! its tables' roots, and a branch those of its children. redb documents the format in its
-//! design document; the tests of [`crate::db::page_check`] compare this reading with redb's own.
+//! The file is a Merkle tree. Its header holds the checksums of two catalogues, which list the tables. A
+//! catalogue holds the checksums of its tables' root pages, and a branch page holds those of its
+//! children. redb's design document describes the format, and the tests of [`crate::db::page_check`]
+//! compare this parser with redb's own.
 
 use std::ops::Range;
 
@@ -59,10 +60,10 @@ pub(super) fn other_version(bytes: &[u8; HEADER_BYTES]) -> Option<u8> {
     slots.map(|slot| slot[0]).find(|version| *version != FORMAT_VERSION)
 }
 
-/// Returns the layout of a file, and the roots of its last commit.
+/// Parses a redb file header, and returns the file's layout and the root pages of its last commit.
 ///
-/// There are no roots unless that was a two-phase commit. After any other commit, redb verifies the
-/// whole file itself when it opens it.
+/// Returns no root pages unless the last commit was a two-phase commit. After any other commit, redb
+/// verifies the whole file itself on opening it.
 pub(super) fn header(bytes: &[u8; HEADER_BYTES]) -> Option<(Layout, Vec<Page>)> {
     let layout = Layout {
         region_header_pages: u32_at(bytes, 16)?.into(),
@@ -97,7 +98,8 @@ impl Page {
         Some(Self { number, checksum: array(bytes, at + 8)?, tree })
     }
 
-    /// The pages that this one refers to; `None` if `bytes` do not match its checksum.
+    /// Verifies this page's `bytes` against its checksum, and returns the pages that it refers to.
+    /// Returns `None` if the checksum does not match.
     pub(super) fn verify(&self, bytes: &[u8]) -> Option<Vec<Self>> {
         let count = usize::from(u16::from_le_bytes(array(bytes, 2)?));
         match *bytes.first()? {
@@ -144,8 +146,9 @@ impl Page {
         }
         let mut roots = Vec::new();
         for at in 0..rows {
-            // A table definition: its kind and length, then its root, key width and value width,
-            // each after a flag.
+            // Each value is a redb table definition: the table's kind and length, followed by its root
+            // page, key width and value width. Each of the last three is preceded by a flag that says
+            // whether it is present.
             let table = bytes.get(value_end(at)?..value_end(at + 1)?)?;
             let width = |at: usize| {
                 let bytes = u32_at(table, at + 1)?;

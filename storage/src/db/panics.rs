@@ -1,7 +1,8 @@
-//! Turns panics into errors: redb's on a damaged file, and a rule's on a broken invariant.
+//! Turns panics into errors. redb panics on a damaged file, and the business logic panics on a broken
+//! invariant.
 //!
-//! A program whose panic hook ends the process asks [`is_caught`] first, so that a damaged file
-//! is reported as one.
+//! A panic hook that ends the process must check [`is_caught`] first, so that a damaged file is reported
+//! as damage instead of a crash.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};
@@ -15,7 +16,8 @@ pub fn is_caught() -> bool {
     CAUGHT.get()
 }
 
-/// Runs `work`; a panic in it is an `Err`. What `work` touched must not be used after one.
+/// Runs `work`, and returns `Err` if it panics. After a panic, any data that `work` touched must not be
+/// used.
 pub(crate) fn caught<T>(work: impl FnOnce() -> T) -> std::thread::Result<T> {
     let before = CAUGHT.replace(true);
     let result = catch_unwind(AssertUnwindSafe(work));

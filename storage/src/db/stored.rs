@@ -21,7 +21,8 @@ use crate::db::table::{self, Table};
 use crate::db::yielding::yield_if_due;
 use crate::error::Error;
 
-/// 128-bit additive hash over all primary rows; equal at equal revisions on every node.
+/// A hash of the whole state: the 128-bit sum of the hashes of all rows, not counting index rows. All
+/// nodes have the same hash after applying the same log entry.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub struct StateHash(pub u128);
 
@@ -32,7 +33,8 @@ pub struct Applied {
     pub revision: Option<Revision>,
     /// Log time of the last command.
     pub now: Millis,
-    /// Raft's own encoding of last applied log id and membership, as given to `apply`.
+    /// The last applied log id and the cluster membership, as the Raft layer encoded them and passed
+    /// them to `apply`.
     pub meta: Bytes,
     /// Hash of all primary rows.
     pub hash: StateHash,
@@ -45,7 +47,8 @@ impl Applied {
     }
 }
 
-/// The applied position and other metadata of the state; one row, written together with the tables.
+/// The state's metadata, such as the position of the last applied log entry. It is stored as a single
+/// row, which is written together with the tables.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct StateMeta {
     /// The release that wrote it.
@@ -124,7 +127,8 @@ pub(crate) fn load_meta(db: &Database, path: &Path) -> Result<StateMeta, Error> 
     Ok(meta)
 }
 
-/// Refuses rows of a feature level or of a table that this release does not know.
+/// Fails if `meta` shows that the state was written at a feature level that this release does not know,
+/// or has rows in a table that this release does not know.
 pub(crate) fn check_known(meta: &StateMeta, path: &Path) -> Result<(), Error> {
     let StateMeta { release, level, counts, .. } = meta;
     let own = RELEASE;

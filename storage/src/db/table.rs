@@ -1,8 +1,8 @@
-//! The table catalogue of `state.redb`, derived from the registry of the domain.
+//! The list of tables in `state.redb`, derived from the domain crate's registry.
 //!
-//! The rows that commands write are *primary*: they alone make up the state hash and the row
-//! counts. Index rows are derived from them and can be rebuilt. In redb a table has its name; its
-//! number is in the state hash, in snapshots, and in the metadata row.
+//! The rows that commands write are called *primary*. Only they count towards the state hash and the row
+//! counts. Index rows are derived from them and can be rebuilt. redb identifies a table by its name,
+//! while the state hash, snapshots and the metadata row use its number.
 
 use firstcome_domain::kernel::row::{IndexDef, IndexKind, TableId};
 use firstcome_domain::registry::{INDEXES, TABLES, TableDef};
@@ -39,8 +39,8 @@ impl Table {
         !matches!(self.kind, Kind::Index(IndexKind::Live))
     }
 
-    /// Returns the length of the key prefix by which an index packs several keys into one stored
-    /// row. `None` for a table that is not packed.
+    /// Returns the length of the shared key prefix for a packed index, which stores several keys with
+    /// the same prefix in one row. Returns `None` for any other table.
     pub(crate) const fn packed_term(self) -> Option<usize> {
         match self.kind {
             Kind::Index(IndexKind::Appended { term_bytes }) => Some(term_bytes),
@@ -100,7 +100,8 @@ pub(crate) fn find(id: TableId) -> Option<Table> {
     ALL.get(position(id)?).copied()
 }
 
-/// Returns a table by a number that the registry declares. Any other number is a bug.
+/// Looks up a table by its number. Fails if the domain crate's registry does not declare that number,
+/// which is a bug.
 pub(crate) fn require(id: TableId) -> Result<Table, Error> {
     find(id).ok_or_else(|| unknown(id))
 }
@@ -110,7 +111,8 @@ pub(crate) fn unknown(id: TableId) -> Error {
     Error::Invariant(format!("there is no table {}", id.0))
 }
 
-/// Checks whether a table's rows are kept decoded, because nearly every decision reads them.
+/// Checks whether a table's rows are cached in decoded form, which is done for tables that nearly every
+/// command reads.
 pub(crate) fn is_hot(id: TableId) -> bool {
     position(id).and_then(|at| TABLES.get(at)).is_some_and(|table| table.is_hot)
 }

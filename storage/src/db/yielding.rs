@@ -1,8 +1,9 @@
-//! Lets the checkpoint thread give its core to other threads at short intervals.
+//! Makes the checkpoint thread yield its CPU core to other threads at short intervals.
 //!
-//! A checkpoint computes for tens of milliseconds, and the kernel lets it run for several at a time. Where
-//! cores are scarce, each stage of a purchase would wait that long for one. A lower priority would help
-//! too, but the thread takes locks that apply needs, and must not starve while it holds one.
+//! A checkpoint computes for tens of milliseconds, and the kernel lets it run for several milliseconds
+//! at a time. On a machine with few cores, each stage of a purchase would wait that long for a core.
+//! Lowering the thread's priority would help too, but the thread could then starve while it holds a lock
+//! that is needed to apply log entries.
 
 use std::cell::Cell;
 use std::time::{Duration, Instant};
@@ -20,7 +21,8 @@ pub(crate) fn enable() {
     SLICE_BEGAN.set(Some(Instant::now()));
 }
 
-/// Lets a waiting thread run, if this one has enabled that and has used up its slice.
+/// Yields the CPU to a waiting thread, if the current thread has called `enable` and has run for `SLICE`
+/// since it last yielded.
 pub(crate) fn yield_if_due() {
     if SLICE_BEGAN.get().is_some_and(|began| began.elapsed() >= SLICE) {
         std::thread::yield_now();

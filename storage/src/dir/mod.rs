@@ -65,8 +65,8 @@ pub(crate) const STATE_FILE: &str = "state.redb";
 const STATE_NEW_PREFIX: &str = "state.new.";
 pub(crate) const INDEX_FILE: &str = "live-indexes";
 pub(crate) const INDEX_FILE_NEW: &str = "live-indexes.new";
-/// The marker file with which release 0.1.0 records a clean shutdown. That release would trust the
-/// marker even if it were out of date.
+/// The marker file with which release 0.1.0 records a clean shutdown. It is deleted as a leftover,
+/// because 0.1.0 would trust the marker even if it were out of date.
 const CLOSED: &str = "CLOSED";
 pub(crate) const BLOBS_FILE: &str = "blobs.redb";
 pub(crate) const BLOBS_FILE_NEW: &str = "blobs.redb.new";
@@ -89,8 +89,8 @@ pub struct Identity {
     pub name: String,
     /// Whether the node may run.
     pub state: IdentityState,
-    /// The feature level at which its cluster should begin, if this node was among the initial
-    /// members.
+    /// The feature level at which the cluster should start. It is set only if this node was one of the
+    /// cluster's initial members.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_level: Option<u16>,
 }
@@ -156,8 +156,8 @@ impl NewState {
 
 impl Drop for NewState {
     fn drop(&mut self) {
-        // This is a no-op after `swap_in`.
-        // A failure is only logged, because the next start removes the file anyway.
+        // Delete the temporary file. This does nothing if `swap_in` has already made it the state file.
+        // A failure is only logged, because the next startup removes the file anyway.
         if let Err(error) = self.locked.disk.remove(&self.path) {
             tracing::warn!(path = %self.path.display(), %error, "cannot remove a given-up snapshot");
         }
@@ -203,7 +203,8 @@ impl DataDir {
             && (has(CREATING) || names.iter().all(|name| name == LOCK || name == LOST_FOUND)))
     }
 
-    /// Makes a new directory for a node that never ran: identity, both files, all synced.
+    /// Creates the data directory for a new node, with its identity, an empty log and an empty state
+    /// file, and syncs them all.
     pub fn create(path: &Path, identity: &Identity) -> Result<Self, Error> {
         Self::create_on(disk::system(), path, identity)
     }
@@ -253,10 +254,12 @@ impl DataDir {
         Self::open_lazy(disk, path, &PageCheck::default(), true)
     }
 
-    /// Opens and locks a data directory, with the full checks of [`DataDir::open`] if `verify` is
-    /// set. Otherwise the state uses its saved indexes, and checks its pages in the background.
-    /// `check` shows the progress. Deletes leftover temporary files, and the reserve file if the
-    /// disk is full.
+    /// Opens and locks a data directory. If `verify` is set, runs the full checks of [`DataDir::open`].
+    /// Otherwise the saved indexes are reused, and the state file's page checksums are verified later,
+    /// in the background. `check` reports the progress of that verification.
+    ///
+    /// Deletes leftover temporary files. If the disk is full, also deletes the file that reserves
+    /// emergency disk space.
     pub fn open_lazy(
         disk: Arc<dyn Disk>,
         path: &Path,

@@ -1,5 +1,6 @@
-//! The folders `damaged-TIME`, which keep a node's files from before a repair. `TIME` is in
-//! milliseconds since 1970. They are inside the data directory, because that may be a mount point.
+//! Manages the folders named `damaged-TIME`, which keep a node's files from before a repair. `TIME` is
+//! in milliseconds since 1970. The folders are inside the data directory, and not next to it, because
+//! the data directory may be a mount point.
 
 use std::io;
 use std::path::{Path, PathBuf};
@@ -22,11 +23,12 @@ pub fn times(disk: &dyn Disk, dir: &Path) -> Vec<i64> {
     names.iter().filter_map(|name| name.to_str()?.strip_prefix(PREFIX)?.parse().ok()).collect()
 }
 
-/// Moves the node's identity, log and databases into a folder, and leaves the directory vacant. After
-/// an interruption, a second call does the rest. The caller must hold the directory's lock.
+/// Moves the node's identity, log and databases into the folder `damaged-TIME`, so that a new node can
+/// be created in `dir`. If the move is interrupted, a second call completes it. The caller must hold the
+/// directory's lock.
 ///
-/// The order archive stays, because each of its files is verified and replaced by itself. So do the
-/// operator's own files, such as a key or backups.
+/// The archive of old orders is not moved, because its files are verified and replaced individually. The
+/// operator's own files, such as a key or backups, are not moved either.
 pub fn move_files(disk: &dyn Disk, dir: &Path, at_ms: i64) -> io::Result<()> {
     let folder = folder(dir, at_ms);
     disk.make_dir(&folder)?;

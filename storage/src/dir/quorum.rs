@@ -1,7 +1,8 @@
-//! The file `quorum`: when this node last saw a quorum.
+//! The file `quorum`, which records when this node last saw a quorum.
 //!
-//! It holds an instant in ms since 1970 and its complement, 8 bytes each, big endian. It is written
-//! in place; after a crash, the two halves either match or the file is ignored.
+//! It holds that time in milliseconds since 1970, followed by its bitwise complement, each as 8
+//! big-endian bytes. The file is overwritten in place, so a crash may tear it. If the two halves do not
+//! match, the file is ignored.
 
 use std::io;
 use std::sync::Arc;

@@ -1,7 +1,7 @@
-//! Reserved disk space: a ballast file that lets a node with a full disk start again.
+//! Reserves disk space in a ballast file, so that a node with a full disk can start again.
 //!
-//! A start writes: it repairs the end of the log and saves a checkpoint. When there is no room for
-//! that, the reserve is given up first. It comes back when there is room again.
+//! Startup needs free space, because it repairs the end of the log and saves a checkpoint. If there is
+//! not enough, the ballast file is deleted first. It is created again when there is room.
 
 use std::io;
 use std::path::Path;

@@ -34,8 +34,8 @@ pub fn system() -> Arc<dyn Disk> {
     REPLACEMENT.get().cloned().unwrap_or_else(|| Arc::new(RealDisk))
 }
 
-/// Makes [`system`] return a disk that loses unsynced writes when the process dies. Only a fault
-/// build calls this, before it opens any file.
+/// Makes [`system`] return a disk that loses unsynced writes when the process dies. Only builds with
+/// fault injection call this, before they open any file.
 pub fn make_system_volatile() {
     REPLACEMENT
         .get_or_init(|| Arc::new(VolatileDisk::new(Arc::new(RealDisk), firstcome_fault::seed())));
@@ -88,7 +88,8 @@ fn write_zeros(file: &(impl DiskFile + ?Sized), len: u64) -> io::Result<()> {
 
 /// A file system, as far as storage needs one.
 pub trait Disk: Send + Sync + Debug {
-    /// Makes a directory, readable by its owner only, and its parents; fine if it exists.
+    /// Creates a directory that only its owner can read, and any missing parents. Succeeds if the
+    /// directory already exists.
     fn make_dir(&self, path: &Path) -> io::Result<()>;
     /// The names in a directory; `None` if there is no such directory.
     fn list(&self, path: &Path) -> io::Result<Option<Vec<OsString>>>;

@@ -24,8 +24,8 @@ pub struct RealDisk;
 #[derive(Debug)]
 struct RealFile(File);
 
-/// A lock taken with `flock`, which the kernel releases however the process ends. The file may be absent
-/// on a read-only disk, where no node can run.
+/// A lock taken with `flock`, which the kernel releases no matter how the process ends. On a read-only
+/// disk the lock file may be missing, which is safe because no node can run there.
 #[derive(Debug)]
 struct RealLock {
     _file: Option<File>,

@@ -19,7 +19,8 @@ use parking_lot::Mutex;
 
 use super::{Disk, DiskFile, DiskLock};
 
-/// Disks write sectors whole: a torn write ends and begins at multiples of this.
+/// The size of a disk sector. Sectors are written atomically, so the surviving parts of a torn write
+/// begin and end at multiples of this size.
 const SECTOR_BYTES: usize = 512;
 
 type Inode = u64;
@@ -188,9 +189,9 @@ impl SimDisk {
         Self::default()
     }
 
-    /// Returns a copy of this disk for long simulations, which drops operations from its journal
-    /// once they are synced. Use [`SimDisk::crash_now`] on it, because [`SimDisk::crash_points`]
-    /// needs the whole journal.
+    /// Returns a copy of this disk for long simulations. The copy forgets recorded operations once they
+    /// are synced. To crash it, use [`SimDisk::crash_now`], because [`SimDisk::crash_points`] needs the
+    /// record of all operations.
     #[must_use]
     pub fn running(&self) -> Self {
         let copy = self.copy();

@@ -35,7 +35,8 @@ use super::{Disk, DiskFile, DiskLock};
 const PAGE_BYTES: usize = 4096;
 /// Disks write sectors whole: a page is torn at a multiple of this.
 const SECTOR_BYTES: usize = 512;
-/// A temporary name under which a file is completed before it is renamed; never listed.
+/// The temporary name under which a file is written before it is renamed into place. Directory listings
+/// leave it out.
 const UNNAMED: &str = ".unnamed";
 
 type Page = Box<[u8; PAGE_BYTES]>;
@@ -105,8 +106,8 @@ struct Content {
     base: Base,
     /// The length of the file's durable content.
     base_len: u64,
-    /// Bytes below this offset still come from the durable content. It is the file's shortest length
-    /// since the last sync.
+    /// The shortest length that the file has had since the last sync. Only bytes below this offset can
+    /// still be read from the file's durable content.
     shown_len: u64,
     /// Length as seen here.
     len: u64,
@@ -390,7 +391,8 @@ impl VolatileDisk {
             NameChange::Create(path, inode) => {
                 let mut content = inode.content.lock();
                 let Base::Kept(bytes) = &content.base else { return Ok(()) };
-                // The file appears whole or not at all, with everything that was synced before.
+                // Write the file's synced content under a temporary name and then rename it, so that the
+                // file appears either complete or not at all.
                 let unnamed = path.with_file_name(UNNAMED);
                 let file = self.machine.create(&unnamed)?;
                 file.write_at(0, bytes)?;

@@ -1,4 +1,4 @@
-//! Damage in old parts of the log: how it is found, and what must be purged to be rid of it.
+//! Detects damage in old parts of the log, and works out how far the log must be purged to remove it.
 
 use super::queue::Op;
 use super::{Log, Shared};
@@ -41,15 +41,15 @@ impl Shared {
 }
 
 impl Log {
-    /// Queues a frame that repeats the Raft vote and records where the log ends, so that startup can
-    /// skip damage in all earlier frames that a checkpoint covers. If the current segment is damaged,
-    /// this write also starts a new one.
+    /// Queues a log write that repeats the current Raft vote and records where the log ends. With this
+    /// information, startup can skip earlier damaged parts of the log, provided that a checkpoint covers
+    /// their entries. If the current segment file is damaged, this write also starts a new segment.
     pub fn restate(&self) {
         self.submit(|queue| Ok(Op::Restate(queue.last.map_or(0, |last| last + 1))));
     }
 
-    /// Returns whether damage was skipped when the log was opened. The caller must then purge it up to
-    /// the checkpoint, before anything else.
+    /// Returns whether damaged entries were skipped when the log was opened. If so, the caller must
+    /// purge the log up to the last checkpoint before doing anything else.
     pub fn has_skipped_damage(&self) -> bool {
         self.shared().damage.lock().was_skipped
     }

@@ -57,7 +57,8 @@ pub struct LogOptions {
 }
 
 impl Default for LogOptions {
-    /// 32 MiB of entries in memory, about 100 000 purchases; files of 16 MiB.
+    /// Returns the defaults: an entry cache of 32 MiB, which holds about 100 000 purchases, and segment
+    /// files of 16 MiB.
     fn default() -> Self {
         Self { cache_bytes: 32 * 1024 * 1024, segment_bytes: 16 * 1024 * 1024 }
     }
@@ -215,8 +216,8 @@ impl Log {
         self.shared().queue.lock().marks.purged.clone()
     }
 
-    /// The last entry's index; `None` in an empty log that was never purged; the purged index if
-    /// everything was purged.
+    /// Returns the index of the last entry, or of the last purged entry if all were purged. Returns
+    /// `None` if the log is empty and was never purged.
     pub fn last_index(&self) -> Option<u64> {
         self.shared().queue.lock().last
     }
@@ -257,9 +258,12 @@ impl Log {
         &self.shared().counters.syncs
     }
 
-    /// Queues entries; readable when this returns, durable when `done` is called. An index at or
-    /// below the last one is a caller's bug: truncate first. So is a gap. Both are answered with
-    /// an error and change nothing.
+    /// Queues entries to be appended. They are readable when this returns, and durable when `done` is
+    /// called.
+    ///
+    /// Their indexes must continue the log without a gap or an overlap; to replace entries, truncate the
+    /// log first. Anything else is a bug in the caller: `done` gets an error, and the log does not
+    /// change.
     pub fn append(&self, entries: Vec<Entry>, done: OnDurable) {
         self.submit(|queue| {
             let begins = entries.first().map_or(0, |entry| entry.index);
@@ -294,8 +298,9 @@ impl Log {
         self.submit(|_| Ok(Op::Truncate(seeded::first_truncated(first), done)));
     }
 
-    /// Drops all entries up to and including the mark. The purge is durable when `done` is called;
-    /// the space is freed later, a file at a time. A mark at or below the last one changes nothing.
+    /// Drops all entries up to and including `mark.index`. The purge is durable when `done` is called,
+    /// and the disk space is freed later, one file at a time. Changes nothing if the log was already
+    /// purged that far.
     pub fn purge(&self, mark: Mark, done: OnDurable) {
         self.submit(|queue| {
             if queue.purged_index().is_some_and(|purged| mark.index <= purged) {
@@ -311,8 +316,9 @@ impl Log {
         queue.cached_from().is_some_and(|from| from <= index)
     }
 
-    /// Reads entries in order, stopping after `bytes_max` (but at least one). Missing indexes
-    /// inside the log are an error; those before and after it are left out.
+    /// Reads the entries in `range` in order, up to a total of `bytes_max` bytes, but always at least
+    /// one if there is any. Ignores the parts of `range` that lie outside the log. Fails if an entry
+    /// inside the log is missing.
     pub fn read(&self, range: Range<u64>, bytes_max: usize) -> Result<Vec<Entry>, Error> {
         let shared = self.shared();
         let mut entries = Vec::new();
@@ -374,8 +380,8 @@ impl Log {
         Ok(entries)
     }
 
-    /// Blocks until everything queued so far (truncations included) is durable. The barrier that
-    /// runs before a checkpoint.
+    /// Blocks until all operations queued so far, including truncations, are durable. A checkpoint calls
+    /// this first, so that the saved state is never ahead of the log.
     pub fn wait_durable(&self) -> Result<(), Error> {
         self.work();
         let shared = self.shared();

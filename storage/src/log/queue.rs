@@ -1,7 +1,8 @@
-//! The write queue and the entry cache of the log, which callers see before anything is durable.
+//! The log's write queue and entry cache. Through them, callers can read entries that are not durable
+//! yet.
 //!
-//! An entry that is not durable yet exists only here, so it is never dropped; older ones go when
-//! the cache is full.
+//! Such an entry exists only here, so it is never evicted. Durable entries are evicted, oldest first,
+//! when the cache is full.
 
 use std::collections::VecDeque;
 
@@ -17,7 +18,7 @@ pub(super) enum Op {
     /// Drops all entries from this index on.
     Truncate(u64, OnDurable),
     Purge(Mark, OnDurable),
-    /// Repeats the vote, and records that the log has no entry from this index on.
+    /// Writes the current Raft vote again, and records that the log has no entry at or after this index.
     Restate(u64),
 }
 
@@ -70,7 +71,8 @@ pub(super) struct Queue {
     pub(super) marks: Marks,
     pub(super) committed_unsaved: bool,
     pub(super) last: Option<u64>,
-    /// The first index of a log that was never purged. An empty log begins at its first append.
+    /// The index of the log's first entry, used as long as the log was never purged. The first append to
+    /// an empty log sets it.
     began: u64,
     pub(super) closing: bool,
     pub(super) failure: Option<Error>,

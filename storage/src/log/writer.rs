@@ -104,8 +104,8 @@ impl Writer {
     fn drain(shared: &Shared) -> Batch {
         let mut queue = shared.queue.lock();
         let mut bytes = 0;
-        // Only the bytes before an operation count against the limit, so that even an oversized
-        // operation is written.
+        // Take an operation if the ones before it total less than the byte limit. Its own size does not
+        // count, so that even an oversized operation is written.
         let fits = |op: &&Op| {
             let before = bytes;
             bytes += op.bytes();
@@ -146,7 +146,8 @@ impl Writer {
         let mut changes = Vec::new();
         let mut run: Vec<Entry> = Vec::new();
         for op in batch.ops {
-            // Consecutive appends share one record. Any other operation ends it, to keep their order.
+            // Consecutive appends are collected into one record. Finish that record before any other
+            // kind of operation, so that the operations stay in order.
             if !matches!(op, Op::Append(..)) {
                 append(frame, &mut run, &mut changes);
             }
@@ -188,8 +189,8 @@ impl Writer {
         // Rotate away from a damaged segment, because the active segment cannot be deleted.
         let is_damaged = shared.damage.lock().segment == self.tail.segment().number;
         let wants_new = is_damaged || self.tail.is_full_for(frame, self.segment_bytes);
-        // Do not rotate if the directory was deleted:
-        // that would fail and stop the node, whose open files are the last copy.
+        // Do not start a new segment file if the data directory was deleted. Creating the file would
+        // fail and stop the node, whose open files are then the last copy of its data.
         if wants_new && shared.locked.disk.lost().is_none() {
             self.is_purging |= is_damaged;
             let earlier = shared.index.lock().span();

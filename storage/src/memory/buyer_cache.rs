@@ -1,9 +1,10 @@
 //! A cache of the decoded rows that every request of a signed-in buyer reads: the session, the user and
 //! the default address.
 //!
-//! A buyer buys once, so filling the cache on the first read would be too late. It is filled when a
-//! command opens or renews a session, which pages do just before a sale opens. Every change to these
-//! rows updates the cache before readers see its revision, so the cache is never older than the rows.
+//! A buyer makes only one purchase, so filling the cache on the first read would be too late. Instead,
+//! it is filled when a session is opened or renewed, which the shop's web pages do just before a sale
+//! opens. Every change to these rows reaches the cache before it becomes visible to readers, so the
+//! cache is never stale.
 
 use firstcome_domain::address::Address;
 use firstcome_domain::kernel::key::Key;

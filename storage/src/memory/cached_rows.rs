@@ -1,4 +1,4 @@
-//! Decoded rows within a budget of bytes: what the row cache and the buyer cache are made of.
+//! A size-limited map of decoded rows. Both the row cache and the buyer cache are built on it.
 
 use std::collections::{BTreeMap, HashMap};
 use std::hash::{BuildHasher, Hasher, RandomState};

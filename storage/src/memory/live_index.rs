@@ -1,8 +1,8 @@
-//! Live indexes: kept in memory, for short-lived rows. A start loads or rebuilds them.
+//! In-memory indexes for short-lived rows, called live indexes. They are loaded or rebuilt at startup.
 //!
-//! A million unpaid orders have six keys each, so keys are compressed. Beside the current keys, an
-//! undo log records each key that was added or removed since the oldest open view began, so that
-//! such a view sees the keys as they were.
+//! Keys are compressed, because there may be a million unpaid orders with six keys each. An undo log
+//! records each key that was added or removed since the oldest open read view began, so that every view
+//! sees the keys as they were when it began.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::ops::{Bound, RangeBounds};
@@ -151,8 +151,9 @@ pub(crate) struct IndexCursor {
     revision: u64,
     /// For each key added or removed since the reader began, whether it existed at that time.
     was_there: BTreeMap<Key, bool>,
-    /// How far the cursor has got in the undo log, counting pruned records. Records before this position
-    /// were either read already, or are not newer than the cursor's revision.
+    /// The position of the next undo record to read, counted from the start of the undo log, including
+    /// records that were since pruned. Earlier records were either read already, or describe changes
+    /// that this cursor is meant to see.
     undo_read: Option<usize>,
     ended: bool,
 }
@@ -224,8 +225,9 @@ impl IndexCursor {
         self.ended |= is_empty(&self.low, &self.high);
     }
 
-    /// Appends to `found` up to `wanted` of the next keys in `now`, skipping those changed since
-    /// the cursor's revision. Returns the last key examined, or `None` at the end of the range.
+    /// Appends to `found` up to `wanted` of the next keys from the current key set `now`. Skips keys
+    /// that were added or removed after the reader began. Returns the last key examined, or `None` at
+    /// the end of the range.
     fn unchanged(&self, now: &KeySet, wanted: usize, found: &mut Vec<Key>) -> Option<Key> {
         let enough = found.len().saturating_add(wanted);
         let mut examined = 0;

@@ -1,8 +1,9 @@
-//! The memtable: multi-version row writes that are not in `state.redb` yet.
+//! The memtable: an in-memory, multi-version table of the row writes that are not in `state.redb` yet.
 //!
-//! Each write keeps its revision, so that a reader goes on seeing the rows as they were when it
-//! began while apply writes the next ones. An earlier version of a row is kept only while a reader
-//! can still see it. A removal is a version without a value: it hides the row of an older layer.
+//! Each write is tagged with its revision, the index of its log entry. A reader therefore keeps seeing
+//! the rows as they were when it began, while later entries are applied. An old version of a row is kept
+//! only while a reader can still see it. A deletion is stored as a version without a value, which hides
+//! the row in older memtables and in the file.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -14,14 +15,15 @@ use firstcome_domain::kernel::row::TableId;
 
 use crate::memory::sorted_map::SortedMap;
 
-/// What a row costs beside key and value: its share of tree nodes and the allocator.
+/// The estimated memory that a row takes besides its key and value: its share of the tree's nodes, and
+/// allocator overhead.
 const ROW_OVERHEAD_BYTES: usize = 96;
 
 /// The memory overhead of an older row version, in addition to its value.
 const VERSION_OVERHEAD_BYTES: usize = size_of::<Version>();
 
-/// A blob's size counts this many times towards the memtable's size, so that pictures trigger a
-/// checkpoint sooner and take less memory than orders.
+/// The factor by which a blob's size is multiplied when it counts towards the memtable's size. Pictures
+/// thus trigger a checkpoint sooner than orders do, and so occupy less memory.
 const BLOB_WEIGHT: usize = 32;
 
 /// The bytes of a row, or `None` for a removed one. An index row has no bytes.
@@ -30,7 +32,8 @@ pub(crate) type Slot = Option<Bytes>;
 /// What a row is found by: its table, and its key there.
 pub(crate) type RowKey = (TableId, Key);
 
-/// The revision that reads the newest version of every row. It is used while applying log entries.
+/// A special revision number that makes a read return the newest version of every row. It is used while
+/// applying log entries.
 pub(crate) const NEWEST: u64 = u64::MAX;
 
 /// One version of a row.
@@ -58,8 +61,8 @@ impl Row {
     }
 }
 
-/// The range of revisions that readers may ask for: those of open views, and the one at which new views
-/// begin.
+/// The range of revisions (log indexes) at which rows may still be read. It covers all open read views,
+/// and any view that is opened next.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct ReadHorizon {
     /// The oldest revision that a reader may use.
@@ -114,7 +117,8 @@ impl Memtable {
         self.tables.get(&row_key.0)?.get(&row_key.1.into())?.at(revision)
     }
 
-    /// The rows between two bounds in key order, each with what a reader at `revision` sees of it.
+    /// Iterates over the rows between two bounds in key order, each with the version that a reader at
+    /// `revision` sees.
     pub(crate) fn range(
         &self,
         table: TableId,

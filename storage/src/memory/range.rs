@@ -7,8 +7,8 @@ use firstcome_domain::kernel::key::Key;
 /// The most rows that a scan copies out of a memtable while it holds the lock, which takes a few
 /// microseconds.
 pub(crate) const BATCH_ROWS_MAX: usize = 64;
-/// The most rows that a scan examines while it holds the lock. This is a separate limit, because an old
-/// view skips the rows that were written since it began.
+/// The most rows that a scan examines while it holds the lock. `BATCH_ROWS_MAX` alone would not bound
+/// the work, because a reader examines but does not copy rows that were written after it began.
 pub(crate) const EXAMINED_MAX: usize = 4 * BATCH_ROWS_MAX;
 
 /// Which way a scan or a list goes.

@@ -17,7 +17,8 @@ use super::buyer_cache::BuyerCache;
 use super::cached_rows::{CachedRow, Entries};
 use crate::db::table;
 
-/// Memory for rows, estimated from their encoded length: room for far more sales than run at once.
+/// The cache's memory limit. A row's size is estimated from its encoded length. The limit leaves room
+/// for the rows of far more sales than ever run at the same time.
 const BYTES_MAX: usize = 32 * 1024 * 1024;
 
 /// Decoded rows by table and key.
@@ -36,8 +37,8 @@ impl RowCache {
         }
     }
 
-    /// Caches a row. The absence of a row is cached only for single-row tables. Only apply calls
-    /// this, so a cached row is never older than the stored one.
+    /// Caches a row. The absence of a row is cached only for single-row tables. Only the code that
+    /// applies log entries calls this, so a cached row is never older than the stored one.
     pub(crate) fn insert(&self, table: TableId, key: Key, row: CachedRow) {
         if row.row.is_none() && key != Key::EMPTY {
             self.hot.write().remove(&(table, key));

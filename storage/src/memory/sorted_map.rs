@@ -1,11 +1,11 @@
-//! A sorted map that only grows, and is fastest at its end, where most new rows go.
+//! An insert-only sorted map that is optimised for keys at its end, where most new rows go.
 //!
-//! `BTreeMap` searches each node from the front, so it compares a key that comes last with all keys on
-//! its path, and leaves its nodes half empty.
+//! `BTreeMap` is slow for such keys. It searches each node from the front, so it compares a new greatest
+//! key with every key in the nodes on its path. Ascending inserts also leave its nodes half empty.
 
 use std::ops::Bound;
 
-/// Entries in one leaf at most. An insert in the middle moves half of them.
+/// The most entries in one leaf. An insert in the middle of a leaf moves half of its entries.
 const LEAF_MAX: usize = if cfg!(test) { 4 } else { 32 };
 
 #[derive(Debug)]
@@ -23,7 +23,8 @@ impl<K, V> Default for SortedMap<K, V> {
     }
 }
 
-/// A leaf and a place in it. The end is the first place of a leaf that does not exist.
+/// A position in the map: the index of a leaf, and the index of an entry in that leaf. The end of the
+/// map is entry 0 of the leaf after the last.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Position(usize, usize);
 

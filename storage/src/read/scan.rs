@@ -1,10 +1,10 @@
-//! Lookups and merging scans over three layers: active memtable, frozen memtable, last checkpoint
-//! in redb.
+//! Lookups and merging scans over three layers, newest first: the active memtable, the frozen memtable
+//! that a checkpoint is saving, and the last checkpoint in redb.
 //!
-//! A newer layer hides the same key of an older one. Ranges come in key order, ascending or
-//! descending. The locks of the memtables are held for one look-up or for a few rows at a time, so
-//! no reader holds apply up for longer than that. An index that lives in memory has a memtable of
-//! its own and no other layer.
+//! A key in a newer layer hides the same key in older ones. Scans return rows in ascending or descending
+//! key order. A memtable's lock is held only for one lookup or a few rows, so readers never delay the
+//! applying of log entries for longer than that. An in-memory index is kept separately, and has no other
+//! layers.
 
 use std::collections::VecDeque;
 use std::ops::Bound;
@@ -74,8 +74,8 @@ impl BaseLayer {
 
     fn get(&self, table: TableId, key: &Key) -> Result<Option<Guard>, Error> {
         let Some((rows, last)) = self.table(table) else { return Ok(None) };
-        // A key above the table's last one cannot exist. Ids ascend with time, so checking that a new id
-        // is unused needs no search.
+        // Skip the search if the key is greater than the table's last key. Ids increase over time, so
+        // this is the usual case when checking that a new id is unused.
         let last = if let Some(last) = last.get() {
             last
         } else {
@@ -98,8 +98,9 @@ impl BaseLayer {
         rows.range_owned((low, high)).map(Some).map_err(|error| redb_error(&self.path, error))
     }
 
-    /// Returns the key of the file's last row at or before `low`. A row that packs several index keys
-    /// may begin there and still hold keys after `low`.
+    /// Returns the key of the table's last row in the file at or before `low`. A scan from `low` must
+    /// start at that row if the index packs several keys into each row, because the row may also hold
+    /// keys after `low`.
     fn row_before(&self, table: TableId, low: &[u8]) -> Result<Option<Vec<u8>>, Error> {
         let Some(mut range) = self.range(table, Bound::Unbounded, Bound::Included(low))? else {
             return Ok(None);
@@ -123,8 +124,8 @@ pub(crate) enum RowBytes {
 }
 
 impl RowBytes {
-    /// Returns the row for a value of the state file, which holds either the row or the name of its
-    /// blob.
+    /// Returns the row for a `value` that was read from the state file. If the table keeps its rows as
+    /// blobs, `value` is only the blob's name, and the row is read from the blob file.
     fn stored(blobs: &BlobReader, table: TableId, key: &Key, value: Guard) -> Result<Self, Error> {
         if table::has_blobs(table) {
             blobs.get(table, key.as_slice(), value.value()).map(Self::Memory)
@@ -218,7 +219,8 @@ enum MemorySource {
     Live(Arc<RwLock<LiveIndexes>>, IndexCursor),
 }
 
-/// One memtable's position in a scan: a few rows, taken out under the lock.
+/// A scan over one memtable or in-memory index. It copies out a few rows at a time while holding the
+/// lock, and buffers them.
 struct MemoryScan {
     source: MemorySource,
     table: TableId,

@@ -1,5 +1,5 @@
-//! Typed views of the rows: for apply at the newest revision, and for readers at the revision at
-//! which they began (snapshot isolation).
+//! Typed views of the rows. The code that applies log entries sees the newest version of each row. Other
+//! readers see the rows as they were when their view was opened (snapshot isolation).
 
 use std::cell::{Cell, RefCell};
 use std::ops::{Bound, RangeInclusive};
@@ -107,8 +107,8 @@ impl RowReader<'_> {
         let table = table::require(index)?;
         let mut pass = |key: &Key| if sink(key) { Ok(()) } else { Err(self.damaged(table.name)) };
         if !table.is_stored() && self.revision == NEWEST && direction == Direction::Ascending {
-            // The reader is the apply thread itself, so no key can change, and holding the lock
-            // blocks nobody.
+            // This is the thread that applies log entries, which is the only writer. So no key can
+            // change during the scan, and holding the read lock throughout blocks nobody.
             let live = self.layers.live.read();
             return live.ascending(index, &low, &high).take(limit).try_for_each(|key| pass(&key));
         }
@@ -149,8 +149,8 @@ impl RowReader<'_> {
     }
 }
 
-/// The hashes of the rows that a command read. When its changes are written, the hashes of the old rows
-/// are needed to update the state hash.
+/// The hashes of the rows that a command read. When the command changes one of these rows, the row's old
+/// hash is needed to update the hash of the whole state.
 #[derive(Default)]
 pub(crate) struct ReadSet(Vec<(TableId, Key, u128)>);
 
@@ -201,13 +201,14 @@ impl<'a> ApplyView<'a> {
         }
     }
 
-    /// The error that a read ran into, and the hashes of the rows that were read.
+    /// Consumes the view. Returns the first read error, if any, and the hashes of the rows that were
+    /// read.
     pub(crate) fn finish(self) -> (Option<Error>, ReadSet) {
         (self.error.into_inner(), ReadSet::of(self.seen.into_inner()))
     }
 
-    /// Returns a read's value, or `None` if it failed. The first error is kept, so that apply
-    /// discards everything that was concluded from this view.
+    /// Returns a read's value, or `None` if it failed. Remembers the first error, so that any result
+    /// computed from this view is discarded instead of applied.
     fn ok<T>(&self, result: Result<T, Error>) -> Option<T> {
         result.map_err(|error| self.error.set(Some(self.error.take().unwrap_or(error)))).ok()
     }
@@ -256,21 +257,22 @@ pub(crate) struct Published {
     pub(crate) level: Level,
 }
 
-/// The published states that may still have open views, with their revisions, oldest first. A view is
-/// open for as long as it holds its [`Published`], so opening one takes no further lock.
+/// The published versions of the state that readers may still be using, with their revisions, oldest
+/// first. A read view counts as open for as long as it holds a reference to its [`Published`], so
+/// opening a view needs no extra lock to register it here.
 #[derive(Default)]
 pub(crate) struct OpenViews(Vec<(u64, Weak<Published>)>);
 
 impl OpenViews {
-    /// Registers the state at which new views begin from now on, and forgets those that no view holds
-    /// any more.
+    /// Registers `published` as the version of the state that new read views will see, and forgets the
+    /// versions that are no longer in use.
     pub(crate) fn add(&mut self, published: &Arc<Published>) {
         self.0.retain(|(_, it)| it.strong_count() > 0);
         self.0.push((published.applied.index(), Arc::downgrade(published)));
     }
 
-    /// Returns the range of revisions that readers may ask for, given that new views begin at
-    /// `published`.
+    /// Returns the range of revisions (log indexes) that may still be read: from that of the oldest open
+    /// view up to `published`, which new views use.
     pub(crate) fn horizon(&self, published: u64) -> ReadHorizon {
         let oldest = self.0.iter().find(|(_, it)| it.strong_count() > 0);
         ReadHorizon {

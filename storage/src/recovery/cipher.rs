@@ -8,8 +8,8 @@ use crate::error::Error;
 
 /// Authenticated encryption under the versions of the master key.
 pub trait Cipher: Debug + Send + Sync {
-    /// Encrypts one part of a file, bound to its `place`. Returns `None` if the key version that
-    /// `place` names is missing.
+    /// Encrypts one part of a file, so that it can be decrypted only with the same `place` (key version,
+    /// file and part number). Returns `None` if there is no key with that version.
     fn seal(&self, place: Place<'_>, plain: &[u8]) -> Option<Vec<u8>>;
 
     /// Decrypts one part of a file. Returns `None` if the key for the version in `place` is missing
@@ -17,7 +17,8 @@ pub trait Cipher: Debug + Send + Sync {
     fn open(&self, place: Place<'_>, sealed: &[u8]) -> Option<Vec<u8>>;
 }
 
-/// The position that an encrypted part is bound to. It cannot be decrypted at any other.
+/// Identifies an encrypted part by its key version, file and part number. Decryption needs the same
+/// values as encryption, so a part cannot be moved elsewhere.
 #[derive(Clone, Copy, Debug)]
 pub struct Place<'a> {
     /// The version of the master key.

@@ -59,8 +59,8 @@ pub struct TableSummary {
     pub is_primary: bool,
     /// How many rows it has.
     pub rows: u64,
-    /// How many rows it takes in the file: fewer for an index whose keys are packed, none for one
-    /// that lives in memory.
+    /// How many rows the table occupies in the file. This is less than `rows` for an index that packs
+    /// several keys into each row, and 0 for an in-memory index.
     pub file_rows: u64,
     /// Bytes of keys and values.
     pub bytes: u64,
@@ -76,7 +76,8 @@ pub struct Finding {
 }
 
 impl Finding {
-    /// Returns whether the stored bytes are at fault. If not, they are intact, and break a rule of the shop.
+    /// Returns whether this finding is about damaged data. If not, the data is intact, but violates one
+    /// of the shop's invariants.
     pub fn is_damage(&self) -> bool {
         // The names of invariants, such as `S13`, begin with a capital.
         !self.check.starts_with(|first: char| first.is_ascii_uppercase())
@@ -208,9 +209,9 @@ impl Inspection {
         self.log.as_ref().map_err(Error::duplicate)
     }
 
-    /// Checks what can be checked offline: stored hash and counts, indexes against primary rows,
-    /// gaps of the log, and the invariants of the shop. An empty list means all is well; an
-    /// error, that not even reading works.
+    /// Runs all checks that work offline: that the stored hash, row counts and indexes match the rows,
+    /// that the log has no gaps, and that the shop's invariants hold. Returns the problems found, so an
+    /// empty list means that all is well. Fails if the data cannot be read at all.
     pub fn check(&self) -> Result<Vec<Finding>, Error> {
         let mut findings = Vec::new();
         let mut found = |check: &str, detail: String| {

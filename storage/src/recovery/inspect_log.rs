@@ -36,8 +36,8 @@ pub struct LogSummary {
 pub struct LogFiles(pub(super) LoadedLog);
 
 impl LogFiles {
-    /// Opens the log in a data directory, whose lock the caller must hold. If old entries are
-    /// damaged, it has only those after them.
+    /// Opens the log in a data directory. The caller must hold the directory's lock. If old entries are
+    /// damaged, only the entries after the damage are available.
     pub fn open(disk: &dyn Disk, path: &Path) -> Result<Self, Error> {
         let identity = dir::read_identity(disk, path)?;
         let Identity { format, cluster_uuid, node_id, .. } = identity.clone();

@@ -24,7 +24,8 @@ use crate::disk::Disk;
 use crate::error::Error;
 
 const FOLDER: &str = "order-archive";
-/// The file that is being written. The next write replaces what a crash left.
+/// The temporary name of an archive file while it is being written. The next write overwrites a partial
+/// file left by a crash.
 const PART: &str = "part";
 
 /// The archive files of one node; cheap to clone.
@@ -49,8 +50,8 @@ pub fn pack(number: u64, contents: &Contents, level: Level) -> Result<(FileId, B
 /// Rebuilds the bytes of archive file `id` from `contents`, trying the encoding of each feature
 /// level up to `level`. Returns `None` if no result matches the checksum in `id`.
 pub fn repack(id: FileId, contents: &Contents, level: Level) -> Result<Option<Bytes>, Error> {
-    // The level may have been raised after the file was made. The highest comes first, because rows
-    // with its fields cannot be encoded below it.
+    // The file may have been written at a lower feature level than the current one. Try the highest
+    // level first, because rows that use a level's new fields cannot be encoded at a lower level.
     for level in (Level::FIRST.0..=level.0).rev().map(Level) {
         let (made, packed) = pack(id.number, contents, level)?;
         if made == id {

@@ -75,8 +75,9 @@ impl Tail {
         let segment = Arc::clone(&self.segment);
         let at = self.at;
         let end = at + frame.size();
-        // Grow the file even if the frame fits exactly. Otherwise the new length would be recorded only
-        // by the next frame, and a truncation at the end of this one would go unnoticed.
+        // Grow the file even if the frame fits exactly. Each frame records the file's length, so that
+        // truncation can be detected. If this frame ended at the recorded length, cutting off all later
+        // frames would go unnoticed.
         if end >= self.reserved {
             let growth = self.reserved.clamp(GROWTH_MIN, GROWTH_MAX);
             let reserved =
@@ -110,8 +111,9 @@ impl Tail {
         self.at + frame.size() > segment_bytes
     }
 
-    /// Creates the next segment file, seals the current one, and continues in the new one.
-    /// `earlier` is the first index and the count of the entries so far.
+    /// Creates the next segment file, ends the current one with a frame that marks it as complete, and
+    /// continues in the new file. `earlier` is the index of the log's first entry, and the number of
+    /// entries so far.
     pub(crate) fn rotate(
         &mut self,
         disk: &dyn Disk,
@@ -120,7 +122,8 @@ impl Tail {
     ) -> Result<(), Error> {
         let dir = self.segment.path.parent().unwrap_or(Path::new("")).to_owned();
         let number = self.segment.number + 1;
-        // Skip one frame number, which is for the frame that seals the current segment.
+        // The new segment starts at frame number `self.frame + 1`, because `self.frame` is used below
+        // for the final frame of the current segment.
         let next = create(disk, &dir, number, self.frame + 1, &self.identity, marks, earlier)?;
         disk.sync_dir(&dir).map_err(|error| Error::io(&next.segment.path, error))?;
         let mut seal = FrameBuilder::default();
@@ -193,7 +196,8 @@ pub(crate) struct LoadedLog {
     len: u64,
     /// The last frame of each segment.
     last_frames: Vec<FramePosition>,
-    /// The segments to delete: one whose creation was interrupted, and those before a gap.
+    /// The segment files to delete: any whose creation was interrupted, and those that precede skipped
+    /// damage in the log.
     pub(super) abandoned: Vec<PathBuf>,
     /// Damage that was skipped: see [`super::salvage`].
     pub(crate) gap: Option<Gap>,
@@ -210,7 +214,8 @@ pub(crate) struct Gap {
 }
 
 impl LoadedLog {
-    /// Fails with the log's damage, if it has any, unless the checkpoint covers all that is unreadable.
+    /// Fails if damaged entries were skipped when the log was loaded, unless the state's `checkpoint`
+    /// already includes all of them. The error describes the damage.
     pub(crate) fn require_covered(&self, checkpoint: Option<Revision>) -> Result<(), Error> {
         let is_needed = |gap: &&Gap| checkpoint.is_none_or(|it| gap.known_from > it.get() + 1);
         self.gap.as_ref().filter(is_needed).map_or(Ok(()), |gap| Err(gap.error.duplicate()))
@@ -233,10 +238,11 @@ impl LoadedLog {
             let dir = path.parent().unwrap_or(Path::new(""));
             disk.sync_dir(dir).map_err(|error| Error::io(path, error))?;
         }
-        // Write the end of the log again. The previous process may have been killed before it synced its
-        // last write, or may have exited because the sync failed. What was just read may then not be on
-        // disk, and a sync alone may not put it there. That last write was a frame, the zeros after it,
-        // or the frame that seals a segment.
+        // Write the end of the log again, and sync it. The previous process may have been killed before
+        // it synced its last write, or may have exited because that sync failed. The data just read may
+        // then exist only in the kernel's cache, and a sync alone may not write it to disk. The last
+        // write may have been an ordinary frame, the zeros after it, or the final frame of a full
+        // segment.
         self.tail.segment.zero(self.tail.at, self.len)?;
         for FramePosition { segment, at, len } in self.last_frames.iter().rev().take(2) {
             segment.write(*at, &segment.read(*at, *len)?)?;
@@ -246,7 +252,7 @@ impl LoadedLog {
     }
 }
 
-/// Opens a file of the log, to write it or only to look at it.
+/// A function that opens a segment file, either for writing or read-only.
 pub(crate) type Open = fn(&dyn Disk, &Path) -> std::io::Result<Arc<dyn DiskFile>>;
 
 /// Reads the log of a directory and checks every frame; writes nothing.
@@ -309,7 +315,8 @@ pub(super) struct Replay {
 }
 
 impl Replay {
-    /// Begins in the middle of the log of `owner`, at this offset in the first segment that is read.
+    /// Creates a replay that starts in the middle of a log, at offset `at` of the first segment that it
+    /// reads. `owner` identifies the cluster and node that the log belongs to.
     pub(super) fn resuming(at: usize, owner: &FileIdentity) -> Self {
         Self { identity: Some(owner.clone()), resumes_at: Some(at), ..Self::default() }
     }
@@ -332,7 +339,8 @@ impl Replay {
             let file = open(disk, &path).map_err(|error| Error::missing(&path, error))?;
             let segment = Arc::new(Segment { number: *number, path, file });
             let bytes = segment.read_all()?;
-            // The segment before it is not sealed, so this one was still being created.
+            // A segment gets its final frame only after the next segment has been created. So if the
+            // previous segment lacks that frame, this one was still being created.
             if !self.may_follow() {
                 if Some(number) != numbers.last() || !is_being_made(&bytes, *number) {
                     return Err(self.damaged("its last frame is missing"));
@@ -430,8 +438,9 @@ impl Replay {
                     });
                 }
                 Record::Sealed => self.is_sealed = true,
-                // Add a placeholder extent for the entries in earlier segments. They are needed until
-                // they are purged or truncated, so a missing segment must show up as a gap.
+                // This record lists the entries in earlier segments, which were not read. Add a
+                // placeholder for them to the index. Unless a later record purges or truncates them, the
+                // placeholder remains and reveals that a segment is missing.
                 Record::Earlier { first, count }
                     if self.index.segments.len() == 1 && self.resumes_at.is_none() =>
                 {

@@ -30,8 +30,8 @@ impl Segment {
     }
 
     /// Verifies the segment's frames, bypassing the kernel's cache, and returns the offset of the first
-    /// damaged one. Valid frames must continue up to the one that seals the segment, or up to the offset
-    /// `end` if it is still being written.
+    /// damaged one. A finished segment must be valid up to its closing frame. A segment that is still
+    /// being written must be valid up to the offset `end`.
     pub(crate) fn first_damage(&self, end: Option<u64>) -> Result<Option<u64>, Error> {
         self.file.evict(0, self.size());
         let bytes = self.read_all()?;

@@ -281,9 +281,9 @@ pub(crate) fn open(bytes: &[u8], segment: u64) -> Result<&[u8], &'static str> {
     Ok(payload)
 }
 
-/// Returns whether a payload at file offset `offset` looks like a torn write: its part in some
-/// sector is all zeros. Segments are filled with zeros beforehand, so that sector counts as never
-/// written.
+/// Returns whether a payload at file offset `offset` looks like a torn write, that is, whether its bytes
+/// in any one disk sector are all zeros. Segment files are pre-filled with zeros, so such a sector is
+/// assumed never to have been written.
 fn is_torn(payload: &[u8], offset: usize) -> bool {
     // Skips the header's sector, which must have been written because the header was.
     let others = offset.next_multiple_of(SECTOR_BYTES) - offset;
@@ -311,7 +311,8 @@ pub(crate) fn first_from(segment: &[u8], at: usize, number: u64) -> Option<usize
         .find(|at| matches!(find(segment, *at, number), FrameLookup::Frame { .. }))
 }
 
-/// The records of a payload and where each begins; `Err` at the first byte that makes no sense.
+/// Iterates over the records in a frame's payload, each with its offset. Yields `Err` and stops at the
+/// first malformed record.
 pub(crate) fn records(
     payload: &[u8],
 ) -> impl Iterator<Item = Result<(u32, Record<'_>), &'static str>> {

@@ -3,7 +3,7 @@
 use crate::segment::frame::{self, FrameBuilder, Record};
 use crate::segment::{Entry, Mark};
 
-/// Takes the payload of a frame apart, as opening the log does, and puts it together again.
+/// Decodes the records in a frame's payload, as opening the log does, and encodes them again.
 pub fn reencode_frame(payload: &[u8]) -> Result<Vec<u8>, &'static str> {
     let mut again = FrameBuilder::default();
     again.clear();

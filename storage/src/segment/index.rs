@@ -1,4 +1,5 @@
-//! The log index, in memory: one extent for each run of entries in a frame.
+//! The in-memory index that maps log entries to their location on disk. It has one item, called an
+//! extent, for each run of consecutive entries in a frame.
 
 use std::collections::VecDeque;
 use std::sync::Arc;
@@ -13,7 +14,8 @@ pub(crate) struct Extent {
     pub(crate) first: u64,
     pub(crate) segment: u64,
     pub(crate) count: u32,
-    /// Where the frame begins in the segment, and where the record is in its payload.
+    /// The offset in the segment file of the frame that holds the entries. `record` is the offset of
+    /// their record within that frame's payload.
     pub(crate) frame: u32,
     pub(crate) payload_bytes: u32,
     pub(crate) record: u32,
@@ -74,7 +76,8 @@ impl Index {
         Some((first, u32::try_from(count).unwrap_or(u32::MAX)))
     }
 
-    /// Returns the last index in the frames that begin at or before this offset of this segment.
+    /// Returns the index of the last log entry whose frame begins at or before `offset` in `segment`, or
+    /// in an earlier segment.
     pub(crate) fn last_upto(&self, segment: u64, offset: u64) -> Option<u64> {
         let count =
             self.extents.partition_point(|it| (it.segment, it.frame.into()) <= (segment, offset));
@@ -87,7 +90,8 @@ impl Index {
         self.extents.front().map(|extent| extent.segment)
     }
 
-    /// The oldest segment, if no entry in it is needed and it is not being written.
+    /// Returns the oldest segment if it can be deleted: none of its entries is still needed, and it is
+    /// not the segment being written.
     pub(crate) fn obsolete(&self) -> Option<Arc<Segment>> {
         let oldest = self.segments.front()?;
         let newest = self.segments.back()?;
@@ -98,8 +102,9 @@ impl Index {
         Some(Arc::clone(oldest))
     }
 
-    /// Returns the extents that hold `first..=last`, in order. Stops after `bytes_max`, but returns
-    /// at least one. A gap is damage.
+    /// Returns the disk locations (extents) of the log entries `first..=last`, in order. Stops once they
+    /// total `bytes_max`, but returns at least one. Fails with a corruption error if an entry is
+    /// missing.
     pub(crate) fn find(
         &self,
         first: u64,

@@ -1,7 +1,7 @@
-//! Log segments: the files below the queue and the writer thread of [`crate::log`].
+//! Segment files, in which the writer thread of [`crate::log`] stores the queued writes.
 //!
-//! [`chain`] reads and writes the files, [`frame`] is what one commit adds to one, and [`index`]
-//! maps each entry to its frame.
+//! [`chain`] reads and writes the files. [`frame`] defines the frame, the unit that one batch of writes
+//! appends to a file. [`index`] maps each log entry to its frame.
 
 pub(crate) mod chain;
 mod file;

@@ -1,7 +1,8 @@
 //! Reads the intact end of a log whose older frames are damaged or missing.
 //!
-//! At each checkpoint, the log writes a frame that repeats its vote and records where it ends. So the
-//! frames after the damage can prove that only entries which the checkpoint already holds were lost.
+//! At each checkpoint of the state, the log writes a frame that repeats the Raft vote and records the
+//! log's last index. If such a frame follows the damage, it can prove that the checkpoint already
+//! includes all the lost entries.
 
 use std::path::Path;
 
@@ -37,7 +38,8 @@ fn intact_end(
     let mut numbers: Vec<u64> =
         disk.list(dir).ok()??.iter().filter_map(|name| chain::number(name)).collect();
     numbers.sort_unstable();
-    // The position among `numbers`, and the offset in that segment, from which to try next.
+    // Where the next attempt starts reading: `first` is an index into `numbers`, and `at` is an offset
+    // in that segment.
     let mut first = 0;
     let mut at = 0;
     loop {

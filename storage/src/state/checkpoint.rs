@@ -93,8 +93,9 @@ impl Shared {
         }
         let has_blobs = rows.read().newest().any(|(id, _)| table::has_blobs(id));
         if has_blobs {
-            // Returns the memory of saved pictures to the system at once. The allocator would keep it
-            // for ten seconds, and it would add up to as much as the pictures in use.
+            // Return the memory of the pictures just saved to the operating system now. Otherwise the
+            // allocator would keep it for ten seconds, and the freed memory would add up to as much as
+            // the pictures still in use.
             drop(rows);
             firstcome_allocator::purge();
         }

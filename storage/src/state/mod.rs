@@ -87,14 +87,15 @@ impl Default for StateOptions {
     }
 }
 
-/// Apply waits when this many times `checkpoint_bytes` are unsaved: memory stays bounded when
-/// the disk is slower than the log.
+/// Applying log entries blocks once the writes that await a checkpoint reach this multiple of
+/// `checkpoint_bytes`. This bounds memory use when checkpoints cannot keep up with the log.
 const BACKLOG_FACTOR: usize = 4;
 
 /// One committed log entry.
 #[derive(Clone, Debug)]
 pub struct Committed {
-    /// Revision and the leader's time; `now` is clamped so that log time never goes back.
+    /// The entry's log index, and the leader's time when it was proposed. The time `now` is clamped so
+    /// that it is never earlier than the previous entry's.
     pub stamp: Stamp,
     /// The entry's command. It is `None` for Raft's own entries, which only advance the revision.
     pub command: Option<Command>,
@@ -105,16 +106,16 @@ pub struct Committed {
 pub struct Decided {
     /// The answer, as it was encoded for the receipt and the reply.
     pub outcome: OutcomeBytes,
-    /// The revision and log time of the entry that decided the command. For a retry with the same
-    /// idempotency key, that is an earlier entry.
+    /// The index and time of the log entry in which the command ran. For a retry with the same
+    /// idempotency key, that is the entry of the original command.
     pub decided: Stamp,
     /// Whether the outcome was replayed from an earlier command with the same idempotency key.
     pub replayed: bool,
 }
 
 impl Decided {
-    /// Returns whether the command was skipped because its rule panicked, and so has no outcome. See
-    /// [`State::skip_failed_commands`].
+    /// Returns whether the command was skipped, and so has no outcome, because the business logic
+    /// panicked on it. See [`State::skip_failed_commands`].
     pub fn is_skipped(&self) -> bool {
         self.outcome.0.is_empty()
     }
@@ -142,8 +143,8 @@ pub(crate) struct Shared {
     /// The state at which new read views begin. It is replaced after each `apply` call.
     published: RwLock<Arc<Published>>,
     pages: PageCheck,
-    /// The open file, and its applied position. Held during a checkpoint, a snapshot or an install,
-    /// so that only one runs at a time.
+    /// The open state file, and the log position saved in it. The lock is held while saving a
+    /// checkpoint, opening a snapshot or installing one, so that only one of these runs at a time.
     pub(crate) saved: Mutex<StateFile>,
     /// The position of the last checkpoint, for readers that must not wait for a running one.
     checkpointed: Mutex<Applied>,
@@ -226,8 +227,9 @@ impl State {
         let seen =
             file::catch_corruption(&path, || load_meta(&pages.peek(&*locked.disk, &path)?, &path))?;
         let blobs = BlobFile::open(&locked, &seen)?;
-        // Sync the directory, because the last process may have died right after renaming a snapshot to
-        // this file. Peers will be told that the file's log position is durable.
+        // Sync the directory, because the previous process may have died right after renaming a received
+        // snapshot to the state file. That rename must be durable before this node reports the file's
+        // log position to its peers.
         locked.disk.sync_dir(&locked.path).map_err(|error| Error::io(&locked.path, error))?;
         let handle = locked.disk.open(&path).map_err(|error| Error::missing(&path, error))?;
         let db = pages.open(CoalescingBackend::new(handle), &path, options.cache_bytes)?;
@@ -305,11 +307,11 @@ impl State {
         if result.is_ok() {
             shared.publish(&mut applier);
         }
-        // Store this under the applier's lock, so that a checkpoint that takes these rows resets the
-        // counter after the store and not before it.
+        // Update `unsaved_bytes` while still holding the applier's lock. Otherwise a checkpoint could
+        // take these rows and reset the counter first, and this store would overwrite the reset.
         shared.unsaved_bytes.store(unsaved, Ordering::Relaxed);
-        // Record a failure under the lock too, so that no checkpoint can take the rows of a
-        // half-applied call.
+        // Record a failure while still holding the lock, so that no checkpoint can save the rows of
+        // partly applied entries.
         let decided = result.map_err(|error| shared.fail(error))?;
         drop(applier);
         reach(Point::ApplyCommitAfter);
@@ -323,8 +325,9 @@ impl State {
         Ok(decided)
     }
 
-    /// From now on, a command whose rule panics changes nothing and gets no outcome, instead of
-    /// poisoning the state. Rules are pure, so all nodes of one release skip the same commands.
+    /// Makes `apply` skip any command on which the business logic panics, instead of failing
+    /// permanently. A skipped command changes nothing and has no outcome. The logic is deterministic, so
+    /// all nodes that run the same release skip the same commands.
     pub fn skip_failed_commands(&self) {
         self.shared().skips_failed_commands.store(true, Ordering::Relaxed);
     }
@@ -352,12 +355,13 @@ impl State {
         Ok(answer.expect("a read that succeeds has called its function"))
     }
 
-    /// Runs `f` on a read view, and poisons the state if a read fails or `f` panics. This is not
-    /// generic, because each of hundreds of callers would get a copy.
+    /// Runs `f` on a read view, and marks the state as permanently failed if a read fails or `f` panics.
+    /// This function is not generic, so that it is not compiled again for each of its hundreds of
+    /// callers.
     fn read_once(&self, f: &mut dyn FnMut(&ReadView)) -> Result<(), Error> {
         let view = self.view()?;
-        // As in apply, report a read error rather than a panic:
-        // the error may have hidden rows that the rules rely on.
+        // If a read failed and `f` also panicked, report the read error, as `apply` does. The failed
+        // read may have caused the panic, by hiding rows that `f` relies on.
         let answer = panics::caught(|| f(&view));
         match (view.error(), answer) {
             (None, Ok(())) => Ok(()),
@@ -375,7 +379,8 @@ impl State {
         self.shared().applier.lock().hash_at(revision)
     }
 
-    /// The size of the state file and its blobs; 0 if they cannot be read. Waits for the disk.
+    /// Returns the total size of the state file and the blob file. A file that cannot be read counts
+    /// as 0. Blocks on disk I/O.
     pub fn file_bytes(&self) -> u64 {
         let shared = self.shared();
         let open = |name| shared.locked.disk.open_read_only(&shared.locked.file(name));
@@ -501,8 +506,9 @@ impl State {
     }
 }
 
-/// Creates the applier for a state file. Its in-memory indexes are `live` if given, and otherwise
-/// rebuilt from the rows. A rebuild skips the index `without`, for a seeded bug.
+/// Creates the `Applier` for a state file. Uses `live` as the in-memory indexes if it is given, and
+/// otherwise rebuilds them from the rows. A rebuild leaves out the index `without`, which is only set to
+/// inject a bug in tests.
 fn load_applier(
     db: &Arc<OpenFile>,
     path: &Path,
@@ -531,7 +537,7 @@ fn apply_all(
     skips_failed: bool,
 ) -> Result<Vec<Decided>, Error> {
     let mut answers = Vec::with_capacity(entries.len());
-    // Views that are opened during this call start at the revision that was applied before it.
+    // Read views that are opened during this call still see the state from before the call.
     let horizon = applier.open.horizon(applier.meta.applied_index());
     applier.prune(horizon);
     for entry in entries {
@@ -564,9 +570,10 @@ fn apply_all(
     Ok(answers)
 }
 
-/// Runs the domain rules for one command, without writing. Returns its outcome and changes, and the
-/// hashes of the rows read. A panic becomes an error, or an empty result with `skips_failed`. A read
-/// error overrides any result or panic, because the rules rely on rows that a bad disk may not deliver.
+/// Runs the business logic for one command, without writing. Returns the command's outcome and changes,
+/// and the hashes of the rows that it read. A panic becomes an error, or an empty result if
+/// `skips_failed` is set. A read error takes precedence over any result or panic, because either may be
+/// due to rows that could not be read.
 fn decide(
     applier: &Applier,
     command: &Command,
@@ -643,8 +650,9 @@ impl Shared {
         self.wanted.notify_one();
     }
 
-    /// Wakes the `apply` calls that wait for a checkpoint to make room. Takes their lock first, so
-    /// that none misses the wake-up between its check and its wait.
+    /// Wakes the `apply` calls that wait for a checkpoint to free memory. First takes the lock that they
+    /// wait with, so that none of them misses the wake-up between checking its condition and starting to
+    /// wait.
     fn notify_taken(&self) {
         let _wake = self.wake.lock();
         self.taken.notify_all();
@@ -690,8 +698,9 @@ impl Shared {
                 wake.wanted = false;
             }
             self.checkpoint()?;
-            // Checkpoints again at once until the first index file is complete, because until then
-            // a crash costs a rebuild of the live indexes.
+            // Until the first file of saved indexes is complete, leave `last` unchanged so that the next
+            // checkpoint starts at once. Each checkpoint writes a part of that file, and without it a
+            // crash would force a rebuild of the in-memory indexes.
             if !self.saved.lock().indexes.is_incomplete() {
                 last = Instant::now();
             }

@@ -1,5 +1,5 @@
-//! Index builds: the live indexes at startup, and a stored index that this release has and the file
-//! lacks.
+//! Builds indexes from the rows: the in-memory indexes at startup, and any on-disk index that this
+//! release uses but the state file lacks.
 
 use std::collections::BinaryHeap;
 use std::ops::Bound;
@@ -24,8 +24,8 @@ use crate::memory::memtable::NEWEST;
 use crate::memory::range::Direction;
 use crate::read::scan::{BaseLayer, Layers};
 
-/// Keys that are held in memory while an index is made: about 100 MB. An index with more takes
-/// several passes over the rows.
+/// The most keys that are held in memory while an index is built, which is about 100 MB. An index with
+/// more keys takes several passes over the rows.
 const KEYS_MAX: usize = 2_000_000;
 
 /// Decodes a row of `table`, and returns the index entries derived from it. Returns `None` if this
@@ -37,9 +37,9 @@ pub(crate) fn of_row(
     Some(codec::decode_row(table, bytes)?.map(|row| row.index_rows()))
 }
 
-/// Fills the in-memory indexes, except `without`, from the rows of a file. `meta` says which stored
-/// indexes the file has. If one that lists the needed rows is missing, their whole table is
-/// scanned.
+/// Builds the in-memory indexes, except `without`, from the rows in the state file. For some tables, an
+/// on-disk index lists the rows that are needed. If `meta` shows that the file lacks such an index, the
+/// whole table is scanned instead.
 pub(crate) fn fill_live(
     layers: &Layers,
     meta: &StateMeta,
@@ -83,8 +83,9 @@ pub(crate) fn fill_live(
     Ok(())
 }
 
-/// Reads the key from which a rebuild of in-memory indexes must scan, which the single row of
-/// `table` records. Returns `None` without that row, and all rows must then be scanned.
+/// Returns the key at which to start scanning rows when the in-memory indexes are rebuilt. That key is
+/// recorded in the single-row table `table`. Returns `None` if the row does not exist, in which case all
+/// rows must be scanned.
 fn live_from_key(layers: &Layers, table: TableId) -> Result<Option<Key>, Error> {
     struct LiveFrom;
     impl RowVisitor for LiveFrom {

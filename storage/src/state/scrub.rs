@@ -1,4 +1,4 @@
-//! Checks of the files of a running node: whether they are still there, and still hold what they did.
+//! Checks that the files of a running node still exist, and that their contents are intact.
 
 use firstcome_fault::{Bug, armed};
 
@@ -9,11 +9,13 @@ use crate::error::Error;
 /// How much of a database one step reads.
 const STEP_BYTES: usize = 1 << 20;
 
-/// How far a scrub has come. A scrub reads both databases and the log once, past the kernel's cache.
+/// The progress of a scrub, which rereads and verifies both databases and the log, bypassing the
+/// kernel's cache.
 #[derive(Clone, Copy, Default, Debug)]
 pub enum Scrub {
-    /// The first step verifies the pages that were not read since startup, because no hash is recorded
-    /// for them yet.
+    /// The first stage, which checks the pages that were not read since startup against redb's
+    /// checksums. The later stages compare blocks with hashes recorded at their first read, which these
+    /// pages do not have yet.
     #[default]
     Unread,
     /// The next offset in the state file.
@@ -25,14 +27,15 @@ pub enum Scrub {
 }
 
 impl State {
-    /// Returns an error if the log or a database was deleted, replaced or cut short. The state is not
-    /// poisoned, because its open files may be the last copy.
+    /// Returns an error if the log or a database file was deleted, replaced or truncated. The state
+    /// stays usable, because the files that it still has open may be the last copy of the data.
     pub fn lost_file(&self) -> Option<Error> {
         self.shared().locked.disk.lost().map(|(path, why)| Error::corrupt(&path, why))
     }
 
-    /// Does one step of a scrub. Returns the next step and about how many bytes were read, or `None`
-    /// at the end. Damage in a database poisons the state, while the log only records its own.
+    /// Runs one step of a scrub, which rereads and verifies the node's files. Returns the next step and
+    /// about how many bytes were read, or `None` at the end. Damage in a database makes the state fail
+    /// permanently, while damage in the log is only recorded.
     pub fn scrub(&self, step: Scrub) -> Result<Option<(Scrub, u64)>, Error> {
         let shared = self.shared();
         shared.check()?;
@@ -67,8 +70,9 @@ impl Shared {
         Ok(Some((next, bytes)))
     }
 
-    /// Returns the damage that has caused `error`, or else `error` itself. After one failed read, redb
-    /// gives all other callers only a generic I/O error.
+    /// Returns a corruption error if a file is known to be damaged, deleted or replaced, and otherwise
+    /// `error`. This recovers the real cause: after one failed read, redb gives all other callers only a
+    /// generic I/O error.
     pub(super) fn explain(&self, error: Error) -> Error {
         let disk = &self.locked.disk;
         let error = disk

@@ -43,7 +43,8 @@ use crate::error::Error;
 const FORMAT: u8 = 1;
 /// The lowest table id of an index. Primary tables have lower ids.
 const FIRST_INDEX: TableId = TableId(1000);
-/// A chunk is sent when it has reached this size: 1 MiB less the largest usual row.
+/// The size at which a snapshot chunk is sent. It leaves room for one more row of the largest usual
+/// size, so that chunks normally stay within 1 MiB.
 const CHUNK_BYTES: usize = 1000 * 1024;
 const HEADER: u8 = b'H';
 const ROW: u8 = b'R';
@@ -90,7 +91,8 @@ pub struct SnapshotReader {
     on_error: OnError,
 }
 
-/// Tells the state that its file cannot be read, and returns the error to report.
+/// A callback for errors in reading the state file. It marks the state as failed, and returns the error
+/// to report.
 type OnError = Box<dyn Fn(Error) -> Error + Send + Sync>;
 
 impl SnapshotReader {
@@ -124,8 +126,9 @@ impl SnapshotReader {
         &self.applied
     }
 
-    /// The next chunk of at most about 1 MiB; `None` at the end. If the rows do not add up to the
-    /// state hash, it fails instead of sending the trailer. Any error poisons the state.
+    /// Returns the next chunk of at most about 1 MiB, or `None` at the end. Fails instead of sending the
+    /// snapshot's trailer if the hashes of the rows do not sum to the stored state hash. Any error makes
+    /// the state fail permanently.
     pub fn next_chunk(&mut self) -> Result<Option<Bytes>, Error> {
         self.read_chunk().map_err(&self.on_error)
     }

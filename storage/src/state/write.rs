@@ -1,9 +1,10 @@
-//! The write path of apply: rows, their index rows, the state hash and the row counts.
+//! Writes the changes of applied commands: the rows, their index rows, the state hash and the row
+//! counts.
 //!
-//! Every index row is derived here from the row before and the row after, so a rule cannot forget
-//! one. The state hash is the wrapping sum of one 128-bit hash per row: a write takes the old
-//! row's hash out and puts the new one's in. The old row is not read for it: the
-//! decision has read it, and its hash was kept.
+//! Index rows are derived here from each row's old and new value, so the business logic cannot forget to
+//! update an index. The state hash is the wrapping sum of one 128-bit hash per row: a write subtracts
+//! the old row's hash and adds the new one's. The old row need not be read again for this, because its
+//! hash was recorded when the command read it.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::path::Path;
@@ -35,8 +36,8 @@ use crate::state::index_file::Changes;
 /// full speed, and take a few megabytes.
 const HASHES_MAX: usize = 100_000;
 
-/// New rows are allocated together in blocks of this size, because the next checkpoint frees them all at
-/// once.
+/// The size of the memory blocks from which new rows are allocated. Rows can share a block because the
+/// next checkpoint frees them all at once.
 const ARENA_BYTES: usize = 32 << 10;
 
 /// The state that applying log entries works on: the memtables and indexes that it writes to, their
@@ -104,7 +105,8 @@ impl Applier {
         applier
     }
 
-    /// Returns the current rows for new views, and keeps their versions while such a view is open.
+    /// Returns the current version of the state, for new read views to use. Also registers it, so that
+    /// the row versions that it sees are kept while any such view is open.
     pub(crate) fn publish(&mut self) -> Arc<Published> {
         let layers = self.layers.clone();
         let cache = Arc::clone(&self.cache);
@@ -134,12 +136,11 @@ impl Applier {
         self.hashes.get(position).map(|(_, hash)| StateHash(*hash))
     }
 
-    /// Writes one log entry's row changes to memory, and updates the indexes, caches, row counts,
-    /// state hash and feature level. `read_set` has the hashes of the rows that were read for the
-    /// entry.
+    /// Writes one log entry's row changes to memory, and updates the indexes, caches, row counts, state
+    /// hash and feature level. `read_set` has the hashes of the rows that the entry's command read.
     ///
-    /// Readers wait for the locks of the layers, so the writes are prepared first and the locks are
-    /// held only to insert them.
+    /// The write locks on the memtable and the in-memory indexes block readers. So the writes are
+    /// prepared first, and the locks are held only to insert them.
     pub(crate) fn write(
         &mut self,
         changes: Vec<Change>,
@@ -247,8 +248,8 @@ impl Applier {
     }
 }
 
-/// Returns the feature level in `row`, or fails if it is too new for this release. The node must
-/// stop then, because the others write and decide by rules that it does not have.
+/// Returns the feature level in `row`, or fails if it is too new for this release. The node must then
+/// stop, because the other nodes use data formats and business logic that this release lacks.
 fn known_level(row: &FeatureLevel, path: &Path) -> Result<Level, Error> {
     let level = row.level();
     let known = Level::KNOWN;

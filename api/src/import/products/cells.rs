@@ -44,7 +44,8 @@ pub(super) struct Reader<'a> {
     pub(super) long_options: BTreeMap<String, BTreeMap<String, usize>>,
     /// The lines that count as drafts because their status could not be read.
     pub(super) unclear_status: BTreeSet<usize>,
-    /// The currency of a price that names none: from its column's title, or else the shop's.
+    /// The currency for price cells that do not state one. It comes from the price column's title, or
+    /// else is the shop's currency.
     currency: Option<Currency>,
     /// The decimal separator in the file's stock quantities, if it can be inferred from the file.
     units_mark: Option<char>,
@@ -95,8 +96,8 @@ impl<'a> Reader<'a> {
         }
     }
 
-    /// Builds an entry with `read`, sets its line number, and marks it as wrong if `read` recorded
-    /// any error.
+    /// Parses a line of the file into an `Entry` by calling `read`, and sets the entry's line number.
+    /// Marks the entry as invalid if `read` recorded any error.
     pub(super) fn entry(&mut self, line: &Line, read: impl FnOnce(&mut Self) -> Entry) -> Entry {
         let wrong_before = self.fields.count();
         let entry = read(self);
@@ -298,10 +299,10 @@ impl<'a> Reader<'a> {
     }
 }
 
-/// Parses a price-like cell into hundredths, in any locale and ignoring a currency or a minus sign.
-/// A separator before exactly three digits groups thousands. Returns `None` if the cell is not a
-/// number, has more than four characters around it, or has a lowercase ASCII letter other than `k`,
-/// `r` or `z`, as in `5 pcs` or `5 eur`.
+/// Parses a cell that looks like a price into hundredths, in any locale and ignoring a currency or a
+/// minus sign. A separator before exactly three digits is taken as a thousands separator. Returns `None`
+/// if the cell has no number, or more than four characters around the number. Also returns `None` for
+/// text such as `5 pcs` or `5 eur`, which has a lowercase ASCII letter other than `k`, `r` or `z`.
 pub(super) fn amount(cell: &str) -> Option<u64> {
     let number = cell.trim_matches(|c: char| !c.is_ascii_digit());
     let is_number = cell.chars().count() - number.chars().count() <= 4

@@ -18,7 +18,8 @@ pub(super) struct Changes {
     pub(super) update: ProductUpdate,
     /// The names of the columns whose values the update changes.
     pub(super) columns: Vec<&'static str>,
-    /// Whether a variant's entry differs in an inherited field. The update leaves such fields out.
+    /// Whether the imported line tries to change a field that this variant inherits from its parent
+    /// product. The update leaves such fields out.
     pub(super) differs_from_parent: bool,
 }
 
@@ -84,15 +85,15 @@ pub(super) fn of(entry: &Entry, product: &Product) -> Changes {
     Changes { update, columns: diff.columns, differs_from_parent: diff.differs_from_parent }
 }
 
-/// Returns the entry's SKU, unless it is only the product's SKU without the leading zeros that
-/// spreadsheets drop.
+/// Returns the SKU from the imported line. Returns `None` if there is none, or if it equals the stored
+/// SKU stripped of leading zeros, because spreadsheets drop those zeros.
 fn new_sku<'a>(entry: &'a Entry, product: &Product) -> Option<&'a str> {
     let old = product.extra.sku.as_deref().map(|old| old.trim_start_matches('0'));
     entry.sku.as_deref().filter(|new| old != Some(new))
 }
 
-/// Checks whether the imported line leaves a cell empty for which the product has a value that is not
-/// inherited.
+/// Checks whether the imported line leaves a field empty although the stored product has a value for it.
+/// Values that a variant inherits from its parent do not count.
 pub(super) fn leaves_a_value_out(entry: &Entry, product: &Product) -> bool {
     let extra = &product.extra;
     entry.empty.iter().any(|column| match *column {

@@ -1,4 +1,4 @@
-//! The columns of a file that was written by hand, or by our export.
+//! The columns of a product import file that was written by hand or exported by this shop.
 
 use super::visibility::{DRAFT, PUBLISHED};
 use crate::problem::Problem;
@@ -143,7 +143,8 @@ pub(super) fn check(table: &Table, creates_by_name: bool) -> Result<(), Problem>
     fields.finish()
 }
 
-/// Whether a title is a name with one letter added, dropped or replaced, or two swapped.
+/// Checks whether a column title is a typo of `name`: one letter is added, dropped or replaced, or two
+/// are swapped.
 fn is_misspelled(title: &str, name: &str) -> bool {
     let letters = |text: &str| -> Vec<char> {
         text.to_lowercase().chars().filter(|c| c.is_alphanumeric()).collect()

@@ -1,9 +1,9 @@
-//! Detects unrecognised columns that may affect a product's visibility, price or options. Each such
-//! warning is called a doubt.
+//! Detects unrecognised columns in an imported file that may affect a product's visibility, price or
+//! options. The resulting import warnings are called doubts.
 //!
-//! No list of column titles is complete, so a column is also judged by its values. A new product
-//! with a doubt is imported as a draft. A file with our own titles was written for this shop, so
-//! its extra columns only get a note.
+//! No list of column titles is complete, so a column is also judged by its values. A new product with a
+//! warning is imported as an unpublished draft. If the file uses this shop's own column titles, it was
+//! written for this shop, so its extra columns only get a note in the import report.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -81,12 +81,13 @@ const ONLY_VARIANT: [&str; 6] = ["regular", "default", "default title", "one siz
 /// A longer value is treated as free text, not as an option value.
 const WORD_CHARS_MAX: usize = 20;
 
-/// Adds warnings to the `doubts` of each product family: for unrecognised columns that may affect
-/// its visibility, price or options, for a price of 0, and for a variant without a price whose
-/// parent has none either.
+/// Adds import warnings to the `doubts` list of each `Family` (a product with its variants). It warns
+/// about unrecognised columns that may affect visibility, price or options, about a price of 0, and
+/// about a variant without a price whose parent has none either.
 ///
-/// Some findings only get a note in the report: a differing list price, a price of 0 in this shop's
-/// own format, and all unrecognised columns if the file uses this shop's titles (`has_our_titles`).
+/// Some findings only get a note in the import report: a differing list price, a price of 0 in this
+/// shop's own format, and all unrecognised columns if the file uses this shop's column titles
+/// (`has_our_titles`).
 pub(super) fn mark(
     table: &Table,
     has_our_titles: bool,
@@ -132,8 +133,8 @@ pub(super) fn mark(
     }
 }
 
-/// Marks a sale price as doubtful if its line has a date in an unknown column, because the sale may
-/// be over. Ignores columns that date the record itself (`RECORD_DATE`).
+/// Adds an import warning to each discounted price whose line has a date in an unrecognised column,
+/// because the discount may have ended. Ignores dates such as "Created" or "Updated" (`RECORD_DATE`).
 pub(super) fn mark_dated_prices(table: &Table, families: &mut [Family]) {
     let has_word =
         |title: &str, words: &str| words.split(' ').any(|it| title.to_lowercase().contains(it));
@@ -157,8 +158,8 @@ pub(super) fn mark_dated_prices(table: &Table, families: &mut [Family]) {
 }
 
 /// Adds an import warning to each product for which a column such as "Available for sale" says no.
-/// Point-of-sale systems copy other shops' export layouts and add such a column. The other unrecognised
-/// columns of those layouts cause no warning.
+/// Point-of-sale systems add such a column to exports that otherwise copy another shop's layout. Other
+/// unrecognised columns in those exports cause no warning.
 pub(super) fn mark_unavailable(table: &Table, families: &mut [Family]) {
     for (place, title) in table.header.unread().filter(|it| is_about_availability(it.1)) {
         let is_withheld = |line: &&Line| {
@@ -176,8 +177,8 @@ pub(super) fn mark_unavailable(table: &Table, families: &mut [Family]) {
     }
 }
 
-/// Adds a doubt to each product that costs 0 in another shop's export, so that it is imported as a draft
-/// instead of being given away.
+/// Adds an import warning to each product that costs 0 in another shop's export, so that it is imported
+/// as an unpublished draft instead of being given away.
 pub(super) fn mark_free(table: &Table, families: &mut [Family]) {
     let title = table.header.title("regular_price").or_else(|| table.header.title("price"));
     for family in families {
@@ -211,10 +212,10 @@ struct Column {
 }
 
 impl Column {
-    /// Classifies the unrecognised column at index `place`: guesses its topic from its title, and
-    /// records whether it holds only yes/no values, holds only numbers, or tells apart lines of the
-    /// same product name in a file without option columns. A second column with the price column's
-    /// title counts as a list price.
+    /// Classifies the unrecognised column at index `place`, guessing its topic from its title. Also
+    /// records whether it holds only yes/no values, whether it holds only numbers, and whether its
+    /// values differ between lines with the same product name in a file without option columns. A second
+    /// column with the price column's title counts as a list price.
     fn of(table: &Table, place: usize, title: &str) -> Self {
         let cells = || table.lines.iter().filter_map(|line| line.at(place));
         let stem = |title: &str| title.split(" #").next().map(str::to_owned);

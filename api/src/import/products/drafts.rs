@@ -1,5 +1,5 @@
-//! Decides which imported products become drafts because their lines may have been misread, and which of
-//! those drafts a later import publishes.
+//! Decides which imported products stay unpublished as drafts because the import may have misread the
+//! file, and when a later import publishes those drafts.
 
 use super::super::report::{Note, Report};
 use super::entry::Family;
@@ -10,11 +10,11 @@ use super::matching::Target;
 pub(super) struct Publish {
     /// Staff asked to publish products even if they have import warnings.
     pub(super) is_requested: bool,
-    /// Whether staff have mapped or omitted columns, which may have resolved the warnings of an earlier
-    /// import.
+    /// Whether staff have said which column holds which field, or have omitted columns. Either may have
+    /// resolved the warnings of an earlier import.
     pub(super) has_mapping: bool,
-    /// Whether staff have omitted a column from the import. That is enough to publish the unedited
-    /// products that became drafts because of that column.
+    /// Whether staff have omitted a column from the import. If an earlier import made products drafts
+    /// because of that column, this publishes them, unless they have been edited since.
     pub(super) omits_columns: bool,
 }
 
@@ -56,7 +56,8 @@ pub(super) fn decide(
     // staff have edited it.
     let is_unedited = stored.row.version <= 1 + stored.extra.variants.len() as u64;
     let is_resolved = is_repeat && is_unedited && !has_doubts;
-    // If no import warning explains why the product is a draft, staff hid it, so it stays hidden.
+    // If no import warning can explain why the product is a draft, staff must have hidden it on purpose,
+    // so do not publish it.
     let may_be_from_doubt = has_doubts || is_resolved || publish.has_mapping;
     if is_waiting
         && ((publish.is_requested && may_be_from_doubt) || (publish.omits_columns && is_resolved))
@@ -75,9 +76,9 @@ pub(super) fn decide(
     false
 }
 
-/// Removes the sale prices that may have ended from the lines of an existing product, which
-/// therefore keeps its prices. Notes each such line in `report`, and returns whether there were
-/// any.
+/// Removes discounted prices that may have expired from the imported lines of an existing product, so
+/// that the product keeps its stored prices. Notes each such line in `report`, and returns whether there
+/// were any.
 pub(super) fn drop_dated_prices(family: &mut Family, report: &mut Report) -> bool {
     let mut has_dropped = false;
     for entry in std::iter::once(&mut family.head).chain(&mut family.variants) {

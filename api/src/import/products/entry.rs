@@ -96,9 +96,9 @@ impl Entry {
         }
     }
 
-    /// Returns the entry's fields as texts, which are hashed to derive the product's id. Release 0.1.0
-    /// hashed only the first nine fields, so the others are included only when set. A file imported with
-    /// that release therefore still yields the same ids.
+    /// Returns the fields of this imported product as strings, which are hashed to derive its id.
+    /// Release 0.1.0 hashed only the first nine fields, so the others are included only when set. A file
+    /// imported with that release therefore still yields the same ids.
     fn content(&self) -> Vec<String> {
         let is_on = |name: &str| self.flags.get(name) == Some(&true);
         let mut parts = vec![
@@ -169,8 +169,9 @@ impl Family {
         self.variants.iter().filter_map(|variant| variant.price).min_by_key(|price| price.amount)
     }
 
-    /// Returns the id that the family gets as a new product. Unless the file has one, it is derived
-    /// from the lines' content, so the same lines create one product even if two people send them.
+    /// Returns the id that this product gets if the import creates it. Unless the file gives an id, it
+    /// is derived from the content of the product's and its variants' lines, so two people who upload
+    /// the same lines create only one product.
     pub(super) fn new_id(&self) -> ProductId {
         self.head.id.unwrap_or_else(|| {
             let handle = self.handle.iter().map(|handle| format!("handle {handle}"));

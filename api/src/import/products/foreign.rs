@@ -1,7 +1,8 @@
-//! What the exports of other shops have in common.
+//! Shared code for importing the product exports of other shops.
 //!
-//! Other shops allow things that this one does not, and nobody can fix an export line by line. So a
-//! value that does not fit is shortened or dropped with a note, unless it is money or a number of units.
+//! Other shops allow values that this one does not, and nobody can fix an export line by line. So a
+//! value that does not fit is shortened or dropped, with a note in the import report. Amounts of money
+//! and stock quantities are exempt from this.
 
 use std::collections::BTreeMap;
 

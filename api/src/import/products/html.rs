@@ -73,7 +73,8 @@ fn next_tag(html: &str) -> Option<usize> {
     html.match_indices('<').map(|(at, _)| at).find(|at| html[at + 1..].starts_with(begins))
 }
 
-/// The length of the tag or comment at the start; `None` if it never ends.
+/// Returns the length in bytes of the tag or comment at the start of `html`, or `None` if it is never
+/// closed.
 fn tag_length(html: &str) -> Option<usize> {
     if html.starts_with("<!--") {
         return html.find("-->").map(|end| end + 3);
@@ -92,7 +93,7 @@ fn tag_length(html: &str) -> Option<usize> {
     None
 }
 
-/// The text so far, and the white space that is pending before its next character.
+/// The plain text produced so far, and the white space to insert before the next character.
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent of each other")]
 struct Text {

@@ -134,8 +134,9 @@ fn fold(name: &str) -> String {
     blank::fold(name).to_lowercase().split_whitespace().collect::<Vec<_>>().join(" ")
 }
 
-/// Scans the catalogue once and fills `namesakes` with the stored products that have each name,
-/// except those in `taken`. Returns the names for which a product exists, taken or not.
+/// Scans the catalogue once and, for each name that is a key of `namesakes`, collects the stored
+/// products with that name, except those whose id is in `taken`. Returns the names that any stored
+/// product has, including products in `taken`.
 fn find_namesakes(
     rows: &ReadView,
     taken: &BTreeSet<ProductId>,
@@ -185,9 +186,9 @@ fn has_stock_of(family: &Family, product: &Product, rows: &ReadView) -> bool {
     family.entries().filter_map(|entry| entry.stock).sum::<u64>() == own + of_variants
 }
 
-/// Matches a family to the stored `products` with the same name. Returns the product to update if
-/// there is exactly one and `same_name` allows that. Any other match is recorded as an error.
-/// Returns `None` if `products` is empty.
+/// Matches an imported product (`family`) against the stored `products` that have the same name. Returns
+/// the product to update if there is exactly one and `same_name` allows updating it. Otherwise records
+/// an error and returns `Target::Unclear`, or returns `None` if `products` is empty.
 fn by_name(
     family: &Family,
     products: &VecDeque<Arc<Product>>,

@@ -95,8 +95,9 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
                     .map_err(refusal)?;
                 let mut families = own::read(&table, &mut reader);
                 let is_export = table.header.has("product_id") && table.unknown.is_empty();
-                // Do not look for reasons to import products as drafts at feature level 1, which has no
-                // drafts, or in our own export, which is unambiguous.
+                // Look for warnings that would make a product an unpublished draft. Skip this at feature
+                // level 1, which does not support drafts, and for this shop's own export, which is
+                // unambiguous.
                 if rows.level().has(Feature::ProductDetails) && !is_export {
                     doubts::mark(&table, has_our_titles, &mut families, &mut reader);
                 }

@@ -1,7 +1,9 @@
-//! Reads a file that was written by hand, by our export, or by a shop that we do not know.
+//! Reads a product import file that was written by hand, exported by this shop, or exported by a shop
+//! whose format we do not know.
 //!
-//! A line with options is a variant. Its parent is the product that `parent_id` names by id or SKU,
-//! or else the one with the same name, which needs no line of its own.
+//! A line with options, such as a size, is a variant. Its parent is the product whose id or SKU is in
+//! the `parent_id` column. Without that, the parent is the product with the same name as the variant,
+//! and needs no line of its own.
 
 use std::collections::BTreeMap;
 
@@ -73,8 +75,8 @@ pub(super) fn read(table: &Table, reader: &mut Reader<'_>) -> Vec<Family> {
             families.len() - 1
         });
         let family = &mut families[place];
-        // A single variant cannot be a draft, so import it as discontinued instead. This does not apply
-        // to our own export, where a variant's draft flag only repeats its parent's.
+        // A variant cannot be a draft unless its parent is, so import it as discontinued instead. This
+        // does not apply to our own export, where a variant's draft flag only repeats its parent's.
         let is_draft = |entry: &Entry| entry.flags.get("draft") == Some(&true);
         if is_draft(&variant)
             && !is_draft(&family.head)
@@ -101,8 +103,9 @@ fn lists_options_of(line: &Line, next: &Line) -> bool {
         && next.filled("option1_value").is_some_and(|it| values.contains(&it))
 }
 
-/// Returns a variant's price: the base price in the product's line `named`, plus the surcharge in
-/// `line`. Returns `None` if either is missing or invalid. Reports an invalid amount to `reader`.
+/// Returns a variant's price: the base price in `named`, which is its parent product's line, plus the
+/// surcharge in the variant's own `line`. Returns `None` if either is missing or invalid. Reports an
+/// invalid amount to `reader`.
 fn with_surcharge(line: &Line, named: &Line, reader: &mut Reader<'_>) -> Option<Money> {
     line.filled("surcharge")?;
     let base = reader.price(named, "price", false)?;
@@ -247,7 +250,8 @@ fn options_of(table: &Table, line: &Line, named: &Line, reader: &mut Reader<'_>)
     let mut pairs = pairs.unwrap_or_default();
     for (name, value) in OPTION_COLUMNS {
         check_one_value(line, value, reader);
-        // If a column such as "Size" is mapped to an option's value, its title is the option's name.
+        // If staff chose a column such as "Size" as the source of an option's values, use the column's
+        // title as the option's name.
         let title = if reader.origin == Origin::Mapped && !line.has(name) {
             table.header.title(value)
         } else {
@@ -272,7 +276,8 @@ fn check_one_value(line: &Line, column: &str, reader: &mut Reader<'_>) {
     let is_list = match *parts {
         [_] if cell.matches('/').count() < 2 => return,
         [_] => false,
-        // The comma may be a decimal separator: it is in `1,5 l`, while `41,42` is ambiguous.
+        // The comma may be a decimal separator. In `1,5 l` it clearly is, while `41,42` could also be a
+        // list.
         [whole, fraction]
             if digits(fraction) > 0 && (digits(whole) < 2 || digits(fraction) != 2) =>
         {

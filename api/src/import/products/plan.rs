@@ -12,8 +12,9 @@ use super::variants;
 use super::work::Work;
 use crate::request::fields::Fields;
 
-/// Plans the commands of an import, in two rounds. Variants that the file lists without their
-/// parent go in a second round, after all parents.
+/// Plans the commands of a product import in two rounds, which run one after the other. Variants that
+/// the file lists without their parent product go in the second round, so that all parents are imported
+/// first.
 pub(super) fn rounds(
     rows: &ReadView,
     families: Vec<Family>,
@@ -49,7 +50,8 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: 
     for entry in family.entries() {
         planner.report.read(entry.line);
     }
-    // The id of a product is derived from its lines, so an equal id means that these lines created it.
+    // Unless the file gives an id, a product's id is derived from the content of its lines. So if the
+    // stored id equals the derived one, an earlier import of these lines created the product.
     let is_repeat = matches!(&target, Target::Named(it) | Target::Repeated(it) if it.id == family.new_id() && family.head.id.is_none());
     let publishes = drafts::decide(&mut family, &target, is_repeat, publish, planner.report);
     let keeps_prices = matches!(target, Target::Named(_))

@@ -1,5 +1,5 @@
-//! Plans the commands that import one product, and checks for errors that the domain rules would refuse,
-//! so that a dry run reports them.
+//! Plans the commands that import one product. Also checks in advance for errors that would get those
+//! commands refused, so that a dry run reports them.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -25,7 +25,8 @@ pub(super) struct Planner<'a> {
     pub(super) rows: &'a ReadView,
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
-    /// The file line that uses each product id, and each SKU, for detecting duplicates.
+    /// Maps each product id to the line of the file that uses it, to detect duplicates. The next field
+    /// does the same for SKUs.
     ids: BTreeMap<ProductId, usize>,
     skus: BTreeMap<String, usize>,
     /// The parent products that the file changes, in their state after the import.
@@ -47,10 +48,10 @@ impl<'a> Planner<'a> {
         std::mem::take(&mut self.steps)
     }
 
-    /// Validates the entry, plans the command that creates its product, and returns the product as
-    /// it will be. Records errors for invalid fields, and returns `None` if the name or price is
-    /// missing or an earlier line has the same id. `is_parent` means that the product has variants,
-    /// which hold its stock.
+    /// Validates an imported line, plans the command that creates its product, and returns the product
+    /// as it will be after the import. Records errors for invalid fields, and returns `None` if the name
+    /// or price is missing or an earlier line has the same id. `is_parent` means that the product has
+    /// variants, which hold its stock.
     pub(super) fn create(
         &mut self,
         id: ProductId,
@@ -102,7 +103,8 @@ impl<'a> Planner<'a> {
         Some(Arc::new(Product { discontinued: entry.discontinued == Some(true), ..product }))
     }
 
-    /// Records an error if the stock of a new product cannot be read. A parent has none of its own.
+    /// Records an error if the stock cell of a new product cannot be read. Skips a product with
+    /// variants, because it has no stock of its own.
     fn require_stock(&mut self, entry: &Entry, is_parent: bool) {
         if !is_parent {
             entry.require_stock(self.fields);
@@ -137,10 +139,10 @@ impl<'a> Planner<'a> {
         self.steps.push(Work { summary, since: Level::FIRST, task });
     }
 
-    /// Plans the commands that update the `stored` product or variant from the entry, and returns
-    /// it as it will be. Stock is never changed. With `keeps_edits`, a product that has changed
-    /// since its creation is left alone. Returns `None`, and records an error, if an earlier line
-    /// imports the same product.
+    /// Plans the commands that update the `stored` product or variant from an imported line, and returns
+    /// the product as it will be after the import. Stock is never changed. With `keeps_edits`, a product
+    /// that has changed since its creation is left alone. Returns `None`, and records an error, if an
+    /// earlier line imports the same product.
     pub(super) fn update(
         &mut self,
         entry: &Entry,
@@ -154,8 +156,9 @@ impl<'a> Planner<'a> {
         let status = entry.discontinued.filter(|it| *it != product.discontinued && !is_withdrawn);
         let changes = changes::of(entry, &product);
         let is_changed = !changes.columns.is_empty() || status.is_some();
-        // Keep later edits. An unedited product is updated: an interrupted import may not have set
-        // its status.
+        // Do not overwrite edits made since the product was created. An unedited product is still
+        // updated, because an earlier import may have been interrupted before it set the product's
+        // status.
         if keeps_edits && product.row.version > 1 {
             if is_changed {
                 self.report.note(entry.line, Note::EditedSince);
@@ -211,9 +214,9 @@ impl<'a> Planner<'a> {
         }
     }
 
-    /// Returns the product as it will be after the updates of parent products planned so far: a
-    /// parent with its changes, or a variant with what it inherits from a changed parent. Any other
-    /// product is returned unchanged.
+    /// Returns `product` as it will be once the updates planned so far have run. Only updates of parent
+    /// products count: a parent gets its own changes, and a variant gets the fields that it inherits
+    /// from an updated parent. Any other product is returned unchanged.
     pub(super) fn as_planned(&self, product: &Arc<Product>) -> Arc<Product> {
         let parent = product.extra.parent.and_then(|id| self.planned.get(&id));
         match parent {

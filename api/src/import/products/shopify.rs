@@ -1,7 +1,7 @@
-//! Reads a product export of Shopify, with its current or its older titles.
+//! Reads a Shopify product export, with either its current or its older column titles.
 //!
-//! The lines of a product share a handle. The first has the product's own cells and the names of its
-//! options; each has a variant, a picture, or both.
+//! All lines of a product have the same value in the handle column. The first line holds the product's
+//! own fields and the names of its options. Each line describes a variant, a picture, or both.
 
 use std::collections::BTreeMap;
 

@@ -27,8 +27,8 @@ impl Sum {
         }
     }
 
-    /// Counts how many of the entry's price and stock (0 to 2) equal this running total. Returns 0
-    /// if the total covers fewer than `lines_min` lines.
+    /// Compares the entry's price and stock with the sums in this running total, and returns how many of
+    /// the two match. Returns 0 if the total covers fewer than `lines_min` lines.
     fn matches(self, entry: &Entry, lines_min: usize) -> usize {
         let own = Self::default().plus(entry);
         let same =
@@ -54,8 +54,8 @@ pub(super) fn remove(entries: &mut Vec<(&Line, Entry)>, reader: &mut Reader<'_>)
         let (is_certain, is_likely) = if entry.id.is_some() || entry.sku.is_some() {
             (false, false)
         } else if !entry.options.is_empty() {
-            // A totals row may also sum the options column, and then looks
-            // like a variant of the product above.
+            // A totals row may also have a sum in the options column, which makes it look like a variant
+            // of the product above it.
             let has_name = ["name", "parent_id"].iter().any(|it| line.filled(it).is_some());
             (false, !has_name && matches(2) == 2)
         } else if is_label(&name) {

@@ -1,4 +1,5 @@
-//! Whether a line wants its product hidden. If any of its cells says so, it becomes a draft.
+//! Decides whether a line of an imported file marks its product as hidden. If any of its cells does, the
+//! product is imported as a draft.
 
 use super::super::report::Note;
 use super::cells::{Origin, Reader};

@@ -55,7 +55,8 @@ const ATTRIBUTES: usize = 4;
 /// Product types that are not a single item with a single price.
 const NOT_FOR_SALE: [&str; 5] = ["grouped", "external", "bundle", "composite", "subscription"];
 
-/// Whether the column "Type" has the types of `WooCommerce`, and not a seller's own categories.
+/// Checks whether the "Type" column holds `WooCommerce` product types, such as `simple` or `variable`,
+/// rather than the seller's own categories.
 pub(super) fn has_types(table: &Table) -> bool {
     let is_type = |word: &str| {
         ["simple", "variable", "variation", "grouped", "external"]
@@ -71,7 +72,8 @@ pub(super) fn read(table: &Table, today: Date, reader: &mut Reader<'_>) -> Vec<F
     let mut variations = Vec::new();
     let mut parents = BTreeMap::new();
     let has_types = has_types(table);
-    // Types may be translated, so a line that names a parent is a variation unless its type says otherwise.
+    // The type names may be translated and so go unrecognised. A line that refers to a parent therefore
+    // counts as a variation, unless its type is `simple` or `variable`.
     let is_variation = |line: &Line| {
         let has_parent =
             line.filled("parent").is_some() && line.filled("attribute_1_values").is_some();

@@ -1,7 +1,7 @@
 //! The commands of a product import.
 //!
-//! A new product has a fixed id, and a change is computed from the product's current state. So both
-//! are idempotent, even if several people send the file.
+//! A new product's id is fixed by the file, and an update is computed from the product's current state.
+//! So creating and updating are both idempotent, even if several people upload the same file.
 
 use firstcome_api_types::import::ImportedLine;
 use firstcome_domain::command::{
@@ -96,8 +96,9 @@ async fn change(
     Ok(outdated)
 }
 
-/// Proposes an import action under an idempotency key derived from the action and `revision`.
-/// Including the revision keeps a later import from replaying a stored refusal.
+/// Proposes an import action to the cluster, under an idempotency key derived from the action and the
+/// log index `revision`. Without the index, a later import would reuse the key, and get the stored
+/// refusal of an earlier attempt instead of trying again.
 async fn decide(call: &Call, action: &Action, revision: Revision) -> Result<Effect, Problem> {
     let key = key_of(&[revision.to_string(), format!("{action:?}")]);
     step::decide(call, key, action).await

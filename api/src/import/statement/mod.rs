@@ -1,7 +1,7 @@
-//! Imports a bank statement: each incoming line that pays an order is recorded as a transfer.
+//! Imports a bank statement: each incoming payment for an order is recorded as a bank transfer.
 //!
-//! [`plan`] matches the lines to orders. Only lines that it confirms become commands, which the domain
-//! rules check again. Nothing is stored about the other lines.
+//! [`plan`] matches the statement's lines to orders. Only the lines that it accepts become commands,
+//! which the domain crate validates again. Nothing is stored about the other lines.
 
 mod assignment;
 mod plan;
@@ -29,8 +29,8 @@ use crate::response::success::ApiResponse;
 use crate::route::admin::order_filter::today;
 use crate::series::{self, Decided};
 
-/// Checks an uploaded statement, records its confirmed lines unless this is a dry run, and responds with a
-/// report.
+/// Checks an uploaded bank statement, records the accepted payments as bank transfers unless this is a
+/// dry run, and responds with a report.
 pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let is_dry_run = step::is_dry_run(&call)?;
     let assignments = assignment::read(&call)?;

@@ -1,4 +1,5 @@
-//! Decides what each incoming line of a statement is for, and whether it can be recorded.
+//! Matches each incoming payment in a bank statement to an order, and decides whether it can be
+//! recorded.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -40,18 +41,20 @@ const AGE_MAX_MS: i64 = 366 * DAY_MS;
 /// How far in the future a statement line's date may be. Banks date the transfers of a weekend or a
 /// holiday on the next working day.
 const AHEAD_MAX_MS: i64 = 7 * DAY_MS;
-/// How long before its order a transfer may be dated. An older line has a misread date, or is about
-/// something else. Some margin is needed, because staff may enter an order after its money has arrived.
+/// How long before an order was placed a transfer for it may be dated. An earlier date was misread, or
+/// the transfer is for something else. Some margin is needed, because staff may enter an order after its
+/// money has arrived.
 const BEFORE_ORDER_MAX_MS: i64 = 60 * DAY_MS;
 /// Looking for mistyped numbers is slow, so only this many lines get suggestions.
 const SUGGESTED_LINES_MAX: usize = 200;
 /// The maximum number of orders suggested for a statement line. If more orders than this are waiting for
 /// exactly the line's amount, none is suggested on that basis.
 const SUGGESTIONS_MAX: usize = 10;
-/// The maximum number of orders awaiting a transfer that are compared with a statement line that names
-/// no order.
+/// If a bank statement line mentions no order, it is compared with the orders that are waiting for a
+/// transfer. This is the maximum number of orders to compare.
 const AWAITED_MAX: usize = 10_000;
-/// How much of a payer or a text is searched and shown. Banks allow a few hundred characters.
+/// The maximum number of characters of a transfer's payer name or reference text that are searched and
+/// shown. Banks allow a few hundred.
 const TEXT_CHARS_MAX: usize = 600;
 
 /// An incoming transfer in a bank statement.
@@ -92,7 +95,8 @@ impl<'r> Planner<'r> {
         Self { rows, keys, now, claims: BTreeMap::new() }
     }
 
-    /// Returns the incoming lines in the order of the file, and the skipped ones.
+    /// Matches a bank statement's lines to orders. Returns the incoming transfers in file order, and the
+    /// numbers of the skipped lines, grouped by reason.
     pub(super) fn plan(
         mut self,
         statement: Statement,
@@ -101,8 +105,8 @@ impl<'r> Planner<'r> {
         let mut skipped = Skipped::new();
         let digests = self.digests(&statement.credits);
         let mut credits: Vec<_> = statement.credits.iter().zip(digests).collect();
-        // Handle the lines that staff have assigned last, so that none of them takes an order from a
-        // line that pays it exactly.
+        // Process last the lines that staff assigned to an order by hand. Otherwise one of them could
+        // claim an order before the line that pays its exact amount.
         credits.sort_by_key(|(credit, _)| assignments.contains_key(&credit.line));
         let mut lines = Vec::new();
         for (credit, digests) in credits {
@@ -146,8 +150,8 @@ impl<'r> Planner<'r> {
         for credit in credits {
             let words = format!("{} {}", credit.payer, credit.text);
             let words: String = words.chars().take(2 * TEXT_CHARS_MAX).collect();
-            // The text hashed for `line` has no colon, so the `from:` prefix keeps the `gist` digest
-            // from ever equalling the `line` digest.
+            // The `from:` prefix ensures that a transfer's two hashes, `gist` and `line`, always differ,
+            // because the text hashed for `line` never contains a colon.
             let named = numbers::named(self.rows, &words).pop_first();
             let source = named.map_or_else(|| letters_of(&credit.payer), |order| order.to_string());
             let gist = if source.is_empty() {
@@ -160,9 +164,9 @@ impl<'r> Planner<'r> {
         all
     }
 
-    /// Returns whether an outgoing payment may be returning an order's money. It must name the order,
-    /// and its amount must equal the order's paid total, a line of this file that will be recorded for
-    /// it, or what its buyer is still owed.
+    /// Returns whether an outgoing payment may be a refund for an order. The payment's text must mention
+    /// the order. Its amount must equal the order's paid total, an incoming transfer for the order that
+    /// this import will record, or what the buyer is still owed.
     fn may_take_back(&self, debit: &Debit) -> bool {
         let text: String = debit.text.chars().take(2 * TEXT_CHARS_MAX).collect();
         let named = numbers::named(self.rows, &text);
@@ -199,8 +203,9 @@ impl<'r> Planner<'r> {
         line
     }
 
-    /// Finds the order of a new line and notes it in `body`. Returns the command that records the line, or
-    /// the reason why it is left for staff.
+    /// Finds the order for a statement line that has not been imported before, and stores it in `body`
+    /// for the report. Returns the command that records the transfer, or the reason why staff must
+    /// handle the line.
     fn confirm(
         &mut self,
         credit: &Credit,
@@ -256,13 +261,14 @@ impl<'r> Planner<'r> {
         self.latest(name.parse().ok().or_else(by_number).ok_or("no_such_order")?)
     }
 
-    /// Returns the one order that a line names. If it names several, they become its suggestions.
+    /// Returns the order that a statement line mentions. Fails if it mentions none or several. If there
+    /// are several, lists them in `body` as suggestions.
     fn named_order(&self, body: &mut StatementLineBody) -> Result<Arc<Order>, &'static str> {
         let named = numbers::named(self.rows, &format!("{} {}", body.payer, body.text));
         let mut orders =
             named.into_iter().map(|id| self.latest(id)).collect::<Result<Vec<_>, _>>()?;
-        // Remove duplicates: a buyer may quote the numbers of both an ended order and the order that
-        // reinstates it.
+        // Remove duplicates: a buyer may quote the numbers of both an ended order and the new order that
+        // replaced it, and both resolve to the new order.
         orders.sort_by_key(|order| order.id);
         orders.dedup_by_key(|order| order.id);
         if orders.len() > 1 {
@@ -307,10 +313,10 @@ impl<'r> Planner<'r> {
         Ok(end.min(self.now))
     }
 
-    /// Reserves an order for a statement line. Fails if an earlier line of this file is for the same
-    /// order, because the two lines were validated independently. The exceptions are partial payments
-    /// assigned by staff and money to be paid back, where a second line with the same amount must be
-    /// marked as a repeat.
+    /// Registers that a statement line will be recorded for an order. Fails if an earlier line of this
+    /// file is for the same order, because each line was validated without knowing of the other. Several
+    /// lines are allowed only if each is a partial payment assigned by staff or money to be paid back.
+    /// Even then, a second line with the same amount must be marked as a repeat.
     fn claim(&mut self, command: &StatementRecord) -> Result<(), &'static str> {
         let can_share = |purpose: &Purpose| matches!(purpose, Purpose::Pay | Purpose::PayBack);
         let claims = self.claims.entry(command.order).or_default();
@@ -326,7 +332,8 @@ impl<'r> Planner<'r> {
         Ok(())
     }
 
-    /// Returns whether a new line has another currency than its order, or than the shop if it has no order.
+    /// Returns whether a statement line that is left for staff to decide is in a different currency from
+    /// its order. If it has no order, compares with the shop's currency.
     fn is_in_other_currency(&self, line: &Line) -> bool {
         let currency = line.body.amount.currency.as_str();
         match (&line.body.outcome, &line.body.order) {
@@ -386,8 +393,8 @@ pub(super) fn summary_of(order: &Order) -> StatementOrder {
     }
 }
 
-/// Returns the payer and the text of a line as the reference of its transfer, without the characters that
-/// a reference may not have.
+/// Builds the reference that is stored with a bank transfer from the statement line's payer and text,
+/// removing the characters that are not allowed in it.
 fn reference(line: &StatementLineBody) -> Option<String> {
     let whole = if line.payer.is_empty() || line.text.is_empty() {
         format!("{}{}", line.payer, line.text)

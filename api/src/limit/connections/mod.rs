@@ -1,7 +1,7 @@
-//! Admission of connections: how many may be open, in total and per client.
+//! Connection limits: how many connections may be open, in total and per client.
 //!
-//! An idle or stalled connection keeps its slot only until a new one needs it. A connection of the
-//! client that holds the most is evicted first, and otherwise the one that has been idle longest, as in
+//! An idle or stalled connection is evicted when a new one needs its slot. The client with the most
+//! connections loses one first. Otherwise the connection that has been idle longest is evicted, as in
 //! nginx. If none can be evicted, a few spare slots remain for health checks. Event streams are never
 //! idle, so [`crate::response::stream`] limits them to a share of the slots.
 
@@ -37,9 +37,10 @@ const ROOM_PAUSE: Duration = Duration::from_millis(2);
 /// How long a node counts as full after a connection found no slot. The current count alone is
 /// unreliable, because slots are freed and taken all the time.
 const FULL_TIME: Duration = Duration::from_secs(1);
-/// The period over which polling clients that had to disconnect are spread out: in each period, one may
-/// reconnect per connection slot of the node. A TLS handshake costs as much as twelve polls, so at this
-/// rate they cost about as much as clients that stay connected.
+/// When connections are scarce, polling clients must disconnect, and their reconnections are spread out.
+/// Within this period, as many may reconnect as the node has connection slots. A TLS handshake costs as
+/// much as twelve polls, so at this rate the reconnecting clients cost about as much as clients that
+/// stay connected.
 const RECONNECT_PERIOD: Duration = Duration::from_mins(5);
 /// The longest poll interval for a client that does not keep its connection open.
 const RECONNECT_WAIT_MAX: Duration = Duration::from_mins(10);
@@ -66,7 +67,8 @@ pub(crate) enum Activity {
     Stalled,
 }
 
-/// The open connections of a node's public ports, and the fair queue of their clients.
+/// The open connections of a node's public ports, and the queue that throttles clients who use more than
+/// their share of CPU time.
 #[derive(Default, Debug)]
 pub struct Connections {
     state: Mutex<State>,
@@ -96,11 +98,11 @@ impl Connections {
         }
     }
 
-    /// If more than nine tenths of `max` connections are open, reserves the next free reconnection
-    /// time for a polling client, which must disconnect, and returns the delay until then.
-    /// Otherwise returns `None`, and the client may stay connected.
+    /// Schedules when a polling client may reconnect, if more than nine tenths of `max` connections are
+    /// open. Returns the delay until then, and the client must disconnect. Returns `None` if fewer are
+    /// open, and the client may stay connected.
     ///
-    /// Evicting the longest idle connection instead would always hit the client that polls next.
+    /// Evicting the longest idle connection instead would always hit the client that is about to poll.
     /// Reconnection times are evenly spaced, so the delay grows with the number of clients, up to
     /// `RECONNECT_WAIT_MAX`.
     pub(crate) fn book_reconnection(&self, max: usize) -> Option<Duration> {
@@ -148,7 +150,8 @@ pub(crate) struct Slots {
     connections: Arc<Connections>,
     max: usize,
     scope: Scope,
-    /// The limit per client, and who is exempt. `None` on a port that customers do not reach.
+    /// The maximum number of connections per client, and the settings that say which clients are exempt.
+    /// `None` on a port that customers do not reach.
     per_client: Option<(usize, RateLimits)>,
 }
 
@@ -217,8 +220,8 @@ impl Slots {
         Some(self.slot(self.scope, address))
     }
 
-    /// Waits while the node has no room for a connection and `should_wait` holds. The kernel keeps new
-    /// connections meanwhile.
+    /// Waits until the node has room for another connection, or `should_wait` returns false. Meanwhile,
+    /// new connections wait in the kernel's accept queue.
     pub(crate) async fn wait_for_room(&self, should_wait: impl Fn() -> bool) {
         while should_wait() && !self.has_room() {
             tokio::time::sleep(ROOM_PAUSE).await;
@@ -269,7 +272,8 @@ impl Slots {
     }
 }
 
-/// An open connection; it counts until this is dropped, or until it is evicted.
+/// The guard for an open connection. The connection counts against the limits until this guard is
+/// dropped or the connection is evicted.
 pub(crate) struct Slot {
     connections: Arc<Connections>,
     pub(crate) scope: Scope,

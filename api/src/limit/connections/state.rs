@@ -13,8 +13,8 @@ use crate::limit::key::Client;
 /// How long a connection must be idle before it may be evicted. A client that has just received a
 /// response is likely to be sending its next request.
 pub(super) const IDLE_MIN: Duration = Duration::from_millis(250);
-/// A network with this many connections is more than one browser, so its connections are evicted
-/// first.
+/// The number of connections from which a client network is assumed to be more than one browser. The
+/// connections of such networks are evicted first.
 pub(super) const LARGE: usize = 16;
 /// How many of the clients with the most connections are searched for a connection to evict.
 const SEARCHED_MAX: usize = 8;
@@ -126,8 +126,8 @@ impl State {
         Some(evictable)
     }
 
-    /// Returns the number of the client's connection to close first: the one that has been stalled
-    /// longest, or else the one that has been idle longest. With `up_to` set to
+    /// Returns the key in `evictable` of the connection that `client` should lose first: the one that
+    /// has been stalled longest, or else the one that has been idle longest. With `up_to` set to
     /// [`Inactivity::Stalled`], idle ones are left out.
     pub(super) fn first_of(&self, client: Client, up_to: Inactivity) -> Option<u64> {
         let own = (client, Inactivity::Stalled, 0)..=(client, up_to, u64::MAX);
@@ -145,9 +145,10 @@ impl State {
         self.evict(self.next_to_evict()?)
     }
 
-    /// Returns the number of the connection that a full node would evict. Prefers a stalled or idle
-    /// connection of the largest clients that hold at least `LARGE` connections. Otherwise it is the longest
-    /// idle connection, if that has been idle for `IDLE_MIN`.
+    /// Returns the key in `evictable` of the connection to evict when the node is full. Prefers a
+    /// stalled or idle connection of the clients with the most connections, if they have at least
+    /// `LARGE`. Otherwise picks the connection that has been idle longest, provided that is at least
+    /// `IDLE_MIN`.
     pub(super) fn next_to_evict(&self) -> Option<u64> {
         let mut largest = self.large.iter().rev().take(SEARCHED_MAX);
         let of_largest = largest.find_map(|(_, client)| self.first_of(*client, Inactivity::Idle));

@@ -25,8 +25,8 @@ pub(crate) struct Customer {
 }
 
 impl Customer {
-    /// Returns the authenticated caller as a customer. A first-time user from an external issuer
-    /// gets the name in their token.
+    /// Returns the authenticated caller as a customer. For a first-time user from an external token
+    /// issuer, also takes the name that the issuer knows them by from their token.
     pub(crate) fn caller(call: &Call) -> Result<Self, Problem> {
         let caller = call.caller()?;
         let token = || bearer::sent(&call.headers).ok().flatten();
@@ -86,8 +86,9 @@ impl Call {
         }
     }
 
-    /// Returns the country code of a validated address, which is the only part that the domain
-    /// rules see unencrypted. Returns `None` if it has no country, or below feature level 2.
+    /// Returns the country code of a validated address. It is the only part of an address that commands
+    /// carry unencrypted. Returns `None` if the address has no country, or the cluster is below feature
+    /// level 2.
     pub(crate) fn country_of(&self, address: &DeliveryAddress) -> Option<CountryCode> {
         let is_kept =
             self.app.node.read(View::level).is_ok_and(|level| level.has(Feature::ShopProfile));
@@ -97,16 +98,16 @@ impl Call {
         CountryCode::new(address.country.as_deref()?)
     }
 
-    /// Returns the key that decrypts a user's personal data, or `None` if they have none. A local
-    /// read is enough, because the key is stored before any row with such data.
+    /// Returns the key that decrypts a user's personal data, or `None` if they have none. Reading this
+    /// node's local state is enough, because the key is always stored before any data that it encrypts.
     pub(crate) fn data_key(&self, id: UserId) -> Result<Option<DataKey>, Problem> {
         let user = self.app.node.read(|rows| rows.get::<User>(id))?;
         Ok(DataKey::of(&self.app.keys, user.as_deref())?)
     }
 
-    /// Returns the key that seals a customer's personal data in this request, newly created if the
-    /// customer has none. A new key, and an external user's name, are stored with the next
-    /// proposal: see [`Call::propose_sealed`].
+    /// Returns the key that encrypts a customer's personal data, and creates one if the customer has
+    /// none. A new key is stored with the next command that this request proposes, and so is a new
+    /// user's name at their external token issuer: see [`Call::propose_sealed`].
     pub(crate) fn data_key_or_create(&self, customer: Customer) -> Result<DataKey, Problem> {
         let Customer { id, name } = customer;
         let keys = &self.app.keys;

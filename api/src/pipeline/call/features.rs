@@ -7,17 +7,17 @@ use super::Call;
 use crate::problem::Problem;
 
 impl Call {
-    /// Fails with `feature_unavailable` if the operation, or a query parameter that the request
-    /// sends, needs a higher feature level than the cluster has. Before refusing, waits until this
-    /// node is up to date and checks again, unless the request is a read that may be stale.
+    /// Fails with `feature_unavailable` if the operation, or a query parameter that the request sends,
+    /// needs a higher feature level than the cluster has. Before refusing, waits until this node is up
+    /// to date and checks again, except for a read that accepts stale data.
     pub(crate) async fn require_features(&self) -> Result<(), Problem> {
         self.require_features_of(|name| self.query.get(name).is_some()).await
     }
 
-    /// Fails with `feature_unavailable` if the operation, or a field for which `is_used` is true,
-    /// needs a higher feature level. Handlers use it to check body fields before they build a
-    /// command. Before refusing, waits until this node is up to date and checks again, unless the
-    /// request is a read that may be stale.
+    /// Fails with `feature_unavailable` if the operation, or a field for which `is_used` is true, needs
+    /// a higher feature level than the cluster has. Handlers use it to check body fields before they
+    /// build a command. Before refusing, waits until this node is up to date and checks again, except
+    /// for a read that accepts stale data.
     pub(crate) async fn require_features_of(
         &self,
         is_used: impl Fn(&str) -> bool,

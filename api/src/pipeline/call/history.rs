@@ -1,4 +1,5 @@
-//! Checks that a position which a client has saved belongs to this shop's history.
+//! Checks that a log position which a client has saved is still valid. A restore from a backup may have
+//! discarded it.
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Revision;
@@ -8,9 +9,9 @@ use super::Call;
 use crate::problem::{Code, Problem};
 
 impl Call {
-    /// Checks that `revision` is part of this shop's history, first catching up with the cluster if
-    /// this node has not applied it yet. Fails with `cursor_expired` if a restore has lost the
-    /// revision, or if the shop has never reached it.
+    /// Checks that `revision`, a log index that a client has saved, is still valid. First catches up
+    /// with the cluster if this node has not applied it yet. Fails with `cursor_expired` if a restore
+    /// from a backup has discarded that log entry, or if the log has never reached that index.
     pub(crate) async fn require_in_history(&self, revision: Revision) -> Result<(), Problem> {
         if self.app.node.applied().revision < revision {
             self.app.linearize().await?;

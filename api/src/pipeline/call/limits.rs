@@ -24,8 +24,8 @@ impl Call {
         checked.and_then(|checked| checked.refusal()).map_or(Ok(()), Err)
     }
 
-    /// Counts a renewal or logout against its session, and then runs it. A request that meets an
-    /// unavailable node is not counted.
+    /// Counts a session renewal or logout against that session's rate limit and, unless the limit is
+    /// exceeded, runs `work`. The count is undone if `work` fails because the node is unavailable.
     pub(crate) async fn limit_session<T>(
         &self,
         id: SessionId,
@@ -42,16 +42,17 @@ impl Call {
         })
     }
 
-    /// Counts a renewal or logout without a valid token against the client's IP
-    /// address. Returns `rate_limited` if that is exceeded, and otherwise `invalid`.
+    /// Counts a session renewal or logout without a valid token against the rate limit of the client's
+    /// IP address. Returns a `rate_limited` error if the limit is exceeded, and otherwise the error
+    /// passed as `invalid`.
     pub(crate) fn limit_invalid_token(&self, invalid: Problem) -> Problem {
         let own = self.address.filter(|client| !client.is_shared);
         let checked = own.and_then(|client| self.app.limits.check_invalid_token(client.ip));
         checked.and_then(|checked| checked.refusal()).unwrap_or(invalid)
     }
 
-    /// Counts a request that asks for a code or enters one, and fails if this client has sent too many
-    /// for this e-mail address.
+    /// Counts a request to send or submit a mailed code, and fails if this client has made too many such
+    /// requests for this e-mail address.
     pub(crate) fn limit_repeats(&self, email: EmailIndex, device: Device) -> Result<(), Problem> {
         let limits = &self.app.limits;
         let budget = self.route.budget;
@@ -65,8 +66,8 @@ impl Call {
         self.app.limits.refund(self.route.budget, self.address.map(|client| client.ip), None);
     }
 
-    /// Undoes the count of [`Self::limit_mail`] if the request was refused because of earlier requests
-    /// for the same mailbox.
+    /// Undoes the count made by [`Self::limit_mail`] if no mail was sent, because the request was
+    /// refused as coming too soon or too often for that e-mail address.
     pub(crate) fn refund_unsent_mail(&self, problem: &Problem) {
         if let Some(client) = self.address
             && is_repeated_code(problem.code())
@@ -75,8 +76,8 @@ impl Call {
         }
     }
 
-    /// Adds `change` to the number of unused sign-in codes of the client's network: 1 for a mailed code,
-    /// and -1 for a used one.
+    /// Updates the count of sign-in codes that were requested from the client's network but not used.
+    /// `change` is 1 when a code is mailed, and -1 when one is used.
     pub(crate) fn count_unused_codes(&self, change: i32) {
         if let Some(client) = self.address {
             self.app.unused_codes.count(&self.app.node, network(client.ip), change);

@@ -1,4 +1,5 @@
-//! The request context of a handler: the checked request, the node behind it, and the response.
+//! The context that a route handler receives. It holds the validated request, gives access to the node,
+//! and builds the response.
 
 mod customer;
 mod features;
@@ -61,9 +62,11 @@ pub(crate) struct Call {
     pub(crate) accepts_typed: bool,
     /// Whether the method is `HEAD`, so that the response will have no body.
     pub(crate) is_head: bool,
-    /// The data key and name of a new customer, to be stored with the next proposal.
+    /// A new customer's encryption key and name, to be stored with the next command that this request
+    /// proposes.
     pub(crate) newcomer: Mutex<Option<Box<NewCustomer>>>,
-    /// The fingerprint of a request with an `Idempotency-Key`, set when its body is parsed.
+    /// The hash of the request, which shows whether a retry with the same `Idempotency-Key` is the same
+    /// request. Set when the body is parsed, if the request has such a key.
     pub(crate) fingerprint: OnceLock<[u8; 32]>,
 }
 
@@ -74,7 +77,7 @@ impl Call {
         self.caller.ok_or_else(|| Problem::new(Code::TokenMissing))
     }
 
-    /// The `{id}` of the path. Text that is not an id gives 404, like an unknown id.
+    /// Parses the `{id}` in the request's path. A malformed id fails with 404, like an unknown one.
     pub(crate) fn id<T: FromStr>(&self) -> Result<T, Problem> {
         self.path_id.parse().map_err(|_| Problem::new(Code::NotFound))
     }
@@ -100,7 +103,8 @@ impl Call {
     /// cluster key is not loaded.
     pub(crate) fn secret_of(&self, key: &str, subject: &[u8]) -> Result<[u8; 32], Problem> {
         let mut mac = self.fingerprint_key()?;
-        // Domain separation: fingerprints start with a route name, so none can equal a derived secret.
+        // Domain separation: request fingerprints use the same MAC key, but their input starts with a
+        // route name. This fixed prefix thus keeps a secret from ever equalling a fingerprint.
         for part in [b"secret of a retry", key.as_bytes(), subject] {
             feed(&mut mac, part);
         }
@@ -126,8 +130,9 @@ impl Call {
         idempotency::fingerprint(mac, self.route, &self.path_id, body)
     }
 
-    /// Returns the scope and fingerprint under which this request's outcome is stored for retries,
-    /// or `None` without an `Idempotency-Key`. `principal` identifies the key's owner.
+    /// Returns the key under which this request's result is stored for retries, or `None` without an
+    /// `Idempotency-Key`. It consists of a scope, which hashes that header with the route and the caller
+    /// (`principal`), and a fingerprint of the request's content.
     fn receipt_key(&self, principal: &[u8]) -> Result<Option<ReceiptKey>, Problem> {
         let Some(key) = self.key.as_deref() else { return Ok(None) };
         let mac = self.fingerprint_key()?;
@@ -140,8 +145,8 @@ impl Call {
         Ok(Some(ReceiptKey { scope, fingerprint: *fingerprint }))
     }
 
-    /// Returns whether this idempotency key already has an outcome that a retry would replay. This
-    /// node's rows must be up to date.
+    /// Returns whether a result is already stored under the request's idempotency key, so that a retry
+    /// would replay it. This node's state must be up to date before the call.
     pub(crate) fn is_repeat(&self, principal: &[u8]) -> Result<bool, Problem> {
         let Some(key) = self.receipt_key(principal)? else { return Ok(false) };
         let now = self.now();
@@ -198,8 +203,8 @@ impl Call {
             .unwrap_or_default()
     }
 
-    /// The language to store for the client's mails: the one it prefers, or English if the cluster's
-    /// feature level cannot store that yet.
+    /// Returns the language to store for mails to this client: the client's preferred one, or English if
+    /// the cluster's feature level does not support that language yet.
     pub(crate) fn language(&self) -> Language {
         let can_store = |language: &Language| {
             self.app.node.read(|rows| rows.level() >= language.since()).unwrap_or(false)

@@ -14,11 +14,12 @@ impl Call {
     }
 
     /// Makes the command conditional on the order version in `If-Match`. Does nothing without that
-    /// header, and fails unless it holds exactly one tag. From feature level 5 on, only sets
-    /// `if_version`, which the rules check atomically. At lower levels, reads the order and fails
-    /// with 412 if its version differs, unless the request is a retry with a stored outcome. That
-    /// check can miss a concurrent change, and passes if the order does not exist or a customer
-    /// names somebody else's.
+    /// header, and fails unless it holds exactly one tag.
+    ///
+    /// From feature level 5 on, only sets `if_version`, which is checked atomically when the command is
+    /// applied. At lower levels, reads the order and fails with 412 if its version differs, unless the
+    /// request is a retry whose result is already stored. This fallback can miss a concurrent change. It
+    /// passes if the order does not exist, or if a customer refers to somebody else's order.
     pub(super) async fn require_order_version(&self, command: &mut Command) -> Result<(), Problem> {
         let Some(seen) = self.if_match_sent()? else { return Ok(()) };
         if self.app.node.level().has(Feature::OrderVersions) {

@@ -1,5 +1,5 @@
-//! The credentials that a buyer presents with an order or a waitlist entry: an access code, and their
-//! token's identity claim.
+//! The credentials that a buyer presents when ordering or joining a waitlist: a presale access code, and
+//! the claim in their token that identifies the person across accounts.
 
 use std::sync::Arc;
 
@@ -14,15 +14,15 @@ use super::Call;
 use crate::problem::{Code, Problem};
 
 impl Call {
-    /// Builds the caller's admission pass from the access code and their token's identity claim.
-    /// Fails if the caller has sent too many wrong codes.
+    /// Builds the caller's credentials for a sale, from a presale access code and the identity claim in
+    /// their token. Fails if the caller has sent too many wrong codes.
     pub(crate) fn pass(&self, access_code: Option<&str>) -> Result<Pass, Problem> {
         self.pass_of(self.caller()?.id, access_code)
     }
 
-    /// Builds a customer's credentials for a sale: the hashes of the access code and of the
-    /// identity claim in the caller's token. The claim is left out if staff order for the customer.
-    /// Fails after too many wrong codes.
+    /// Builds a customer's credentials for a sale: the hashes of the presale access code and of the
+    /// identity claim in the caller's token. If staff order on the customer's behalf, the token is not
+    /// the customer's, so its claim is left out. Fails after too many wrong codes.
     pub(crate) fn pass_of(&self, customer: UserId, code: Option<&str>) -> Result<Pass, Problem> {
         let caller = self.caller()?;
         let claim = if caller.id == customer { caller.claim } else { None };
@@ -35,8 +35,9 @@ impl Call {
         if let Some(hash) = access_code {
             self.limit_guesses(customer, hash)?;
         }
-        // Drop the identity claim if the cluster's feature level does not support it yet. The client did
-        // not choose to send it, so it must not make an order fail.
+        // Drop the token's identity claim if the cluster's feature level does not support such claims
+        // yet. The claim comes with the token and is not the client's choice, so it must not make an
+        // order fail.
         let is_kept = self.app.node.read(View::level)?.has(Feature::Admission);
         let claim = if is_kept { claim.map(|claim| claim.digest(keys)) } else { None };
         Ok(Pass { access_code, claim })
@@ -48,9 +49,9 @@ impl Call {
         self.app.keys.ring().ok_or_else(|| Problem::new(Code::NotReady))
     }
 
-    /// Applies the rate limit on wrong access codes. It runs before proposing, so that parallel
-    /// guesses get no more tries than sequential ones. The rules still validate the code, because
-    /// this node may not have applied it yet.
+    /// Applies the rate limit on wrong access codes. It runs before the command is proposed, so that
+    /// parallel guesses get no more tries than sequential ones. A code that this node does not know may
+    /// just not have reached it yet, so the code is only rejected when the command is applied.
     fn limit_guesses(&self, customer: UserId, hash: Digest) -> Result<(), Problem> {
         let exists = self.app.node.read(|rows| rows.get::<AccessCode>(hash).is_some())?;
         let address = self.address.filter(|address| !address.is_shared).map(|address| address.ip);

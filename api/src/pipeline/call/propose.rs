@@ -20,8 +20,7 @@ use crate::openapi::spec::KeyRule;
 use crate::pipeline::idempotency;
 use crate::problem::{Code, Problem};
 
-/// How long to wait for this node to apply a command that the cluster has decided for one of its
-/// clients.
+/// How long to wait for this node to apply a client's command after the cluster has returned its result.
 const DECIDED_WAIT: Duration = Duration::from_secs(5);
 
 /// Maximum number of attempts for a change without `If-Match`.
@@ -32,7 +31,7 @@ impl Call {
     /// waits for the reply. A refusal is returned as an error.
     pub(crate) fn propose(&self, action: Action) -> impl Future<Output = Result<Reply, Problem>> {
         // Outside `/v1/admin` every caller acts with the customer role, so staff can reach other
-        // customers' rows only through the admin routes.
+        // customers' data only through the admin routes.
         let role =
             if self.route.permission == Permission::Own { Role::Customer } else { Role::Admin };
         let command = self.caller().and_then(|caller| {
@@ -42,8 +41,9 @@ impl Call {
         async { self.decide(command?).await }
     }
 
-    /// Proposes an action with sealed personal data. If a concurrent request of the customer or a
-    /// master key rotation made the sealing key stale, builds and proposes the action once more.
+    /// Proposes the action that `make` builds, which contains encrypted personal data. The encryption
+    /// key can become outdated through a concurrent request of the same customer or a master key
+    /// rotation. In that case, builds and proposes the action once more.
     pub(crate) async fn propose_sealed(
         &self,
         make: impl Fn() -> Result<Action, Problem>,
@@ -57,8 +57,9 @@ impl Call {
         }
     }
 
-    /// Proposes a change that `make` builds from the object's current state. Without `If-Match`, a
-    /// change that loses a race is rebuilt and retried.
+    /// Proposes a change that `make` builds from an object's current state. If the object was modified
+    /// concurrently, rebuilds the change and retries, unless the client required a version with
+    /// `If-Match`.
     pub(crate) async fn propose_change<F>(
         &self,
         if_version: Option<u64>,
@@ -95,8 +96,8 @@ impl Call {
         self.decide(self.command(Actor::Anyone, None, action)).await
     }
 
-    /// Proposes one of the several actions that a request consists of. `part` is the action's
-    /// idempotency key, so a retry gets the first outcome.
+    /// Proposes one action of a request that consists of several. `part` is that action's own
+    /// idempotency key, so a retry gets the result of the first attempt.
     pub(crate) async fn propose_part(
         &self,
         part: [u8; 32],
@@ -105,9 +106,9 @@ impl Call {
         self.propose_part_if(part, action, None).await
     }
 
-    /// Proposes one of a request's many actions at most once per `part`, like [`Self::propose_part`].
-    /// The action is refused if its order's version differs from `if_version`. Below feature level 5,
-    /// the version is not checked.
+    /// Proposes one action of a request that consists of several, at most once per idempotency key
+    /// `part`, like [`Self::propose_part`]. The action is refused if the version of the order that it
+    /// changes differs from `if_version`. Below feature level 5, the version is not checked.
     pub(crate) async fn propose_part_if(
         &self,
         part: [u8; 32],
@@ -125,7 +126,7 @@ impl Call {
     }
 
     /// Simulates a staff action on this node's state, without proposing it. Returns the ways in which it
-    /// would intervene in draws, or fails with its refusal.
+    /// could change who wins a sale's random draw, or fails with the error that the action would get.
     pub(crate) fn preview(&self, action: Action) -> Result<BTreeSet<&'static str>, Problem> {
         let command = Command::new(self.caller()?.actor(Role::Admin), action);
         let read = self.read_applied(|view| {
@@ -139,7 +140,7 @@ impl Call {
         read?.value
     }
 
-    /// Returns the stamp that a command would get if it were the next in the log.
+    /// Returns the log index and time that a command would get if it were the next entry in the log.
     fn next_stamp(&self, view: &ReadView) -> Stamp {
         let next = view.applied().revision.unwrap_or_default().get().saturating_add(1);
         Stamp { revision: Revision::new(next), now: self.now() }
@@ -153,8 +154,8 @@ impl Call {
         Box::new(Command { actor, receipt, newcomer, if_version: None, action })
     }
 
-    /// Proposes the command and waits for its outcome, after sealing any text about a buyer. A refusal is
-    /// returned as an error.
+    /// Proposes the command and waits for its result, after encrypting any free text about a buyer in
+    /// it. A refusal is returned as an error.
     async fn decide(&self, command: Box<Command>) -> Result<Reply, Problem> {
         let reply = if command.action.buyer_text().is_some() {
             Box::pin(self.decide_with_text(&command)).await?
@@ -176,16 +177,17 @@ impl Call {
         }
     }
 
-    /// Proposes the command and waits for its outcome. A refusal is returned as an error. First
-    /// applies the request's preconditions: the order version in `If-Match`, and
-    /// `X-Draw-Interventions`, which refuses a staff write that would interfere with a draw. If the
-    /// command was encrypted with an outdated key, catches up with the cluster and fails with
+    /// Proposes the command and waits for its result. A refusal is returned as an error. First checks
+    /// the request's preconditions: the order version in `If-Match`, and the `X-Draw-Interventions`
+    /// header, which asks to refuse a staff write that could change who wins a sale's random draw. If
+    /// the command's data was encrypted with an outdated key, catches up with the cluster and fails with
     /// `not_ready`, so that the client retries.
     async fn decide_as_is(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
         if command.actor != Actor::Node && self.names_order_version() {
             Box::pin(self.require_order_version(&mut command)).await?;
         }
-        // Skip new products: they are not in any draw, and an import creates thousands.
+        // Skip this check when creating a product: a new product cannot affect any sale's random draw,
+        // and an import creates thousands.
         if self.route.operation.is_staff_write()
             && self.headers.contains_key(INTERVENTIONS)
             && !matches!(command.action, Action::ProductCreate(_))
@@ -202,8 +204,8 @@ impl Call {
         let is_retired = *refusal == Refusal::KeyVersionRetired;
         let is_retired = is_retired && self.route.permission != Permission::KeysRotate;
         if is_retired || *refusal == Refusal::DataKeyDiffers {
-            // This node sealed with a stale key, and nothing changed. Catch up, so that a retry
-            // uses the current key.
+            // This node encrypted the command's data with an outdated key, so the command had no effect.
+            // Catch up with the cluster, so that a retry uses the current key.
             self.app.node.linearize().await?;
             return Err(Problem::new(Code::NotReady));
         }
@@ -212,9 +214,10 @@ impl Call {
         Err(problem.replay(reply.replayed).seeded(seed.map(u128::from_be_bytes)))
     }
 
-    /// Proposes a command that has an idempotency key. If that only replays an earlier 412,
-    /// proposes it again under a receipt scoped to the `If-Match` version, because clients often
-    /// retry with a new `ETag` and the same key.
+    /// Proposes a command that has an idempotency key. If the reply only replays a stored 412 (version
+    /// mismatch), proposes the command again under a key that also covers the `If-Match` version.
+    /// Clients often retry after a 412 with a new `ETag` but the same key, and would otherwise get the
+    /// same 412 again.
     async fn propose_for_version(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
         let reply = self.app.propose(command.clone()).await?;
         let was_stale = reply.replayed
@@ -230,9 +233,9 @@ impl Call {
         Ok(self.app.propose(command).await?)
     }
 
-    /// Simulates a staff command on the current state, and fails with `draw_intervention` if it
-    /// would interfere with a sale's draw. The state may change before the command is applied, so
-    /// this check is advisory: the draw's outcome records the actual interventions.
+    /// Simulates a staff command on the current state, and fails with `draw_intervention` if it could
+    /// change who wins a sale's random draw. The state may change before the command is applied, so this
+    /// check is only advisory. The draw's own report records the staff actions that actually interfered.
     async fn refuse_intervention(&self, command: &Command) -> Result<(), Problem> {
         let read = self.read_current(|view| interventions(view, command, self.next_stamp(view)));
         let found = read.await?.value;
@@ -246,13 +249,15 @@ impl Call {
     /// `outcome_unknown` on a timeout.
     pub(crate) async fn await_applied(&self, reply: &Reply) -> Result<(), Problem> {
         let applied = self.app.node.wait_applied(reply.decided.revision, DECIDED_WAIT).await;
-        // The command was decided, so the client must not assume that it had no effect.
+        // The cluster has already processed the command, so the client must not assume that it had no
+        // effect.
         let unknown = Failure { reason: FailureReason::OutcomeUnknown, executed: Executed::Maybe };
         Ok(applied.map_err(|_| unknown)?)
     }
 
-    /// Waits until this node has applied a decision, then reads the user it was about. Outcomes
-    /// hold only user ids, so that no personal data outlives its user in a receipt.
+    /// Waits until this node has applied the command that `reply` answers, then reads the user whose id
+    /// is in the reply. Replies hold only user ids because they are stored for retries, where personal
+    /// data could outlive the user's erasure.
     pub(crate) async fn decided_user(&self, reply: &Reply) -> Result<Arc<User>, Problem> {
         let Outcome::Done(Done::User(id)) = reply.outcome else { return Err(unexpected(reply)) };
         self.await_applied(reply).await?;
@@ -264,7 +269,8 @@ impl Call {
 /// Returns an internal error for a reply whose outcome does not match the proposed command, which
 /// is a bug. Logs the kind of an unexpected success.
 pub(crate) fn unexpected(reply: &Reply) -> Problem {
-    // Only the kind is logged: outcomes hold rows, and those may hold personal data.
+    // Log only the kind of result, because the result itself holds stored records, which may contain
+    // personal data.
     let kind = match &reply.outcome {
         Outcome::Done(done) => std::mem::discriminant(done),
         Outcome::Refused(_) => return Problem::new(Code::Internal),

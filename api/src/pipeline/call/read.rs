@@ -83,7 +83,8 @@ impl Call {
         self.read_applied(read)
     }
 
-    /// The order that the `{id}` of a staff route names, by its id or by its number.
+    /// Returns the id of the order in a staff route's path, where `{id}` may be an order id or an order
+    /// number.
     pub(crate) async fn order_id(&self) -> Result<OrderId, Problem> {
         self.find_order(&self.path_id).await?.ok_or_else(|| Problem::new(Code::NotFound))
     }

@@ -52,8 +52,8 @@ impl Call {
             Some(id) if !is_erased => {
                 buyer_text::seal(&self.data_key_or_create(Customer { id, name: None })?, plain)?
             }
-            // There is no buyer to encrypt for, so make the text unreadable. The rules refuse a command
-            // without a buyer, but it is still written to the log.
+            // There is no buyer whose key could encrypt the text, so make it unreadable. A command
+            // without a buyer will be refused, but is still written to the Raft log.
             _ => buyer_text::unreadable(
                 self.fingerprint_key()?,
                 buyer.unwrap_or(UserId::new(0)),
@@ -64,8 +64,9 @@ impl Call {
         Ok(sealed)
     }
 
-    /// Waits until this node has the data key that decrypts the texts of the order in `reply`. That key
-    /// may have been created by this command, or by one just before it.
+    /// Waits until this node has the buyer's encryption key, which is needed to decrypt the free-text
+    /// fields of the order in `reply`. The key may have been created by this command, or by one just
+    /// before it.
     pub(super) async fn await_key_of_texts(&self, reply: &Reply) -> Result<(), Problem> {
         let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Ok(()) };
         if !order.may_have_texts() {
@@ -79,8 +80,9 @@ impl Call {
     }
 }
 
-/// Refuses a bank transfer whose reference is already stored unencrypted on the order, as at a lower
-/// feature level. The domain rules cannot detect this duplicate once the new reference is encrypted.
+/// Refuses a bank transfer if the order already has one with the same reference in plain text, as stored
+/// before the cluster's feature level enabled encryption. The check must run here, because the
+/// references can no longer be compared once the new one is encrypted.
 fn require_no_repeat(rows: &ReadView, command: &Command) -> Result<(), Refusal> {
     let is_transfer = matches!(command.action, Action::TransferAdd(_) | Action::TransferRecord(_));
     let is_retry = command.receipt.is_some_and(|key| find_receipt(rows, key.scope).is_some());

@@ -1,8 +1,9 @@
-//! The caller's saved addresses. Another customer's address gives the same 404 as a missing one.
+//! Routes for the caller's saved addresses. Another customer's address gives the same 404 as a missing
+//! one.
 //!
-//! The log holds only whole, encrypted addresses. To change single fields, this node decrypts the
-//! address and proposes a new one on the condition that its version is unchanged, so that no concurrent
-//! change is lost.
+//! An address is encrypted as a whole, so a command cannot change single fields. Instead, this node
+//! decrypts the address, edits it and proposes the result. The command succeeds only if the stored
+//! address still has the version that was read, so no concurrent change is lost.
 
 use std::time::Duration;
 
@@ -102,7 +103,8 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     Ok(answer.located(format!("{}/{}", call.route.operation.path, address.id)))
 }
 
-/// Returns the address row in a write's reply, and the response that shows it with its `ETag`.
+/// Extracts the saved address from the result of a write. Returns that address, and a response that
+/// shows it and has its version as the `ETag`.
 fn answer<'r>(call: &Call, reply: &'r Reply) -> Result<(&'r Address, ApiResponse), Problem> {
     let Outcome::Done(Done::Address(address)) = &reply.outcome else {
         return Err(unexpected(reply));

@@ -128,7 +128,8 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     let CodeRequest { email, code } = call.json()?;
     let (_, email) = read_email(&call, &email).await?;
     let work = async {
-        // Anything but six digits cannot be the code, so it needs no log entry.
+        // A code that is not six digits cannot be correct, so reject it here without proposing a command
+        // to the cluster.
         let code = if seeded::is_used_up_here(email) { None } else { OneTimeCode::parse(&code, 6) };
         let code = code.ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
         let mac = CodeScope::sign_up(email).typed_mac(&call, &code).await?;
@@ -158,8 +159,9 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
     let index = email_index(&call, &email).await?;
     let work = async {
         let proof = hash_of(&verification_token);
-        // Check the e-mail verification token before hashing the password or proposing. A retry has
-        // already used up its token, so it passes if its idempotency key has a stored outcome.
+        // Check the single-use e-mail verification token before hashing the password or proposing the
+        // sign-up. A retry of a successful sign-up finds its token already used, so let a request
+        // through if a result is stored for its idempotency key.
         let code = EmailCode::key_of((CodePurpose::SignUp, index));
         let Read { value: code, revision } =
             call.read_current(|rows| rows.get::<EmailCode>(code)).await?;

@@ -1,7 +1,8 @@
-//! Accounts for `bench --real-buyers`. Served only if the options enable it, never in production.
+//! Creates accounts for `bench --real-buyers`. This is available only if the server's options enable it,
+//! and never in production.
 //!
-//! They are created with the commands of a real sign-up and login. All share one password hash,
-//! because hashing for each buyer would take an hour. Nobody knows the password.
+//! The accounts are created with the same commands as a real sign-up and login. They all share one
+//! password hash, because hashing a password for each would take an hour. Nobody knows the password.
 
 use firstcome_api_types::bench::{BenchAccountBody, NewBenchAccount};
 use firstcome_api_types::op;

@@ -22,7 +22,7 @@ use crate::problem::{Code, Problem};
 /// of these fields.
 pub(super) struct CodeScope {
     purpose: CodePurpose,
-    /// The keyed hash of the e-mail address under which requests for the code are counted.
+    /// The key under which requests for this code are counted. It is a keyed hash of the e-mail address.
     email: EmailIndex,
     address: EmailIndex,
     context: String,
@@ -47,7 +47,8 @@ impl CodeScope {
         Ok(Self { purpose: CodePurpose::EmailChange, email, address: email, context })
     }
 
-    /// Returns the scope of a sign-in code for this address, which belongs to `mailbox`.
+    /// Returns what a sign-in code for this e-mail address is valid for. `mailbox` is a hash that all
+    /// spellings of the address share, and requests for codes are counted under it.
     pub(super) fn sign_in(mailbox: Digest, (address, index): (&EmailAddress, EmailIndex)) -> Self {
         let email = SignInCode::row_index(mailbox);
         let context = format!("sign_in {}", address.as_str());
@@ -77,9 +78,9 @@ impl CodeScope {
         Ok((code, mac))
     }
 
-    /// Computes the MAC of a one-time code that the user entered. During a key rotation, the code
-    /// may have been issued under an older key, so this uses the key under which it matches, or
-    /// else the newest. A wrong code is not an error here.
+    /// Computes the MAC of a one-time code that the user entered. During a key rotation, the code may
+    /// have been issued under an older key, so this picks the key whose MAC matches the stored one, or
+    /// the newest key if none does. Does not fail for a wrong code.
     pub(super) async fn typed_mac(
         &self,
         call: &Call,
@@ -107,7 +108,7 @@ impl CodeScope {
     }
 }
 
-/// Builds and encrypts a mail for the outbox. Returns its new effect id and the ciphertext.
+/// Builds and encrypts a mail for the outbox. Returns a new id for its outbox entry, and the ciphertext.
 pub(super) fn sealed_letter(
     call: &Call,
     to: &EmailAddress,
@@ -120,8 +121,9 @@ pub(super) fn sealed_letter(
     Ok((effect, seal_letter(&call.app.keys, effect, &letter)?))
 }
 
-/// Builds the response to a request for a code, with the expected mail delay. It depends only on
-/// the queue, so it reveals nothing about the address.
+/// Builds the response to a request for a one-time code, which says how long the mail is expected to
+/// take. That estimate depends only on the mail queue, so it reveals nothing about the recipient's
+/// address.
 pub(super) fn queued(call: &Call) -> CodeQueuedBody {
     CodeQueuedBody { wait_seconds: call.app.code_wait.seconds(&call.app.node) }
 }

@@ -67,9 +67,9 @@ async fn indexed(
     Ok((email, index))
 }
 
-/// Returns the keyed hash by which an e-mail address is looked up. During a key rotation there are
-/// several: this prefers the hash that has an account, then one that has a one-time code, and
-/// otherwise the newest.
+/// Returns the keyed hash by which an e-mail address is looked up. During a key rotation the address has
+/// one hash per key. This then prefers the hash under which an account is stored, then one under which a
+/// one-time code is stored, and otherwise uses the newest key.
 pub(crate) async fn email_index(call: &Call, email: &EmailAddress) -> Result<EmailIndex, Problem> {
     let not_ready = || Problem::new(Code::NotReady);
     let ring = call.app.keys.ring().ok_or_else(not_ready)?;
@@ -188,8 +188,9 @@ pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem
     Ok(key.seal(AccountField::Password, hash.as_bytes())?)
 }
 
-/// Returns the keyed hash of the mailbox behind a new account's e-mail address. Returns `None` at
-/// feature level 1, which cannot store it; the leader fills it in after the upgrade.
+/// Returns a keyed hash that is the same for all spellings of a new account's e-mail address. Returns
+/// `None` if the cluster is still at feature level 1, whose storage format has no such field. The leader
+/// adds the missing hashes after the upgrade.
 pub(crate) fn mailbox(call: &Call, email: &EmailAddress) -> Result<Option<Digest>, Problem> {
     let is_kept = call.app.node.read(View::level)?.has(Feature::Admission);
     let ring = call.ring()?;

@@ -64,7 +64,8 @@ async fn request(call: Call) -> Result<ApiResponse, Problem> {
 async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     let CodeRequest { email, code } = call.json()?;
     let (address, email) = read_email(&call, &email).await?;
-    // Anything but six digits cannot be the code, so it needs no log entry.
+    // A code that is not six digits cannot be correct, so reject it here without proposing a command to
+    // the cluster.
     let code = OneTimeCode::parse(&code, 6).ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
     let reply = call.propose_change(None, || change(&call, (&address, email), &code)).await?;
     let user = call.decided_user(&reply).await?;

@@ -62,13 +62,15 @@ async fn open(
         rehashed,
         device,
     };
-    // Propose the login even if a required second-factor code is missing, and let the domain rules
-    // refuse it: only they know whether password attempts are throttled.
+    // Propose the login even if a required second-factor code is missing, and let the state machine
+    // refuse it. Refusing it here would reveal that the password is correct, even while password
+    // attempts are throttled, which only the state machine knows for certain.
     let action = match (code, user.second_factor()) {
         (Some(typed), factor @ Some(_)) => {
-            // The code is used up even if the response is lost, so a retry needs the idempotency key.
-            // Set the key only here, because otherwise a replayed outcome could keep a wrong password
-            // from being counted.
+            // A second-factor code works only once, so a retry after a lost response needs the
+            // idempotency key to get the first result. Enable the key only now that the password is
+            // verified. Otherwise the command that counts a wrong password could be treated as a retry
+            // and skipped.
             call.key = key;
             let code = checked(&opened.key, factor, &typed)?;
             Action::SessionOpenWithCode(SessionOpenWithCode { open, code })

@@ -1,7 +1,7 @@
-//! Lets a client check, before it sends a token, that this node belongs to the cluster that issued its
-//! session.
+//! Lets a client check that this node belongs to the cluster at which the client logged in, before it
+//! sends the node a token.
 //!
-//! The check reads no stored rows, so it works without a leader and does not reveal whether a session
+//! The check reads no stored data, so it works without a leader and does not reveal whether a session
 //! exists.
 
 use firstcome_api_types::auth::{NodeProofBody, NodeProofRequest};
@@ -27,7 +27,8 @@ routes! {
         budget: Unbounded,
     }
 
-    /// Proves to the command line that this node belongs to the cluster of a session.
+    /// Proves that this node belongs to the cluster that issued a given session. The command-line client
+    /// checks this before it sends a token.
     prove_node { key: KeyRule::Unused, status: 200, body_bytes_max: 1024 } => prove;
 
     /// Proves that this node serves the shop. At startup, a single-node shop sends this request to its

@@ -72,8 +72,9 @@ async fn request(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&queued(&call), &reply)
 }
 
-/// Builds the sign-in command's extra fields, which say whether the device is known. A device counts as
-/// unknown if the cluster's feature level does not support this.
+/// Builds the sign-in command's extra fields, which say whether the user has signed in on this device
+/// before. The device always counts as unknown if the cluster's feature level lacks
+/// `Feature::DeviceCodes`.
 fn extra_for(call: &Call, device: Device) -> SignInExtra {
     let has_feature = call.app.node.level().has(Feature::DeviceCodes);
     SignInExtra { is_known_device: has_feature && device == Device::Known }
@@ -88,8 +89,8 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
     let keys = &call.app.keys;
     let ring = call.ring()?;
     let user = UserId::new(Uuid::now_v7().as_u128());
-    // Always prepare a new account, because only the domain rules can tell whether the address already
-    // has one.
+    // Always include the data for a new account in the command. Whether the e-mail address already has
+    // an account is only certain when the command is applied.
     let key = DataKey::draw(keys, user)?;
     let profile = Profile { name: String::new(), phone: String::new() };
     let ask = SignIn {
@@ -128,10 +129,12 @@ pub(super) async fn confirm(
     call.propose(Action::SignInConfirm(SignInConfirm { code })).await.map(drop)
 }
 
-/// Parses an entered sign-in code and computes its MAC, for the rules to verify. Fails with
-/// `email_code_invalid` if the code is malformed. A well-formed but wrong code is not an error
-/// here. Also fails if the keyring is not loaded, or if this node cannot catch up with the cluster
-/// while the key for codes is being rotated.
+/// Parses a sign-in code that the user entered and computes its MAC, which the state machine verifies
+/// later. So a malformed code fails here with `email_code_invalid`, but a well-formed wrong one does
+/// not.
+///
+/// Also fails if the keyring is not loaded, or if the MAC key is being rotated and this node cannot
+/// catch up with the cluster.
 async fn typed(
     call: &Call,
     address: (&EmailAddress, EmailIndex),

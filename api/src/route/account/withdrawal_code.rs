@@ -1,5 +1,5 @@
-//! Withdrawal with a mailed code, for a buyer who cannot log in. No response shows whether an address has an
-//! account, unless the request has the right code.
+//! Lets a buyer who cannot log in withdraw from a purchase, using a code that is mailed to them. No
+//! response reveals whether an e-mail address has an account, unless the request has the right code.
 
 use firstcome_api_types::auth::EmailRequest;
 use firstcome_api_types::op;
@@ -66,8 +66,9 @@ async fn withdraw(call: Call) -> Result<ApiResponse, Problem> {
     let code = OneTimeCode::parse(&code, scope.digits())
         .ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
     let mac = scope.typed_mac(&call, &code).await?;
-    // Use id 0 for an unknown order or account instead of failing here, so that the domain rules check
-    // the mailed code before they refuse.
+    // If the order or the account does not exist, use id 0 instead of failing here. The state machine
+    // checks the mailed code first, so a caller without that code cannot learn which orders and accounts
+    // exist.
     let id = call.find_order(&code::id(&order)).await?.unwrap_or(OrderId::new(0));
     let account =
         call.read_current(|rows| by_email(rows, email)).await?.value.unwrap_or(UserId::new(0));

@@ -42,8 +42,9 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     let hashes = codes(keys, batch, count).filter_map(|code| hash(keys, &code)).collect();
     let add = AccessCodesAdd { sale, batch, hashes, uses };
     let reply = call.propose(Action::AccessCodesAdd(add)).await?;
-    // The codes are derived from the random `batch` value. Use the one in the outcome, so that a retry
-    // returns the same codes as the first request.
+    // The access codes are derived from the random value `batch`. Take that value from the command's
+    // result, which on a retry is the result of the first request, so that a retry returns the same
+    // codes.
     let Outcome::Done(Done::AccessCodes { batch, .. }) = reply.outcome else {
         return Err(unexpected(&reply));
     };
@@ -57,7 +58,8 @@ async fn revoke(call: Call) -> Result<ApiResponse, Problem> {
     let NewRevocation { codes } = call.json()?;
     fields::require(field::check().range("/codes", codes.len(), 1..=CODES_MAX))?;
     let ring = call.ring()?;
-    // An empty text gets the default hash, which matches no code of the sale.
+    // An empty code has no hash, so it gets the default value, which matches none of the sale's access
+    // codes.
     let hashes: Vec<_> =
         codes.iter().map(|code| hash(&ring.own.fairness, code).unwrap_or_default()).collect();
     let revoked = hashes.iter().collect::<BTreeSet<_>>().len() as u64;

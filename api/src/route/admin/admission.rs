@@ -23,9 +23,12 @@ pub(super) struct AdmissionFields {
 }
 
 impl AdmissionFields {
-    /// Converts the request's admission fields (draw, rate, purchase-limit identities and access)
-    /// to changes of the sale, recording errors in `fields`. Call this after validating `opens_at`,
-    /// because the draw's entry time is dropped if that is invalid.
+    /// Converts the request's settings for who may buy and when to changes of the sale: the draw, the
+    /// admission rate, how buyers are identified for the purchase limit, and whether an access code is
+    /// needed. Records errors in `fields`.
+    ///
+    /// Validate `opens_at` first, because `entries_open_at` is ignored if `fields` has an error for
+    /// `opens_at`.
     pub(super) fn read(
         self,
         call: &Call,
@@ -42,8 +45,8 @@ impl AdmissionFields {
     }
 }
 
-/// Builds the draw plan from a sale's requested `opening`, recording invalid fields. Returns `None`
-/// for a first-come sale.
+/// Builds the settings for a sale's draw (a lottery among early entrants) from the request's `opening`,
+/// and records errors in `fields`. Returns `None` for a first-come, first-served sale.
 fn draw(
     call: &Call,
     sale: SaleId,

@@ -74,8 +74,9 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
         require_password(&call, password).await?;
     }
     let id = ApiKeyId::new(Uuid::now_v7().as_u128());
-    // Only a hash of the secret is stored. So that a retry can show the secret again, it is derived from the
-    // idempotency key and from the id in the outcome.
+    // Only a hash of the API key's secret is stored, but a retry must be able to show the secret again.
+    // So the secret is derived from the idempotency key and the API key's id, which a retry gets from
+    // the stored result.
     let random = random_key().map_err(|_| Problem::new(Code::Internal))?;
     let key_with = |id: ApiKeyId| {
         let bits = call

@@ -109,7 +109,8 @@ async fn reveal_order(call: Call) -> Result<ApiResponse, Problem> {
             archived.await.map_err(|error| Problem::from(error).executed(Executed::Maybe));
         archived?.ok_or_else(|| unexpected(&reply))?.0
     };
-    // This node may not have applied the customer's data key, or their erasure, yet.
+    // Read the customer linearizably, because this node may not yet have applied the log entry that
+    // stored their encryption key, or one that erased them.
     let customer = call.read_current(|rows| rows.get::<User>(order.customer)).await;
     let customer = customer.map_err(|problem| problem.executed(Executed::Maybe))?.value;
     let body = OrderRevealBody {

@@ -23,7 +23,8 @@ routes! {
     advance_test_clock { codes: &[TestClockOff] } => advance;
 }
 
-/// How long a request waits for the work that became due when the clock was advanced.
+/// The longest time that a request to advance the test clock waits for the timers that became due to
+/// run.
 const PATIENCE: Duration = Duration::from_secs(5);
 const PAUSE: Duration = Duration::from_millis(5);
 

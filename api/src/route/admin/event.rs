@@ -61,8 +61,9 @@ struct EventPage {
 }
 
 fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventPage {
-    // Each row holds all the events of one log entry, and has at least one. Read two extra rows: one
-    // shows whether there is a next page, and the client may already have all events of the first row.
+    // Each stored row holds all the events of one log entry, and at least one, so `limit` rows fill a
+    // page. Read two more: one in case the client has already seen every event of the first row, and one
+    // to tell whether there is a next page.
     let from = after.map_or(Revision::new(0), |after| after.revision);
     let Page { items: rows, next: unread_from } = view.events(from, limit + 2);
     let all = rows.iter().flat_map(|row| {
@@ -76,8 +77,8 @@ fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventP
     let mut items: Vec<_> = unread.take(limit + 1).collect();
     let more = items.len() > limit;
     items.truncate(limit);
-    // A page can be short although the list continues, if log entries yield no events. The next page
-    // then starts at the first unread revision.
+    // Some log entries yield no events for the client, so a page can be short although the list
+    // continues. The next page then starts at the first log entry that was not read.
     let skipped = unread_from.map(|revision| {
         let revision = Revision::new(revision.get().saturating_sub(1));
         EventPosition::end_of(revision)
@@ -108,8 +109,8 @@ fn unread_of(
 /// Fails if retention has removed events after this position.
 fn require_kept(after: Option<EventPosition>, unread: &EventPage) -> Result<(), Problem> {
     let removed_until = unread.removed_until;
-    // A cursor inside the last removed log entry has expired too, because
-    // later events of that entry are gone.
+    // A cursor that points into the middle of the last removed log entry has expired too, because the
+    // client has not seen that entry's remaining events.
     if removed_until.get() > 0
         && after.is_some_and(|after| after < EventPosition::end_of(removed_until))
     {
@@ -123,7 +124,8 @@ fn require_kept(after: Option<EventPosition>, unread: &EventPage) -> Result<(), 
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let PageRequest { list, after: cursor, limit, .. } =
         call.page_of(ListName::new("events"), &["after", "order_id"])?;
-    // A cursor takes precedence: it was made for this `after` and is already past it.
+    // If the request has both a cursor and the `after` parameter, use the cursor. It came from an
+    // earlier page of the same query, so it is already further along.
     let after = match (cursor, call.query.get("after")) {
         (None, Some(text)) => Some(place(text)?),
         (cursor, _) => cursor,
@@ -242,8 +244,8 @@ impl Follower {
                 tokio::time::sleep_until(heartbeat_at.min(Instant::now() + PAUSE)).await;
             }
         }
-        // Send the current position with each heartbeat. Otherwise, in a shop without events, the
-        // client's `Last-Event-ID` would expire.
+        // Send the current log position with each heartbeat. Otherwise, while there are no events, the
+        // client's `Last-Event-ID` would fall so far behind that it could no longer resume from it.
         Some(stream::heartbeat() + &self.position())
     }
 

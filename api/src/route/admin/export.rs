@@ -1,8 +1,8 @@
-//! Staff: orders, products and the ledger as CSV files.
+//! Staff routes that export orders, products and the stock ledger as CSV files.
 //!
-//! A file is written page by page while the client reads it, so memory use does not depend on its
-//! size. It has the rows that existed at the time of the request, each in its state when its page
-//! is read.
+//! A file is written page by page while the client reads it, so memory use does not depend on its size.
+//! It contains the records that existed at the time of the request, but is not a snapshot: each record
+//! is shown as it is when its page is read.
 
 use std::borrow::Cow;
 use std::io;
@@ -147,8 +147,9 @@ routes! {
     export_ledger => ledger;
 }
 
-/// Streams a CSV export with `columns` as its header. `page` writes the rows after a position, up
-/// to the revision at which the export began, and returns the next position, or `None` at the end.
+/// Streams a CSV export with `columns` as its header. `page` is called repeatedly with the log index at
+/// which the export began and the current position. It writes the next rows that existed at that index,
+/// and returns the next position, or `None` at the end.
 pub(super) async fn file<P: Send + 'static>(
     call: Call,
     columns: Vec<ExportColumn>,
@@ -159,8 +160,8 @@ pub(super) async fn file<P: Send + 'static>(
     Ok(stream_file(call, (place, until), columns, page))
 }
 
-/// Streams a CSV export whose stream slot (`place`) and revision (`until`) the caller has already
-/// obtained, so that it can no longer be refused.
+/// Streams a CSV export once the steps that could refuse the request are done: the caller has already
+/// obtained a stream slot (`place`) and the log index up to which rows are exported (`until`).
 fn stream_file<P: Send + 'static>(
     call: Call,
     (place, until): (impl Send + 'static, Revision),
@@ -256,13 +257,13 @@ async fn door_list(call: Call) -> Result<ApiResponse, Problem> {
 struct FileKind {
     layout: OrderColumns,
     /// Whether to write phone numbers without the leading apostrophe that escapes them for spreadsheets.
-    /// The courier's program that reads the file would print it.
+    /// A courier's software would print that apostrophe as part of the number.
     has_numbers: bool,
 }
 
 /// Streams a CSV export with the rows that `lines` builds for each order matching `search`. Skips test
-/// orders in production. A file with addresses is recorded in the audit log, and a file for shipping
-/// labels has only the orders that could be marked as exported.
+/// orders in production. An export with addresses is recorded in the audit log. An export for shipping
+/// labels first marks the orders as exported, and includes only those for which that succeeded.
 async fn order_file(
     call: Call,
     mut search: OrderSearch,
@@ -291,8 +292,8 @@ async fn order_file(
     };
     let until = marks.as_ref().map_or(until, |marks| marks.until);
     if marks.is_some() {
-        // From here on, `marks` selects the orders. The export has just marked them all as being packed,
-        // so drop the `is_packed` filter.
+        // From here on, the file lists the orders in `marks`. Marking them as exported has also flagged
+        // them as being packed, so the `is_packed` filter could now exclude them. Drop it.
         search.filter.is_packed = None;
     }
     let is_production = call.app.options.production;
@@ -355,8 +356,8 @@ fn audit_entry(call: &Call, search: OrderSearch) -> Result<AddressExport, Proble
         "placed_after",
         "placed_before",
     ];
-    // The parcel export filters by status without a query parameter, so take the status from the search
-    // instead.
+    // The parcel export always filters by order status, but has no `status` query parameter. So if that
+    // parameter is absent, record the status from `search`.
     let value = |name: &str| match call.query.get(name) {
         None if name == "status" => search.filter.status.map(Status::as_str),
         given => given,

@@ -17,8 +17,8 @@ use crate::response::success::ApiResponse;
 use crate::route::shop::order::answer;
 use crate::route::table::routes;
 
-/// The limit for counting the orders of a sale that an extension leaves unchanged because their deadline
-/// is already later.
+/// When the payment deadlines of a sale's orders are extended, orders whose deadline is already later
+/// stay unchanged. This is the most such orders that are counted.
 const COUNTED_MAX: usize = 1_000;
 
 routes! {

@@ -65,16 +65,17 @@ async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
     call.body = clean.await.map_err(|_| Problem::new(Code::Internal))?;
     let add = picture::recognise(&call.body)?;
     let full: Option<ImageId> = call.query.typed("small_of", "the id of a picture")?;
-    // Set the idempotency key aside for the final command, so that the chunks do not use it. The
-    // request's fingerprint covers the uploaded file.
+    // The picture is stored by one command per chunk and a final one that registers it. Only the final
+    // command may use the idempotency key, so set the key aside until then. The hash that identifies
+    // retries of this request covers the uploaded file.
     let key = call.key.take();
     call.fingerprint.get_or_init(|| {
         let full = full.map_or_default(|id| id.to_string());
         Sha256::new_with_prefix(Key::of(&add.id).as_slice()).chain_update(full).finalize().into()
     });
     if call.read_current(|rows| rows.get::<Image>(add.id)).await?.value.is_none() {
-        // Chunks alone do not create a picture, so the upload had no effect even if their outcome
-        // is unknown.
+        // A picture exists only once the final command has registered it. So if the outcome of storing a
+        // chunk is unknown, the upload still had no effect, and the client gets `overloaded` instead.
         put_chunks(&call, add.id).await.map_err(|problem| match problem.code() {
             Code::OutcomeUnknown => Problem::new(Code::Overloaded),
             _ => problem,

@@ -75,13 +75,13 @@ routes! {
         permission: OrdersAct, query: &[DRY_RUN, COLUMN, SHEET],
     } => shipments::import;
 
-    /// Records the incoming transfers of a bank statement. A line is recorded if it names one unpaid order
-    /// that lacks exactly its amount, or if `assign` says so. No line is recorded twice, even from
-    /// statements that overlap.
+    /// Records the incoming transfers of a bank statement. A line is recorded if it names exactly one
+    /// unpaid order and its amount is what that order still owes, or if `assign` assigns it to an order.
+    /// No line is recorded twice, even if statements overlap.
     import_statement {
         permission: OrdersAct,
-        // Do not store the response for retries: it quotes statement lines that belong to no order, and
-        // those must not be stored.
+        // Do not store the response for idempotent retries. It quotes lines of the bank statement that
+        // match no order, and the shop must not keep those.
         key: KeyRule::Unused,
         query: &[DRY_RUN, COLUMN, SHEET, DATE_ORDER, CURRENCY, ASSIGN],
     } => statement::import;

@@ -1,8 +1,10 @@
-//! Asks the external shop about an interrupted payment before its order is reinstated.
+//! Refreshes the status of an interrupted payment from the seller's external shop, before its order is
+//! reinstated (replaced by a new order).
 //!
-//! Staff who have found the money mark the order as paid in that shop, and reinstate it here. If they
-//! did so before our next poll of that shop, the new order would be unpaid, and its buyer would be asked
-//! to pay a second time.
+//! When staff find that the money did arrive, they mark the order as paid in the external shop, and then
+//! reinstate it here. If this shop has not polled the external one in between, it does not know of the
+//! payment. Without the refresh, the new order would be unpaid and its buyer would be asked to pay
+//! again.
 
 use firstcome_domain::command::PaymentLook;
 use firstcome_domain::id::OrderId;
@@ -15,10 +17,11 @@ use crate::pipeline::call::Call;
 use crate::problem::Problem;
 use crate::route::shop::payment::when;
 
-/// Queries the external shop for the status of the order's payment links if its payment was interrupted,
-/// and waits briefly for the result. The query changes the order's version. So if the payment is still
-/// interrupted afterwards, this removes the request's `If-Match` header, which matched before and would
-/// now fail.
+/// Fetches an order's payment status from the seller's external shop if the payment was interrupted, and
+/// waits briefly for the result.
+///
+/// This changes the order's version, so the request's `If-Match` header, which matched before, would now
+/// fail. The header is therefore removed if the payment is still interrupted afterwards.
 pub(super) async fn read_again(call: &mut Call, id: OrderId) -> Result<(), Problem> {
     let is_interrupted = |it: &Order| {
         it.payment.extra.review == Some(Review::PaymentInterrupted)

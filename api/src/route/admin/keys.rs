@@ -39,7 +39,8 @@ routes! {
 
     with { tag: "staff: keys", permission: ClusterAdmin, budget: Admin }
 
-    /// Checks that a copy of the master key has its active version, and records that for the checklist.
+    /// Checks that a copy of the master key contains the version that is currently active, and records
+    /// the check for the shop's setup checklist.
     check_key_copy { master_key: MasterKey::Accepted, status: 200 } => check_copy;
 
     with { tag: "staff: keys", permission: KeysRotate, budget: Admin, body_optional: true }
@@ -176,9 +177,9 @@ async fn retire(call: Call) -> Result<ApiResponse, Problem> {
 /// The number of rows scanned per batch when counting the uses of a key version.
 const STEP: usize = 256;
 
-/// Counts the rows of table `R`, from key `first` on, whose data is encrypted with master key
-/// version `number`. Scans in batches, so that other requests are served in between. `look` returns
-/// a row's encrypted data and the key that follows the row's own.
+/// Counts the rows of table `R`, from key `first` on, whose data is encrypted with master key version
+/// `number`. Scans in batches, so that other requests are served in between. Given a row, `look` returns
+/// its encrypted data and the table key at which the scan continues after it.
 async fn sealed_with<R: Declared>(
     call: &Call,
     number: u32,

@@ -17,8 +17,8 @@ pub(super) struct Marks {
     pub(super) until: Revision,
     /// The time of the export's log entry. Orders that were paid later are not in the file.
     paid_by: Millis,
-    /// The ids of the marked orders, from feature level 7 on. At lower levels it is `None`, and the
-    /// domain rules store the export's filters instead.
+    /// The ids of the orders that were marked as exported. It is `None` in a cluster below feature level
+    /// 7, which records the export's filters instead of marking each order.
     orders: Option<BTreeSet<OrderId>>,
 }
 
@@ -51,8 +51,8 @@ pub(super) async fn mark(
     Ok(Marks { until, paid_by: reply.decided.now, orders })
 }
 
-/// Marks the matching orders that were placed up to revision `until` as exported, a page at a time.
-/// Returns those that the domain rules accepted.
+/// Marks the orders that match `search` and were placed up to log index `until` as exported, a page at a
+/// time. Returns the ids of the orders that were actually marked.
 async fn mark_each(
     call: &Call,
     search: OrderSearch,

@@ -32,8 +32,8 @@ const PAGE_ROWS: usize = 200;
 routes! {
     with { tag: "staff: messages", permission: SalesWrite, budget: Admin }
 
-    /// Mails a text to the buyers of a sale, to those in its line, or to both. Each person gets it
-    /// once.
+    /// Mails a text to the buyers of a sale, to the people on its waitlist, or to both. Each person gets
+    /// it once.
     send_sale_message { codes: &[IdInUse] } => |call| send(call, OF_SALE);
 
     /// Mails a text to the customers of a product, its variants and all its sales.

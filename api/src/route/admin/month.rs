@@ -29,8 +29,8 @@ use crate::request::sheet::{optional, text};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// The maximum number of `TaxSums` rows to read for a month. Each covers a quarter of an hour, so this
-/// is more than any month has.
+/// The maximum number of `TaxSums` rows to read for a month. Each row covers 15 minutes, and this limit
+/// covers 32 days.
 const QUARTERS_MAX: usize = 32 * 96;
 
 const QUERY: &[Parameter] = &[parameter(
@@ -141,10 +141,11 @@ fn period(zone: &TimeZone, first: Date) -> Option<Range<Millis>> {
     Some(start(first)?..start(first.checked_add(1.month()).ok()?)?)
 }
 
-/// Adds to `sums` the transactions in `period` that were recorded below feature level 5, which the
-/// stored tax sums do not include. Reads stored transactions up to revision `until`, rebuilds older
-/// ones from their orders, and takes tax rates from the orders. A shop that began at feature level
-/// 5 has no such transactions.
+/// Adds to `sums` the payments and refunds in `period` that the stored tax sums lack, because they were
+/// recorded before the cluster reached feature level 5. A shop that began at that level has none.
+///
+/// Reads the stored transactions up to log index `until`, and reconstructs those from before
+/// transactions were stored from their orders. Tax rates come from the orders.
 async fn add_before_level_5(
     call: &Call,
     period: &Range<Millis>,

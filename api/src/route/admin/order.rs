@@ -73,8 +73,8 @@ routes! {
         key: KeyRule::Required, body_optional: true, codes: &[NotCancelable, RefundLimitExceeded],
     } => cancel;
 
-    /// Exchanges units of an order that is not shipped for another variant at the same price, if
-    /// that has free units and nobody waits for them.
+    /// Exchanges units of an unshipped order for another variant at the same price. That variant must
+    /// have available units and nobody on its waitlist.
     exchange_units {
         key: KeyRule::Required,
         codes: &[WrongStatus, SoldOut, SaleClosed, ShopClosed, ProductDiscontinued, WithdrawalOpen],
@@ -103,9 +103,9 @@ routes! {
     /// Refuses a return. The order goes back to its earlier status and deadline.
     reject_return { codes: &[WrongStatus] } => reject;
 
-    /// Places a new order with the lines, prices and address of an expired one, if the units are free
-    /// and nobody waits for them. Transfers that were not paid back move to it, and pay it if they
-    /// cover its total.
+    /// Places a new order with the lines, prices and address of an expired one, if the units are
+    /// available and nobody is on the waitlist for them. Bank transfers for the expired order that were
+    /// not paid back move to the new one, which counts as paid if they cover its total.
     reinstate_order {
         permission: OrdersCreate,
         body_optional: true,
@@ -134,7 +134,8 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// Returns an order as staff see it. The customer's external name is shown only with `pii:reveal`.
+/// Builds the staff view of an order. If the customer is managed by an external identity provider, their
+/// name there is included only for callers with the permission `pii:reveal`.
 pub(super) fn shown(call: &Call, order: &Order) -> Result<OrderBody, Problem> {
     let opened = call.opened(order)?;
     let mut body = OrderBody::of(&opened);
@@ -207,8 +208,8 @@ async fn exchange(call: Call) -> Result<ApiResponse, Problem> {
     exchanged.map_err(|problem| advise_on_units(problem, from_other_sale))
 }
 
-/// Adds the reasons why no other sale could supply the units to a `sold_out` error, if the request asked
-/// for `from_other_sale`. Returns any other problem unchanged.
+/// Replaces the detail of a `sold_out` error with the conditions under which another sale of the product
+/// could supply the units, if the request set `from_other_sale`. Returns any other error unchanged.
 pub(super) fn advise_on_units(problem: Problem, from_other_sale: bool) -> Problem {
     if !from_other_sale || problem.code() != Code::SoldOut {
         return problem;
@@ -247,7 +248,8 @@ async fn settle(call: Call) -> Result<ApiResponse, Problem> {
     act(&call, action).await
 }
 
-/// Fails for a free order below feature level 6, whose rules would record a transfer that pays nothing.
+/// Refuses to record a bank transfer for a free order if the cluster is below feature level 6. At those
+/// levels the state machine would record the transfer although there is nothing to pay.
 async fn refuse_free_order(call: &Call, id: OrderId) -> Result<(), Problem> {
     if call.app.node.level().has(Feature::CheckedTransfers) {
         return Ok(());

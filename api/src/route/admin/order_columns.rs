@@ -87,7 +87,8 @@ const LATER: [ExportColumn; 2] = [
     ("reservation", "Whether the order is only a reservation."),
 ];
 
-/// The columns of the courier's file, which comes back with `carrier` and `tracking_no` filled in.
+/// The columns of the CSV file for the courier. The same file is later imported again, with `carrier`
+/// and `tracking_no` filled in.
 pub(super) const PARCEL: [ExportColumn; 14] = [
     ("order_number", "The order number."),
     ("recipient", "The recipient's name."),
@@ -191,8 +192,8 @@ impl OrderColumns {
         }
     }
 
-    /// Returns an order's export rows, one per order line. For labels, only the units that are left
-    /// count, and lines without any are skipped.
+    /// Returns an order's export rows, one per order line. In an export for shipping labels, a line's
+    /// quantity excludes refunded units, and lines with no units left are skipped.
     pub(super) fn lines(
         self,
         order: &Order,

@@ -20,7 +20,8 @@ use crate::request::fields::refused;
 use crate::request::query::wrong;
 use crate::route::shop::order::{STATUS, status_of};
 
-/// An upper bound on the number of orders that share a ticket, because one log entry created them.
+/// An upper bound on the number of orders that one log entry can create. Such orders all have the same
+/// `ticket`.
 const PER_TICKET_MAX: usize = 256;
 
 const CONCERNS: [(&str, &[Concern]); 7] = [
@@ -135,10 +136,10 @@ impl OrderSearch {
         Ok(Self { filter, number, is_unknown_email: email.is_some() && filter.customer.is_none() })
     }
 
-    /// Converts the search to the stored description of which orders a label export covered.
-    /// Returns `None` if the search asks for orders without a parcel, or names an unknown e-mail
-    /// address. The description omits the filters on status and attention, and a filter for
-    /// pre-orders only.
+    /// Converts the search to a `LabelScope`: the filters that are stored to record which orders an
+    /// export of shipping labels covered. Filters on status, on needing staff attention and for
+    /// pre-orders only are not included. Returns `None` if the search asks for orders without a parcel,
+    /// or names an unknown e-mail address.
     pub(super) fn label_scope(&self) -> Option<LabelScope> {
         let OrderFilter {
             customer, pool, product, ticket_after, placed_after, placed_before, ..
@@ -178,8 +179,8 @@ impl OrderSearch {
         let Some(order) = number.find(view).and_then(|id| view.get::<Order>(id)) else {
             return Page { items: Vec::new(), next: None };
         };
-        // To apply the other filters too, list the orders from this one's revision on, and then keep
-        // only the one with this number.
+        // The order was found by its number, but must match the other filters too. So run the filtered
+        // query from the log entry that created the order, and keep only the result with this number.
         let before = Revision::new(order.ticket.revision.get().saturating_sub(1));
         let ticket_after = self.filter.ticket_after.max(Some(before));
         let filter = OrderFilter { ticket_after, ..self.filter };

@@ -17,8 +17,8 @@ use crate::problem::{Code, Problem};
 use crate::route::account::credentials::read_email;
 use crate::route::shop::order::order_command;
 
-/// Reads the order that staff have sent for a customer, and proposes it to the cluster: as an ordinary
-/// order, or as a lost one if the request has `lost`.
+/// Parses an order that staff place for a customer, and proposes it to the cluster. If the request sets
+/// `lost`, it instead re-enters an order that was lost in a restore from backup.
 pub(super) async fn propose(call: &Call) -> Result<Reply, Problem> {
     let body: NewOrderFor = call.json()?;
     if body.lost {
@@ -32,10 +32,11 @@ pub(super) async fn propose(call: &Call) -> Result<Reply, Problem> {
     call.propose_sealed(|| Ok(Action::OrderCreateFor(command(call, named(call, &body)?)?))).await
 }
 
-/// Proposes a lost order, together with a new account if its buyer's e-mail address has none.
+/// Proposes the command that re-enters an order which was lost in a restore from backup. The command
+/// also creates an account if the buyer's e-mail address has none.
 async fn propose_lost(call: &Call, body: &NewOrderFor) -> Result<Reply, Problem> {
-    // The domain rules check this permission too, but by then the account lookups in this function would
-    // have revealed who has an account.
+    // The state machine checks this permission too, but that is too late: the account lookups in this
+    // function would already have revealed who has an account.
     if !call.caller()?.may(Permission::ClusterAdmin) {
         return Err(Problem::new(Code::PermissionDenied).detail("only admins enter lost orders"));
     }
@@ -57,8 +58,9 @@ async fn propose_lost(call: &Call, body: &NewOrderFor) -> Result<Reply, Problem>
     call.propose_sealed(make).await
 }
 
-/// Returns the user whom a lost order names, or else its e-mail address if no account has that. Returns
-/// neither for a user of an external issuer. Fails for an unknown id, which is probably mistyped.
+/// Looks up the buyer of an order that is re-entered after a restore. Returns the id of an existing
+/// user, or else the e-mail address for a new account. Returns neither for a customer of an external
+/// identity provider. Fails if the request names an unknown user id, which is probably a typo.
 async fn find_buyer(
     call: &Call,
     body: &NewOrderFor,
@@ -89,7 +91,8 @@ fn new_account(
 ) -> Result<Box<LostAccount>, Problem> {
     let key = call.key_of_newcomer(id)?;
     let profile = Profile { name: String::new(), phone: String::new() };
-    // The request's own language is the admin's, so the buyer gets the shop's first language.
+    // The request's language is that of the admin who sent it, not the buyer's. So give the new account
+    // the first of the shop's languages.
     let tag = call.app.node.read(|rows| rows.shop().profile.languages.first().cloned())?;
     let language = tag.and_then(|tag| Language::from_tag(&tag)).unwrap_or_else(|| call.language());
     let account = account::seal(&call.app.keys, &key, (address, *index), &profile, "", language)?;
@@ -97,7 +100,8 @@ fn new_account(
     Ok(Box::new(LostAccount { data_key: key.wrapped, account, mailbox }))
 }
 
-/// Returns the customer whom the body names by id, or by their subject at an issuer.
+/// Returns the customer whom the request body identifies, either by user id or by their id at an
+/// external identity provider (`external_subject`).
 fn named(call: &Call, body: &NewOrderFor) -> Result<Customer, Problem> {
     let id = body.customer_id.as_deref();
     let subject = body.external_subject.as_deref();

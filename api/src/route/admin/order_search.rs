@@ -113,10 +113,10 @@ fn mistyped(rows: &ReadView, text: &SearchText) -> Vec<Arc<Order>> {
     orders
 }
 
-/// Searches the orders' external references for the text, newest order first from the cursor
-/// `after`, until the scan or result limit is reached. `with_names` also compares personal data.
-/// Returns the matching orders, how many were searched, the oldest one searched, and whether older
-/// orders remain.
+/// Scans orders for `text`, newest first from the cursor `after`, until it has `limit` matches or has
+/// checked `SEARCHED_MAX` orders. Compares payment references, tracking numbers and the like, and also
+/// personal data if `with_names` is set. Returns the matches, the number of orders checked, the oldest
+/// one checked, and whether older orders remain.
 async fn scan(
     call: &Call,
     text: &SearchText,
@@ -155,9 +155,9 @@ fn has_reference(call: &Call, text: &SearchText, order: &Order) -> Result<bool, 
     Ok(references(&*call.opened(order)?).any(|it| text.matches_reference(it)))
 }
 
-/// Returns the order's external references: those of bank transfers and captures, the external
-/// shop's order number, and the tracking number. Leaves out capture references that begin with
-/// `outside`, the placeholder that all orders share.
+/// Returns the identifiers that other systems use for an order: the references of its bank transfers and
+/// provider payments, its number in the seller's external shop, and its tracking number. Leaves out
+/// payment references that begin with `outside`, which are placeholders and identify no order.
 fn references(order: &Order) -> impl Iterator<Item = &str> {
     let payment = &order.payment;
     let transfers = payment
@@ -166,7 +166,8 @@ fn references(order: &Order) -> impl Iterator<Item = &str> {
         .iter()
         .flat_map(|it| &it.transfers)
         .filter_map(|it| it.reference.as_ref()?.readable());
-    // Skip captures without a provider reference: their `outside` placeholder is the same for all orders.
+    // Skip payments that have no reference from a provider. They store the placeholder `outside`, which
+    // is the same for all orders.
     let captures = payment
         .captures
         .iter()

@@ -1,4 +1,5 @@
-//! Staff: the mark that an order is being packed, and its buyer's request to cancel it.
+//! Staff routes that mark and unmark an order as being packed, and handle a buyer's request to cancel
+//! such an order.
 
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;

@@ -164,7 +164,8 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         images: body.images.map(|sent| images(sent, &mut fields)),
         tax_basis_points: body.tax_basis_points,
         options: body.options.map(|sent| fields.options("/options", sent.iter())),
-        // An unparsable id becomes 0; the rules then refuse the list because a variant is missing.
+        // Replace an id that does not parse with 0. The command is then refused, because its list lacks
+        // one of the product's variants.
         variants: body
             .variants
             .map(|ids| ids.iter().map(|id| id.parse().unwrap_or(ProductId::new(0))).collect()),
@@ -190,9 +191,9 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     answer(&call, &call.propose(Action::ProductUpdate(command)).await?)
 }
 
-/// Fails with `feature_unavailable` if the product is a variant and the cluster's feature level
-/// does not yet let variants have their own pictures. The rules of those older levels cannot
-/// change, and would give a misleading error about an inherited field.
+/// Fails with `feature_unavailable` if the product is a variant and the cluster's feature level does not
+/// yet let variants have their own pictures. Without this check, the state machine would give a
+/// misleading error about an inherited field, and its behaviour at older levels cannot be changed.
 async fn require_own_images(call: &Call, id: ProductId) -> Result<(), Problem> {
     const FEATURE: Feature = Feature::VariantImages;
     let node = &call.app.node;

@@ -36,8 +36,8 @@ routes! {
     /// variant. The response has `warnings` about what you have probably not intended.
     create_sale { codes: &[NotFound, ProductDiscontinued, NotEnoughUnits, IdInUse] } => create;
 
-    /// Changes a sale. Once it is open, its opening cannot be changed, and its price only while it is
-    /// paused. People on the waitlist are notified of new terms.
+    /// Changes a sale. Once the sale is open, its opening settings cannot be changed, and its price can
+    /// be changed only while it is paused. People on the waitlist are notified of new terms.
     update_sale { codes: &[SaleOpen, SaleClosed, PartOfSale] } => update;
 
     /// Pauses new orders for a sale. Payments and timers continue.
@@ -168,8 +168,9 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     respond(&call, &reply, &SaleBody { warnings, ..body })
 }
 
-/// Returns the warnings about a sale that was just created. Below feature level 6 the sale does not store
-/// them, so they are computed from the current rows, and left out if those cannot be read.
+/// Returns the warnings about the settings of a sale that was just created. From feature level 6 on,
+/// they are stored with the sale. At lower levels they are computed from the current state, and omitted
+/// if that cannot be read.
 async fn first_warnings(call: &Call, reply: &Reply, sale: &Sale) -> Vec<Warning> {
     if call.app.node.level().has(Feature::NextDrop) || call.await_applied(reply).await.is_err() {
         return sale.extra.first_warnings.clone();

@@ -1,8 +1,8 @@
-//! Staff: a sale's revenue, its refunds, and the refunds that it still owes.
+//! Staff route for a sale's totals: its revenue, the refunds made, and the refunds still owed.
 //!
-//! The sums are computed from the sale's orders a page at a time, each order in its state when its
-//! page is read. Payments belong to whole orders, so an order's money is split over its lines, and
-//! so is its shipping fee.
+//! The totals are summed over the sale's orders a page at a time, so they are not a snapshot of one
+//! moment. An order is paid as a whole but may also contain items from other sales, so its payments and
+//! shipping fee are split across its lines.
 
 use std::time::Duration;
 
@@ -78,9 +78,10 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
             let lines =
                 || order.lines.iter().filter(|it| it.is_from(pool) && order.units_of(it) > 0);
             let is_left = lines().any(|it| is_with_shop(order, it, level));
-            // A shipped order can still contain unshipped event tickets. Count it as left to refund only
-            // while the sale's cancellation is still processing orders, because below feature level 4 a
-            // cancellation never refunded such tickets.
+            // An order that counts as shipped can still contain event tickets that were not handed over.
+            // Count such an order as awaiting a refund only while the sale's cancellation is still in
+            // progress. A cancellation below feature level 4 skipped these tickets, so the order would
+            // otherwise be counted forever.
             let is_left = is_left && (order.is_unshipped() || is_undoing);
             orders_left += u64::from(is_left);
             orders_shipped += u64::from(!is_left && lines().next().is_some());
@@ -125,13 +126,15 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&body, revision)
 }
 
-/// Checks whether an order was ever paid. This includes free orders, which have no capture.
+/// Returns whether an order was ever paid. Free orders count too, although no money was received for
+/// them.
 fn was_paid(order: &Order) -> bool {
     !order.payment.captures.is_empty() || order.paid_at().is_some()
 }
 
-/// Returns `[paid, refunded, owed, charged back]` for an order's lines from this sale. Returned
-/// money is attributed to refunded units first, and then to the rest of each line.
+/// Returns one sale's share of an order's money, as `[paid, refunded, owed, charged back]`. `pool`
+/// identifies the sale. Money that goes back to the buyer is attributed first to the units that were
+/// refunded, and then to the remaining value of each order line.
 fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
     let of_pool = |parts: &[i64]| of_pool(order, pool, parts);
     // If all lines are free, they share the shipping fee equally.

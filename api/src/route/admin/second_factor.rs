@@ -18,8 +18,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: users", permission: UsersManage, budget: Admin }
 
-    /// Removes another user's second factor, and ends their sessions. In production, a token of
-    /// `firstcome token` may do this for the only admin.
+    /// Removes another user's second factor, and ends their sessions. In production, a token from
+    /// `firstcome token` may do this only if that user is the shop's sole admin.
     reset_second_factor { master_key: MasterKey::Accepted, status: 200, codes: &[NotFound] } => reset;
 }
 

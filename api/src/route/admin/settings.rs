@@ -53,8 +53,9 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         "must be exact or plus_tax",
     );
     fields.finish()?;
-    // Catch up first, because fields that the request omits keep their stored values. If the settings
-    // have changed since the client read them, the version check refuses the command.
+    // Bring this node up to date first, because fields that the request omits are filled in from the
+    // stored settings. If the settings have changed since the client read them, the command is refused
+    // for its outdated version.
     call.app.linearize().await?;
     let mut settings = call.app.node.read(View::settings)?;
     let extra = call.app.node.read(|rows| rows.get::<SettingsExtra>(()))?;

@@ -1,7 +1,7 @@
-//! Staff: every payment and refund as a CSV file.
+//! Staff route that exports every payment and refund as a CSV file.
 //!
-//! Transactions are stored from feature level 4 on. Earlier ones are rebuilt from their orders, and
-//! come first.
+//! From feature level 4 on, each of them is stored as a transaction record. Earlier ones are
+//! reconstructed from their orders, and come first in the file.
 
 use std::borrow::Cow;
 
@@ -54,8 +54,8 @@ routes! {
     } => export;
 }
 
-/// The position at which a page of transactions begins: among those rebuilt from orders, or among the
-/// stored ones.
+/// Where a page of exported payments and refunds begins: either among the old ones that must be
+/// reconstructed from orders, or among those that have a stored transaction record.
 #[derive(Clone, Copy)]
 pub(super) enum Place {
     Rebuilt(Option<OrderCursor>),

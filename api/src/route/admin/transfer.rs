@@ -30,9 +30,9 @@ routes! {
 
     with { tag: "staff: orders", permission: OrdersAct, budget: Admin, key: KeyRule::Required }
 
-    /// Records money that arrived by bank transfer, in any status of the order. Transfers add up until they
-    /// pay the order. A surplus, or money for an order that has ended, is owed back. With `reinstate`, the
-    /// response is the new order.
+    /// Records money that arrived by bank transfer, whatever the order's status. Transfers add up until
+    /// they cover the order's total. A surplus, or money for an order that has ended, is owed back to
+    /// the buyer. With `reinstate`, a new order replaces the ended one and is returned.
     record_transfer {
         codes: &[
             OrderNotPayable, TooManyTransfers, TooManyRefunds, AmountDiffers, AddressRequired, WrongStatus,
@@ -101,8 +101,9 @@ async fn awaited(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &data, next.as_ref(), read.revision)
 }
 
-/// Replaces the detail of an `address_required` or `amount_differs` error, when a transfer was meant to
-/// reinstate an ended order. The default advice only fits unpaid orders.
+/// Rewords an `address_required` or `amount_differs` error for a bank transfer that was meant to revive
+/// an expired or otherwise ended order. The default message gives advice that applies only to orders
+/// still awaiting payment.
 fn advise_on_reinstating(problem: Problem) -> Problem {
     let cause = match problem.code() {
         Code::AddressRequired => {

@@ -62,7 +62,8 @@ routes! {
     /// shop owes money.
     erase_user { codes: &[OrdersOpen, LastAdmin] } => erase;
 
-    /// Lists a user's open sessions, newest first by default: logins, and those of issued tokens.
+    /// Lists a user's open sessions, newest first by default. This includes both logins and the sessions
+    /// of tokens that were issued for the user.
     list_user_sessions { sortable: true } => sessions;
 
     /// Ends one of a user's sessions, and with it its token, on every node.

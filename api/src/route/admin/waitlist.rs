@@ -45,8 +45,8 @@ pub(super) const COLUMNS: [ExportColumn; 11] = [
 routes! {
     with { tag: "waitlists", permission: OrdersRead, budget: Admin }
 
-    /// Lists the entries in the line of a sale and its variants, newest first by default. Ended
-    /// ones are kept for 30 days.
+    /// Lists the waitlist entries of a sale and its variants, newest first by default. Entries that have
+    /// ended are kept for 30 days.
     list_sale_entries {
         sortable: true,
         query: &[parameter("customer_id", Form::Id("customer"), "Only the entries of this customer.")],
@@ -54,7 +54,7 @@ routes! {
 
     with { ..EXPORT }
 
-    /// Returns the entries in the line of a sale as a CSV file, oldest first.
+    /// Returns a sale's waitlist entries as a CSV file, oldest first.
     export_waitlist_entries {
         query: &[parameter("sale_id", Form::Id("sale"), "The sale, or one of its variants. Required.")],
         codes: &[NotFound],
@@ -67,8 +67,8 @@ routes! {
     remove_waitlist_entry { codes: &[NotWaiting] } => remove;
 }
 
-/// Returns the pools that hold a sale's waitlists: its own, or those of its variants. Fails with
-/// 404 if the sale does not exist.
+/// Returns the ids under which a sale's waitlists are stored: that of the sale's own stock, or one for
+/// each of its variants. Fails with 404 if the sale does not exist.
 async fn pools_of(call: &Call, sale: SaleId) -> Result<Vec<PoolId>, Problem> {
     let sale = call.read(|view| view.get::<Sale>(sale)).await?.value;
     Ok(sale.ok_or_else(|| missing("sale"))?.sales_with_stock().map(PoolId::Sale).collect())

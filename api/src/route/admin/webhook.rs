@@ -127,8 +127,8 @@ fn shown(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
     Ok(answer.tagged(webhook.row.version))
 }
 
-/// Builds a response with the webhook and its decrypted secret. The secret comes from the outcome,
-/// so a retry shows the same one as the first request.
+/// Builds a response with the webhook and its decrypted secret. The secret is taken from the command's
+/// stored result, so a retry shows the same one as the first request.
 fn with_secret(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {
     let (webhook, progress) = rows(reply)?;
     let secret = open_webhook_secret(&call.app.keys, webhook.id, &webhook.secret);
@@ -225,8 +225,9 @@ async fn replay(call: Call) -> Result<ApiResponse, Problem> {
     let body: Replay = call.json()?;
     let after = event_position(&body.after);
     let after = after.ok_or_else(|| Problem::field("/after", "invalid", POSITION_FORMAT))?;
-    // Check that the revision belongs to this shop's history only if this node has applied it. The
-    // domain rules themselves refuse a revision that the shop has not reached.
+    // Reject a log position that was lost in a restore from backup. Check this only if this node has
+    // already applied that position. A position that the cluster has not reached yet is refused when the
+    // command is applied.
     if after.revision <= call.app.node.applied().revision {
         call.require_in_history(after.revision).await?;
     }

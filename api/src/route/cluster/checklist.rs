@@ -29,7 +29,8 @@ const RELAY_TIMEOUT: Duration = Duration::from_secs(12);
 routes! {
     with { tag: "staff: settings", ..READ }
 
-    /// Lists what the shop needs before it sells, what of it is missing, and where to set it.
+    /// Lists what must be set up before the shop can sell, which of it is still missing, and where to
+    /// set it.
     get_checklist => show;
 
     with { tag: "staff: settings", permission: SettingsWrite, budget: Admin }

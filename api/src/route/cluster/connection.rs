@@ -23,8 +23,8 @@ const NAME: &[Parameter] = &[parameter(
     Form::Words(&["stripe", "toss", "smtp", "external", "backup"]),
     "Which connection.",
 )];
-/// The time limit for these routes. A test may wait for the external service, and a change may also wait
-/// for a mail to be sent through the old relay.
+/// The time limit for the routes that test and change connections to external services. A test may wait
+/// for the service, and a change may also wait for a mail to be sent through the previous SMTP server.
 const TIME_MAX: Duration = Duration::from_secs(90);
 
 routes! {
@@ -40,7 +40,8 @@ routes! {
     /// the test creates a payment, cancels it, and waits up to 8 seconds for its webhook.
     test_connection { master_key: MasterKey::Accepted, codes: &[] } => test;
 
-    /// Tests new settings, and stores them for all nodes. Needs a token of the master key.
+    /// Tests new settings for a connection, and stores them for all nodes. Needs a token signed with the
+    /// master key.
     set_connection {
         master_key: MasterKey::Required,
         body_optional: false,
@@ -102,8 +103,8 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
     let service = service(&call)?;
     let change: ConnectionChange = call.json()?;
     let all = current(&call).await?;
-    // Check the feature level here as well as in the domain rules, so that the external service is not
-    // tested for a change that would be refused.
+    // The state machine checks the feature level too. Checking it here first avoids testing the external
+    // service for a change that would be refused anyway.
     let has_new_setting = service == Service::Stripe
         && change.methods.as_ref().is_some_and(|it| it.trim() == "automatic");
     let since = if has_new_setting { Feature::ProviderSetup.level() } else { service.since() };

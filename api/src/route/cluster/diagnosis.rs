@@ -1,6 +1,7 @@
-//! Diagnostics of the cluster. All of them work without a leader.
+//! Routes for cluster diagnostics. All of them work without a leader.
 //!
-//! Alarms and the diagnosis accept the master key, so that root can read them on a host without a login.
+//! The routes for alarms and the diagnosis also accept a token signed with the master key, so that the
+//! root user of a node's machine can call them without logging in.
 
 use firstcome_api_types::diagnosis::{DiagnosisBody, DiskBody, DumpBody};
 use firstcome_api_types::op;

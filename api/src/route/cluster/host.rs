@@ -1,4 +1,5 @@
-//! What `firstcome init` and `firstcome join` need: invitations, and how far the shop is set up.
+//! Routes for `firstcome init` and `firstcome join`: invitations that let a new machine join the
+//! cluster, and the progress of the shop's setup.
 
 use firstcome_api_types::host::{
     InstallationBody, InvitationBody, ListedInvitation, NewInvitation,
@@ -24,8 +25,8 @@ const ID: Parameter =
 routes! {
     with { reads: Reads::None, master_key: MasterKey::Accepted, ..READ }
 
-    /// Returns the members and the certificate as this node knows them. It takes a token of the
-    /// master key, because there may be no admin yet.
+    /// Returns the cluster's members and the shop's certificate, as this node knows them. Accepts a
+    /// token signed with the master key, because there may be no admin yet.
     get_installation => installation;
 
     with { master_key: MasterKey::Required, body_optional: false, ..CHANGE }

@@ -1,7 +1,7 @@
-//! Membership changes, and their effect on the quorum.
+//! Routes that change the cluster's membership, and show how a change affects the quorum.
 //!
-//! The requests that `upgrade install` and `uninstall` send accept the master key, so that root needs no
-//! login.
+//! The routes that the commands `upgrade install` and `uninstall` call also accept a token signed with
+//! the master key, so that the root user can run those commands without logging in.
 
 use std::num::NonZeroU64;
 
@@ -111,8 +111,9 @@ async fn apply(call: &Call, change: MembershipChange) -> Result<(), Problem> {
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.id()?;
     if call.app.node.cluster(true).await?.is_rejoining(id) {
-        // The node is rejoining after a repair, which has already removed this member id. Recording the
-        // removal in the audit log stops the node from rejoining.
+        // This node's data was damaged, so it has already left the cluster and is rejoining under a new
+        // id. There is no membership left to change. Recording the removal in the audit log is what
+        // stops it from rejoining.
         record(&call, ClusterRequest::RemoveMember(id)).await?;
     } else {
         apply(&call, MembershipChange::Remove(id)).await?;

@@ -1,5 +1,5 @@
-//! The cluster: its first admin and its checklist, status for operators, changes for admins. No
-//! secrets are shown.
+//! Routes for the cluster: creating the first admin, the setup checklist, status for operators, and
+//! changes that admins can make. None of them shows secrets.
 
 mod certs;
 pub(crate) mod checklist;
@@ -62,8 +62,8 @@ const CHANGE: Spec = Spec {
     tag: "cluster",
     permission: Permission::ClusterAdmin,
     budget: Budget::Unbounded,
-    // Membership and leadership changes are not commands, so they have no stored outcome. Store the
-    // whole response for retries instead.
+    // Membership and leadership changes bypass the state machine, which stores the result of each
+    // ordinary command for retries. So store the whole HTTP response instead.
     key: KeyRule::Stored,
     body_optional: true,
     codes: &[Code::ClusterChangeRejected, Code::NoQuorum, Code::NodeDraining, Code::Overloaded],
@@ -162,8 +162,8 @@ async fn backup(call: Call) -> Result<ApiResponse, Problem> {
     if record(&call, ClusterRequest::Backup(call.app.node.id())).await.is_err() {
         tracing::warn!(by = %call.caller()?.id, "this backup may be missing from the audit log");
     } else {
-        // Catch up first, so that a follower's backup includes every write that was acknowledged before
-        // the request.
+        // Wait until this node is up to date, so that a follower's backup includes every write that was
+        // acknowledged before the request.
         drop(call.app.node.linearize().await);
     }
     let file = call.app.node.backup().await?;

@@ -33,15 +33,15 @@ routes! {
 
     with { master_key: MasterKey::Required, ..CHANGE }
 
-    /// Adds a DNS name that points to this shop. The leader then orders its certificate. Needs a
-    /// token of the master key.
+    /// Adds a DNS name that points to this shop. The leader then orders its certificate. Needs a token
+    /// signed with the master key.
     add_name { body_optional: false } => add;
 
-    /// Makes a name the shop's primary address. It must already have a certificate. Needs a token
-    /// of the master key.
+    /// Makes a DNS name the shop's primary address. The name must already have a certificate. Needs a
+    /// token signed with the master key.
     use_name { names: NAME } => promote;
 
-    /// Removes a DNS name other than the shop's primary one. Needs a token of the master key.
+    /// Removes a DNS name other than the shop's primary one. Needs a token signed with the master key.
     remove_name { names: NAME, if_match: IfMatch::Unused, status: 204 } => remove;
 }
 
@@ -155,11 +155,12 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     respond(&call, &probe, &reply)
 }
 
-/// Checks whether a failed reachability probe of a new DNS name can be blamed on this node's
-/// network, and so be ignored. That requires two things: the failing IP addresses have never
-/// answered this node, and all of the new name's addresses also belong to the shop's primary name.
-/// That name must have a certificate, which proves that it was reached from outside. May probe the
-/// primary name over the network to learn its addresses.
+/// Returns whether a failed attempt to reach the shop under a new DNS name can be blamed on this node's
+/// own network, and so be ignored. May probe the shop's primary name to learn its IP addresses.
+///
+/// Three conditions must hold. The failing addresses have never answered this node. All of the new
+/// name's addresses also belong to the primary name. The primary name has a certificate, which proves
+/// that it was reached from outside.
 async fn is_local_probe_failure(call: &Call, names: &ShopNames, probe: &NameProbe) -> bool {
     let site = &call.app.options.site;
     let node = &call.app.node;
@@ -194,8 +195,9 @@ async fn promote(call: Call) -> Result<ApiResponse, Problem> {
             "{name} does not lead to this shop, so the address stays: {problem}"
         )));
     }
-    // Default the profile's URL to the new name only if `mail.reset_url` is empty or points to this
-    // shop. Without a profile URL, links in mails use that setting, which may name a separate front end.
+    // If the shop's profile has no URL, links in mails use the setting `mail.reset_url`, which may point
+    // to a separate front end. A profile URL would override that. So use the new name as the profile's
+    // default URL only if the setting is empty or points to this shop.
     let reset_url = options.mail.reset_url.to_string();
     let is_ours =
         |it: &ListedName| reset_url.starts_with(&format!("{}/", options.site.url_of(&it.name)));
@@ -235,8 +237,8 @@ async fn change(
     Ok(reply)
 }
 
-/// Builds the response to a change of the probed DNS name, from its stored entry and the probe
-/// results. Fails with 404 if the name is no longer in the shop's list.
+/// Builds the response to a change of a DNS name, from the name's stored record and the results of the
+/// reachability check in `probe`. Fails with 404 if the name is no longer one of the shop's names.
 fn respond(call: &Call, probe: &NameProbe, reply: &Reply) -> Result<ApiResponse, Problem> {
     let names = stored(call)?;
     let entry = names.find(&probe.name).ok_or_else(|| Problem::new(Code::NotFound))?;

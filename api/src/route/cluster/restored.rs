@@ -41,8 +41,8 @@ routes! {
     get_reopening_plan { reads: Reads::None, codes: &[ClusterChangeRejected] } => plan;
 
     /// Opens the shop after a restore or a recovery, and releases the payments, mail and webhooks that
-    /// were held back. Like a full reopening, it checks the backup bucket and takes ownership of it, but
-    /// it does not resume stopped sales or products.
+    /// were held back. Also checks the backup bucket and takes ownership of it. Unlike a full reopening,
+    /// this does not resume the sales and products that were stopped.
     clear_restored_alarm {
         if_match: IfMatch::Unused,
         query: &[parameter("force", Form::Flag, "Open the shop in spite of the plan's obstacles.")],
@@ -81,8 +81,9 @@ fn require_current_data(call: &Call) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Reopens a restored shop: checks it, takes ownership of its backup bucket, applies the operator's
-/// `choices`, and ends the pause of sales and effects.
+/// Reopens a shop that was restored from a backup. Checks the shop, takes ownership of its backup
+/// bucket, applies the operator's `choices`, and lifts the pause on sales, mail and calls to payment
+/// providers.
 async fn open(
     call: &Call,
     choices: &Choices,

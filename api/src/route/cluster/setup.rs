@@ -72,9 +72,9 @@ async fn require_usable(call: &Call, token: &str) -> Result<(), Problem> {
     if has_admin { Err(Problem::new(Code::AdminExists)) } else { Ok(()) }
 }
 
-/// Stores the shop's URL in its profile, if `setup.url` is configured and the profile has no URL
-/// yet. Prefers the site's current URL, since the shop may have been renamed. Does nothing at
-/// feature level 1.
+/// Stores the shop's URL in its profile, if `setup.url` is configured and the profile has no URL yet.
+/// Prefers the URL under which the shop is currently served to `setup.url`, because its domain name may
+/// have changed. Does nothing at feature level 1, which has no shop profile.
 async fn adopt_url(call: &Call, actor: Actor) -> Result<(), Problem> {
     let options = &call.app.options;
     let Some(url) =

@@ -51,8 +51,8 @@ async fn noop(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.shown(&body, stamp.revision)?.located(format!("/v1/orders/{}", command.id)))
 }
 
-/// Pads the benchmark response by the length of one order line, the total and the payment of a real
-/// order.
+/// Filler that makes the benchmark response as long as a real order's. It stands in for one order line,
+/// the total and the payment.
 const PADDING: &str = "................................................................\
     ................................................................\
     ................................................................\

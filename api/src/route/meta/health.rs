@@ -56,8 +56,8 @@ async fn alarm_free(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn metrics(call: Call) -> Result<ApiResponse, Problem> {
-    // Hide metrics from the public, as the supplied proxy configurations do. Other cluster members may
-    // still fetch them, for their staff consoles.
+    // Hide the metrics from the public, as the reverse proxy configurations shipped with the project do.
+    // Other nodes of the cluster may still fetch them, to show them in the staff console.
     if let Some(client) = call.address
         && call.app.options.serves_browsers
     {

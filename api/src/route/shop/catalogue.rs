@@ -312,8 +312,8 @@ async fn sales(call: Call) -> Result<ApiResponse, Problem> {
         call.page_of(ListName::new("sales"), &["state"])?;
     let staff = is_staff(&call);
     call.read_shared(|view, time| {
-        // A sale counts as closed from its closing time, even before its row is updated, so a search for
-        // closed sales must scan all sales.
+        // A sale counts as closed as soon as its closing time passes, even before its stored `closed`
+        // flag is set. So a search for closed sales cannot filter on that flag, and must scan all sales.
         let closed = state.filter(|state| *state != Phase::Closed).map(|_| false);
         let page = view.sales(closed, direction, after, limit, |sale| {
             let current = show_sale(view, sale, time, staff, phase);

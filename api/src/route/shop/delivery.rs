@@ -49,9 +49,10 @@ impl Delivery {
         self.address.is_none() && self.address_id.is_none()
     }
 
-    /// Converts the delivery choice for a command: a saved address's id, a newly encrypted address,
-    /// or `Later`. Returns `None` if the request has none of these. Creates the customer's data key
-    /// if one is needed and missing.
+    /// Converts the request's delivery address to the form that a command carries: the id of a saved
+    /// address, a new address in encrypted form, or `Later` if the buyer will give it later. Returns
+    /// `None` if the request has none of these. Creates the customer's encryption key if one is needed
+    /// and missing.
     pub(crate) fn ship_to(
         self,
         call: &Call,
@@ -76,8 +77,8 @@ impl Delivery {
     }
 }
 
-/// Fails if the shop requires a phone number and this saved address has none. A retry of a request that
-/// was already decided passes.
+/// Fails if the shop requires a phone number and this saved address has none. Does not fail for an
+/// idempotent retry of a request that has already been executed.
 fn require_saved_phone(call: &Call, customer: UserId, id: AddressId) -> Result<(), Problem> {
     if !call.requires_phone() {
         return Ok(());

@@ -32,8 +32,8 @@ use crate::request::paging::ListName;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// The maximum number of Merkle leaves in a page, or in a chunk of the downloaded file. That is about as
-/// many bytes as a chunk of a picture.
+/// The maximum number of a draw's entry hashes (Merkle leaves) per page, or per chunk of the downloaded
+/// file. Such a chunk is about as large as one chunk of a stored picture.
 const LEAVES_MAX: u32 = 1_000;
 /// The length of one line in the download: a Merkle leaf hash in hex, and a line feed.
 const LINE_BYTES: u32 = 65;
@@ -58,8 +58,8 @@ routes! {
     /// first. Once the list of entries is frozen, the file never changes.
     download_draw_leaves => file;
 
-    /// Returns the progress of a sale's waitlists, which is the same for every buyer. The ID of a
-    /// variant's sale gives the whole sale.
+    /// Returns the progress of a sale's waitlists, which is the same for every buyer. Given the ID of
+    /// one variant's sale, it returns the progress of the parent sale with all its variants.
     get_line { is_polled: true, is_direct: true, codes: &[] } => line;
 }
 
@@ -74,8 +74,9 @@ pub(super) async fn read_sale<R>(
     Ok(Read { value: value.map_err(|problem| problem.at(revision))?, revision })
 }
 
-/// Reads a sale, or fails with 404 if it is missing or hidden. The sale of a draft product is
-/// hidden from buyers until a draw with at least one entry has taken place for any of its variants.
+/// Reads a sale, or fails with 404 if it does not exist or the caller may not see it. Buyers cannot see
+/// the sale of an unpublished product, unless a draw with at least one entry has taken place for the
+/// sale or any of its variants.
 fn visible_sale(view: &ReadView, id: SaleId, staff: bool) -> Result<Arc<Sale>, Problem> {
     let took_place =
         |id| view.get::<Draw>(id).is_some_and(|it| it.root.is_some() && it.entries > 0);
@@ -115,8 +116,8 @@ fn statement(sale: &Sale, draw: &Draw) -> Option<Statement> {
     })
 }
 
-/// Returns a sale's draw with its signature. Every waiting room fetches it at the opening, so
-/// concurrent requests share one response.
+/// Returns a sale's draw with its signature. Every waiting buyer's browser fetches it when the sale
+/// opens, so concurrent requests share one response.
 async fn draw(call: Call) -> Result<ApiResponse, Problem> {
     let id = call.id()?;
     let staff = is_staff(&call);
@@ -150,8 +151,9 @@ pub(super) fn page_of(call: &Call, list: &str) -> Result<(ListName, Range<u32>),
     Ok((list, first..first.saturating_add(limit)))
 }
 
-/// Lists a page of a draw's leaves. Even a frozen page is cached only briefly, because its cursor
-/// expires with the signing key.
+/// Lists one page of a draw's entry hashes (Merkle leaves). Even when the list of entries is final, a
+/// page is cached only briefly, because its next-page cursor expires together with the key that signed
+/// it.
 async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
     let (list, wanted) = page_of(&call, "draw leaves")?;
     let read = read_sale(&call, |view, sale| {
@@ -165,8 +167,9 @@ async fn leaves(call: Call) -> Result<ApiResponse, Problem> {
     call.page(&list, &items, next.as_ref(), read.revision)
 }
 
-/// Streams a draw's leaves (the hashes of its entries) as text, one per line, as of the time of the
-/// request. Leaves never change, so no read view stays open.
+/// Streams the hashes of a draw's entries as text, one per line, for the entries that exist at the time
+/// of the request. A stored hash never changes, so each chunk is read separately and no storage snapshot
+/// stays open.
 async fn file(call: Call) -> Result<ApiResponse, Problem> {
     let read = read_sale(&call, |view, sale| draw_of(view, &sale)).await?;
     let Draw { sale, entries, root, .. } = *read.value;
@@ -185,8 +188,8 @@ async fn file(call: Call) -> Result<ApiResponse, Problem> {
     Ok(ApiResponse { stream_bytes, immutable_tag, ..file }.tagged(entries.into()).at(read.revision))
 }
 
-/// Returns the draw's leaves at `indexes` as lines of hex, after waiting for download memory. Fails
-/// if the node has stopped or is overloaded.
+/// Returns the hashes of the draw's entries at `indexes`, as lines of hex. First waits until the node's
+/// memory limit for unsent downloads has room for them. Fails if the node has stopped or is overloaded.
 async fn chunk(
     app: Arc<App>,
     holder: Holder,

@@ -47,7 +47,8 @@ struct Found {
     id: ImageId,
     format: ImageFormat,
     bytes: u32,
-    /// Set if a better file for this URL may become available later, and otherwise `None`.
+    /// A `Cache-Control` value with a short lifetime, if a better-sized file may later be served at this
+    /// URL. Otherwise `None`.
     cache_control: Option<&'static str>,
 }
 
@@ -58,7 +59,8 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let now = call.app.node.log_time();
     let mut read = call.read(|rows| find(rows, id, size, now)).await?;
     if read.value.is_none() {
-        // Catch up and look again, because the picture may have just been uploaded through another node.
+        // Wait until this node is up to date and look again, because the picture may have just been
+        // uploaded through another node.
         read = call.read_current(|rows| find(rows, id, size, now)).await?;
     }
     let Found { id, format, bytes, cache_control } =

@@ -165,7 +165,7 @@ pub(crate) fn order_command(
     let delivery = delivery.or_later(body.address_later, &mut fields);
     let expected_total = body.expected_total.map(|total| fields.money("/expected_total", &total));
     fields.finish()?;
-    // An id that does not parse is treated as a target that does not exist.
+    // Treat an id that does not parse like that of a product or sale that does not exist.
     let lines = wanted.into_iter().collect::<Option<Vec<_>>>();
     let lines = lines.ok_or_else(no_target)?;
     let pass = call.pass_of(customer.id, body.access_code.as_deref())?;
@@ -213,8 +213,8 @@ async fn commit(call: Call) -> Result<ApiResponse, Problem> {
     answer(&call, &reply, "/v1/orders")
 }
 
-/// Builds the response for the order in a write's reply, with its `ETag` and a `Location` under the
-/// path `list`.
+/// Builds the response that shows the order which a command has created or changed. Sets its `ETag`, and
+/// sets `Location` to the path `list` followed by the order's id.
 pub(crate) fn answer(call: &Call, reply: &Reply, list: &str) -> Result<ApiResponse, Problem> {
     let Outcome::Done(Done::Order(order)) = &reply.outcome else { return Err(unexpected(reply)) };
     let body = OrderBody::of(&*call.opened(order)?);
@@ -235,8 +235,8 @@ async fn request_return(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn cancel(call: Call) -> Result<ApiResponse, Problem> {
-    // At feature level 6, the domain rules would cancel and refund an order that is being packed, so
-    // check for that here.
+    // Buyers may not cancel an order that is being packed. In a cluster at feature level 6 the state
+    // machine does not enforce this and would refund the order, so check it here.
     let level = call.app.node.level();
     if level.has(Feature::Packing) && !level.has(Feature::ExactPacking) {
         let id = call.id()?;
@@ -343,9 +343,9 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.shown(&shown, read.revision)?.tagged(order.row.version))
 }
 
-/// Builds the buyer's view of an order, with its address and withdrawal names decrypted. `key` is
-/// the buyer's data key. If it is missing or does not fit, an order with an address fails, while
-/// withdrawal names are only left out.
+/// Builds the buyer's view of an order, and uses the buyer's `key` to decrypt the address and the names
+/// on any statements of withdrawal from the purchase. If the key is missing or wrong, this fails for an
+/// order with an address, but the names are merely left out.
 pub(crate) fn for_owner(key: Option<&DataKey>, order: &Order) -> Result<OrderBody, Problem> {
     let address = order.address.as_ref().map(|sealed| open_address(key, sealed, order.id));
     let mut body = OrderBody::of(order).with_address(address.transpose()?);

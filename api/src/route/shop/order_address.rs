@@ -53,7 +53,8 @@ async fn set_any(
     let id = call.order_id().await?;
     let order = match call.read_current(|rows| rows.get::<Order>(id)).await?.value {
         Some(order) => order,
-        // The order is not in the live rows. `read_order` gives the right error: `archived`, or 404.
+        // The order is either archived or unknown. `read_order` fails with the matching error:
+        // `archived`, or 404.
         None => read_order(&call, id, None).await?.value,
     };
     set(&call, id, Some(&order), || Ok(Customer { id: order.customer, name: None }), action).await
@@ -99,8 +100,9 @@ async fn set(
     Ok(call.wrote(&OrderBody::of(&*call.opened(order)?), &reply)?.tagged(order.row.version))
 }
 
-/// Discards the order's unused payment at Stripe if that was sent the old address, which a wallet such as
-/// `PayPal` would show to the buyer. Returns the changed order, or `None` if nothing was discarded.
+/// Discards the order's prepared but unused Stripe payment after an address change, if Stripe was sent
+/// the old address. A wallet such as `PayPal` would otherwise show the buyer that old address. Returns
+/// the updated order, or `None` if nothing was discarded.
 async fn discard_outdated_payment(call: &Call, order: &Order) -> Option<Arc<Order>> {
     let provider = Provider::Stripe;
     let has_address = call.app.options.payments.stripe_methods() == StripeMethods::Automatic;

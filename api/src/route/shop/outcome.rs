@@ -21,12 +21,12 @@ use crate::route::table::routes;
 routes! {
     with { ..DRAW }
 
-    /// Returns a signed report of what happened to a draw's units and places. Under heavy traffic it may
-    /// be up to a second old, unless the request sets `consistency` or `Min-Revision`.
+    /// Returns a signed report of what happened to the units and the entries of a draw. Under heavy
+    /// traffic it may be up to a second old, unless the request sets `consistency` or `Min-Revision`.
     get_draw_outcome { codes: &[VariantRequired, NotDisclosed] } => outcome;
 
-    /// Lists the result of each place that has had its turn, in draw order. It contains no personal
-    /// data.
+    /// Lists the result of each entry in a draw that has had its turn, in the drawn order. The list
+    /// contains no personal data.
     list_draw_places {
         query: &[
             LIMIT,
@@ -65,8 +65,9 @@ async fn places(call: Call) -> Result<ApiResponse, Problem> {
     call.shown(&page, outcome.read_at)
 }
 
-/// Returns the signed draw outcome of the sale in the path. A cached outcome at revision `named` is
-/// accepted in place of the current one. Fails if there is no outcome or it is not disclosed yet.
+/// Returns the signed report on the draw of the sale in the request path. If the client asked for a
+/// particular revision (`named`), a cached report of that revision is accepted even if it is outdated.
+/// Fails if there is no report, or it is not public yet.
 async fn signed(call: &Call, named: Option<u64>) -> Result<Arc<SignedOutcome>, Problem> {
     let read = read_sale(call, |view, sale| {
         let draw = draw_of(view, &sale)?;

@@ -33,8 +33,8 @@ use crate::route::table::routes;
 
 /// How long a request waits for the provider.
 const PATIENCE: Duration = Duration::from_secs(8);
-/// How much longer a request waits if its call to the payment provider has not begun, because the log
-/// must first be uploaded to the backup bucket.
+/// The extra time that a request may wait when its call to the payment provider is delayed. With a
+/// backup bucket, such a call starts only after the log has been uploaded there.
 const BUCKET_PATIENCE: Duration = Duration::from_secs(6);
 /// The first interval between polls of the payment; it doubles each time.
 const FIRST_LOOK: Duration = Duration::from_millis(5);
@@ -99,8 +99,9 @@ pub(crate) fn provider_of(word: &str) -> Option<Provider> {
 
 async fn select(call: Call) -> Result<ApiResponse, Problem> {
     let id: OrderId = call.id()?;
-    // Catch up only if this node does not have the order. If its total is stale, the worst result is
-    // that the payment provider refuses it.
+    // Use a linearizable read only if this node does not have the order yet. A stale copy is good
+    // enough: if its total is outdated, the worst result is that the payment provider refuses the
+    // amount.
     let mut order = call.read_applied(|view| view.get::<Order>(id))?.value;
     if order.is_none() {
         order = call.read_current(|view| view.get::<Order>(id)).await?.value;
@@ -113,7 +114,8 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
         require_payable(&call, &command, order.as_deref())?;
         if command.two_phase || command.provider == Provider::External {
             require_open_shop(&call)?;
-            // The provider's client secret will be sealed for the buyer, so they need a data key.
+            // The payment provider's client secret will be stored encrypted with the buyer's key, so
+            // make sure that the buyer has one.
             call.data_key_or_create(Customer::caller(&call)?)?;
         }
         Ok(Action::PaymentSelect(command))
@@ -127,13 +129,13 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
         }
         _ => true,
     };
-    // For an external shop, always read the current order: a replayed outcome could show a payment link
-    // that has since been closed.
+    // If the order is paid through the seller's external shop, always read its current state. On a
+    // retry, the command's stored result could contain a payment link that has since been closed.
     let answer = if is_ready(chosen) && !chosen.is_external() {
         call.wrote(&shown(&call, chosen)?, &reply)?
     } else {
-        // Wait for the order's new version too, because this node may not have applied the choice of
-        // provider yet.
+        // Also wait until this node's copy of the order has the version that the command produced.
+        // Otherwise it could predate the buyer's choice of payment provider.
         let version = chosen.row.version;
         let is_done = |order: &Order| order.row.version >= version && is_ready(order);
         let (order, revision) = when(&call, id, is_done).await?;
@@ -162,12 +164,12 @@ async fn select(call: Call) -> Result<ApiResponse, Problem> {
     Ok(answer.located(format!("/v1/payments/{}", chosen.payment_id())))
 }
 
-/// Asks the chosen provider whether it has canceled the order's prepared but unused payment. If so,
-/// records the cancellation, so that a new payment is prepared.
+/// Asks the payment provider that the buyer chose whether it has canceled the order's prepared but
+/// unused payment. If so, records that, so that a new payment is prepared.
 ///
-/// A canceled payment makes the provider's form fail to load, and the buyer may then choose the same
-/// provider again. The provider's callback also reports the cancellation, but it may be late or not
-/// configured.
+/// A canceled payment makes the provider's form fail to load, and a buyer who then picks the same
+/// provider again needs a new one. The provider's webhook also reports the cancellation, but it may be
+/// late or not configured.
 async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     if let Some(provider) = provider_of(&call.json::<NewPayment>()?.provider)
@@ -184,9 +186,9 @@ async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> 
     Ok(())
 }
 
-/// Fails if the total of the caller's unpaid order is outside the chosen provider's documented
-/// limits. An unsupported currency, or an order that cannot be paid, passes here, because the
-/// domain rules refuse those.
+/// Fails if the total of the caller's unpaid order is outside the chosen payment provider's documented
+/// limits. Does not check for an unsupported currency or an order that cannot be paid, because the state
+/// machine refuses those.
 fn require_payable(call: &Call, ask: &PaymentSelect, order: Option<&Order>) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     let order =
@@ -244,7 +246,8 @@ fn shown(call: &Call, order: &Order) -> Result<PaymentBody, Problem> {
     let owner = if sealed.is_some() { call.data_key(order.customer)? } else { None };
     let secret =
         owner.zip(sealed).and_then(|(key, it)| key.open_client_secret(order.payment_id(), it));
-    // If the shop has set no tax rate, a rate of 0 does not mean tax-free.
+    // A tax of 0 may only mean that the shop has not configured a tax rate, and not that the order is
+    // tax-free.
     let has_rates =
         order.tax() > 0 || call.read_applied(View::shop)?.value.profile.tax_basis_points.is_some();
     Ok(body.with_checkout(CheckoutBody {
@@ -268,7 +271,8 @@ fn external_order_url(call: &Call, order: &Order) -> Result<Option<String>, Prob
         link = external.links.last();
     }
     let Some(sealed) = link.and_then(|it| it.url.as_ref()) else { return Ok(None) };
-    // The link was sealed with the id of the order that it was created for, which may be an earlier order.
+    // The link's encryption is bound to the id of the order that it was created for. If this order
+    // replaces an earlier one and took over its links, that is the earlier order's id.
     let payment = PaymentId::new(external.origin.unwrap_or(order.id).get());
     let pay_page =
         call.data_key(order.customer)?.and_then(|key| key.open_client_secret(payment, sealed));
@@ -305,9 +309,9 @@ fn confirmed_attempt(body: &Confirmation, payment: PaymentId) -> Result<Option<u
         .ok_or_else(|| Problem::field(pointer, "invalid", detail))
 }
 
-/// Fails if the caller's payment is pending and `attempt` is not its next attempt number, unless
-/// the request is an idempotent retry. The provider would refuse such a confirmation too, but that
-/// would use up an attempt.
+/// Fails if the caller's payment is pending and the confirmation's `attempt` is not the payment's next
+/// attempt number. Idempotent retries are exempt. The payment provider would refuse such a confirmation
+/// too, but sending it there would use up one of the payment's attempts.
 async fn require_next(call: &Call, id: PaymentId, attempt: u32) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     let order = call.read_current(|view| view.get::<Order>(id.order())).await?.value;
@@ -323,8 +327,9 @@ async fn require_next(call: &Call, id: PaymentId, attempt: u32) -> Result<(), Pr
     Ok(())
 }
 
-/// Fails with `shop_closed` while the shop is on hold after a restore, because it calls no payment
-/// provider then. An idempotent retry passes, so that it gets its stored outcome.
+/// Fails with `shop_closed` while the shop is paused after a restore from backup, because no calls to
+/// payment providers are made during that pause. An idempotent retry is let through, so that it gets the
+/// first request's result.
 fn require_open_shop(call: &Call) -> Result<(), Problem> {
     let caller = call.caller()?.id;
     if call.app.node.is_in(Mode::OnHold) && !call.is_repeat(caller.to_string().as_bytes())? {
@@ -388,8 +393,9 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     }
 }
 
-/// Polls an order until it satisfies `is_done` or a short timeout passes, and in both cases returns
-/// the order and the revision read. Does not wait if too many requests already do.
+/// Polls an order until it satisfies `is_done` or a short timeout passes. In both cases, returns the
+/// order and the log index at which it was read. Reads only once, without waiting, if too many other
+/// requests are already waiting.
 pub(crate) async fn when(
     call: &Call,
     id: OrderId,
@@ -401,7 +407,8 @@ pub(crate) async fn when(
     let last_deadline = deadline + BUCKET_PATIENCE;
     let mut pause = FIRST_LOOK;
     loop {
-        // Restart the provider's timeout while the call is still waiting for the log upload to the bucket.
+        // The call to the payment provider cannot start until the log has been uploaded to the backup
+        // bucket. While that may be the case, keep moving the deadline, up to `last_deadline`.
         if waiting.is_some() && call.read_applied(|view| may_await_bucket(view, id))?.value {
             deadline = last_deadline.min(Instant::now() + PATIENCE);
         }
@@ -417,8 +424,8 @@ pub(crate) async fn when(
     }
 }
 
-/// Returns whether the order's call to its payment provider may be waiting for the log upload: the shop
-/// has a backup bucket, and the call has not begun.
+/// Returns whether the call to the payment provider for this order may be waiting for the log to be
+/// uploaded to the backup bucket. That is so if the shop has such a bucket and the call has not begun.
 fn may_await_bucket(view: &ReadView, order: OrderId) -> bool {
     let Some(effect) = view.get::<Effect>(EffectId::new(order.get())) else { return false };
     let is_unbegun = matches!(effect.work, Work::Payment(call) if call.begun_at.is_none());

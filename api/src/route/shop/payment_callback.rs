@@ -25,7 +25,8 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// Maximum number of orders to check among those whose charge names end in the same suffix.
+/// The maximum number of orders to check when looking up a payment provider's charge id. The index holds
+/// only the last 16 bytes of each id, so several orders can match.
 const SAME_KEY_MAX: usize = 16;
 
 routes! {
@@ -78,7 +79,8 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
     let order = order_of(rows, &event)?;
     let payment = &order.payment;
     if order.is_external() || provider == Provider::External {
-        // The external shop takes the money itself, so its callback only triggers a lookup.
+        // The seller's external shop collects the money itself, so a callback from it only makes this
+        // shop fetch the payment's status from there.
         let is_its_own = order.is_external() && provider == Provider::External;
         return if is_its_own {
             Some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }))
@@ -133,16 +135,16 @@ fn order_of(rows: &ReadView, event: &Callback) -> Option<Arc<Order>> {
     rows.get::<Order>(order)
 }
 
-/// Checks whether a status query to `provider` is already queued for this order, and will fetch
-/// whatever a callback has just announced. If so, the callback needs no action.
+/// Returns whether a query for this order's payment status is already queued for `provider`, and will
+/// pick up the change that a callback has just announced. If so, the callback needs no action.
 fn is_about_to_ask(rows: &ReadView, order: &Order, provider: Provider) -> bool {
     let effect = rows.get::<Effect>(EffectId::new(order.id.get()));
     let is_later = effect.is_some_and(|effect| match effect.work {
         Work::Payment(wanted) if matches!(wanted.call, ProviderCall::Check { .. }) => {
             wanted.begun_at.is_none()
         }
-        // A queued lookup counts only if it is already due. Otherwise the callback is still needed, to
-        // make it due at once.
+        // A queued status lookup makes the callback redundant only if the lookup is already due. If it
+        // is scheduled for later, the callback must still be processed, to make it run now.
         Work::Payment(wanted) if wanted.call == ProviderCall::Lookup => {
             effect.next_at <= rows.applied().now
         }

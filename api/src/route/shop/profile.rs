@@ -60,7 +60,8 @@ async fn terms(call: Call) -> Result<ApiResponse, Problem> {
 async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let if_version = call.if_match()?;
     let change: ShopChange = call.json()?;
-    // If the profile has changed since the editor read it, the version check refuses the command.
+    // The profile read here may be newer than the one that the client edited. In that case the command
+    // is refused, because `if_version` no longer matches.
     let mut profile = call.read_current(View::shop).await?.value.profile.clone();
     let zone = profile.time_zone.clone();
     profile::apply(change, &mut profile)?;
@@ -68,8 +69,8 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let reply = call.propose(Action::ShopUpdate(ShopUpdate { if_version, profile })).await?;
     let Outcome::Done(Done::Shop(shop)) = &reply.outcome else { return Err(unexpected(&reply)) };
     if has_new_zone {
-        // Store the new time zone's UTC offsets now, so that the next delivered order can use them. If
-        // this fails, the leader stores them later.
+        // Store the new time zone's UTC offsets now, because the state machine needs them to compute the
+        // return deadline of the next delivered order. If this fails, the leader stores them later.
         call.await_applied(&reply).await?;
         if let Err(error) = zone_offsets::store(&call.app.node).await {
             tracing::debug!(%error, "the leader will store the offsets of the time zone");

@@ -1,4 +1,5 @@
-//! The caller's reminder of a sale's opening, and their request to hear of a product's next sale.
+//! Routes for two kinds of mail that the caller can ask for: a reminder before a sale opens, and a
+//! notification of a product's next sale.
 
 use firstcome_api_types::op;
 use firstcome_api_types::reminder::{NextDropRequestBody, ReminderBody};

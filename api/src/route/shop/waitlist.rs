@@ -84,9 +84,9 @@ routes! {
     } => list;
 }
 
-/// Validates the quantity and delivery address, adds the caller to a waitlist or draw, and responds
-/// with the new entry. With `reserve` in the body, the entry becomes a reservation when its turn
-/// comes. `target` parses the id in the path as a sale or a product. Fails with `outcome_unknown`
+/// Validates the quantity and delivery address, adds the caller to a waitlist or draw, and responds with
+/// the new entry. With `reserve` in the body, the order that the entry later turns into is a non-binding
+/// reservation. `target` parses the id in the path as a sale or a product. Fails with `outcome_unknown`
 /// if the entry was created but the response cannot be built.
 async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiResponse, Problem> {
     let target = target(&call.path_id);
@@ -107,8 +107,8 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
         fields.finish()?;
         let target = target.ok_or_else(no_target)?;
         let pass = call.pass(access_code.as_deref())?;
-        // Assume that any sale may have a draw: this node's copy of the sale could miss one that was
-        // just added.
+        // An entry in a draw needs a random salt. Generate one for every sale, because this node's copy
+        // of the sale may be too stale to show a draw that was just added.
         let may_have_draw = matches!(target, PoolId::Sale(_))
             && call.app.node.read(View::level)?.has(Feature::Admission);
         let salt = may_have_draw.then(rand::random::<[u8; 32]>);
@@ -125,13 +125,14 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
     let Outcome::Done(Done::WaitlistEntry { entry, position }) = &reply.outcome else {
         return Err(unexpected(&reply));
     };
-    // The command was decided, so the client must not assume that it had no effect.
+    // The caller has already joined the waitlist. If building the response fails, report
+    // `outcome_unknown`, so that the client does not assume that the request had no effect.
     let shown = joined(&call, entry, *position).await.map_err(|_| Problem::outcome_unknown())?;
     Ok(call.typed(shown)?.decided(&reply).located(format!("/v1/waitlist-entries/{}", entry.id)))
 }
 
-/// Builds the response to joining a waitlist behind `position` others, with a signed receipt for a
-/// draw entry. A replayed request gets the same response.
+/// Builds the response for a new waitlist entry that has `position` entries ahead of it. For an entry in
+/// a draw, includes a signed receipt as proof of entry. An idempotent retry gets the same response.
 async fn joined(
     call: &Call,
     entry: &WaitlistEntry,
@@ -150,8 +151,9 @@ async fn joined(
     Ok(WaitlistEntryBody::of(entry, Some(position)))
 }
 
-/// Checks whether a sale, which must have opened, uses a draw. That cannot change after the
-/// opening, so a local read is enough once this node has seen the sale open.
+/// Returns whether a sale uses a draw. Call it only for a sale that has opened. The setting cannot
+/// change after the opening, so this skips the linearizable read if this node's copy already shows the
+/// sale as opened.
 async fn opened_with_draw(call: &Call, id: SaleId) -> Result<bool, Problem> {
     let mut sale = call.read_applied(|view| view.get::<Sale>(id))?.value;
     if !sale.as_ref().is_some_and(|sale| sale.opened) {

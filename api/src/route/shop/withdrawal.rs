@@ -63,7 +63,8 @@ async fn record(call: Call) -> Result<ApiResponse, Problem> {
     fields.finish()?;
     let customer = match call.read_current(|rows| rows.get::<Order>(id)).await?.value {
         Some(order) => order.customer,
-        // The order is not in the live rows. `read_order` gives the right error: `archived`, or 404.
+        // The order is either archived or unknown. `read_order` fails with the matching error:
+        // `archived`, or 404.
         None => read_order(&call, id, None).await?.value.customer,
     };
     let make = || {

@@ -56,7 +56,8 @@ const STALLED_TIME: Duration = Duration::from_secs(2);
 const LIFE_TIME: Duration = Duration::from_hours(1);
 const LINGER_TIME: Duration = Duration::from_secs(5);
 const LINGER_BYTES: usize = 16 * 1024 * 1024;
-/// An oversized upload still gets its error response if it declares at most this length.
+/// The largest declared length of a rejected upload that the server still reads and discards in full, so
+/// that the client receives the error response.
 const LINGER_BYTES_ANNOUNCED: usize = 256 * 1024 * 1024;
 /// The maximum size of a request head. It is well above the 8 KiB URI limit, so that an overlong URI
 /// still gets a proper error response.
@@ -158,8 +159,8 @@ pub(crate) async fn serve(
 enum Event {
     /// The connection was evicted, because another connection needs its slot.
     Evicted,
-    /// The node is stopping. Holds `true` if the server asked for a graceful shutdown, and `false` if it
-    /// has already ended.
+    /// The node is stopping. Holds `true` if the server asked for a graceful shutdown, and `false` if
+    /// the server has already exited.
     Stopping(bool),
     /// It is time to check the connection's timeouts.
     Look,
@@ -167,8 +168,9 @@ enum Event {
     Old,
 }
 
-/// The phases that a connection is in. Each `_since` field is the phase's start in milliseconds
-/// after `born`, plus 1; 0 means that the connection is not in that phase.
+/// The current state of a connection, such as receiving a request head or waiting for the client to
+/// read. Each `_since` field holds the time at which its state began, in milliseconds after `born` plus
+/// 1, or 0 if the connection is not in that state.
 struct Phase {
     born: Instant,
     /// When the client started to send the current request head.
@@ -183,8 +185,8 @@ struct Phase {
     is_open_ended: AtomicBool,
     /// The response is an event stream, which continues until one side closes.
     is_stream: AtomicBool,
-    /// Whether the connection has carried a [`Protected`] request, in which case it never counts as
-    /// stalled.
+    /// Whether the connection has carried a response marked as [`Protected`], such as that of a
+    /// purchase. If so, it never counts as stalled, however slowly the client reads.
     is_protected: AtomicBool,
     /// The client may still be sending a body that no handler reads.
     leaves_body: AtomicBool,
@@ -473,7 +475,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
         self.phase.wrote(&flushed);
         ready!(flushed)?;
         // hyper does not read while it sends a response, so check here whether the client of an event
-        // stream has disconnected. Otherwise it would keep its slot until the second heartbeat fails.
+        // stream has disconnected. Otherwise the dead connection would count against the connection
+        // limit until sending a second heartbeat fails.
         let phase = &self.phase;
         if phase.is_stream.load(Ordering::Relaxed)
             && phase.closed_since.load(Ordering::Relaxed) == 0
@@ -518,7 +521,8 @@ impl<S: AsyncRead + AsyncWrite + Unpin> AsyncWrite for MonitoredStream<S> {
         parts: &[io::IoSlice<'_>],
     ) -> Poll<io::Result<usize>> {
         let this = &mut *self;
-        // A response without a body is written as a single slice, so only that case can be hyper's refusal.
+        // Look for hyper's own error response to a malformed request, which is to be replaced. It has no
+        // body, so it is always written as a single slice.
         let refusal = match parts {
             [head] => this.poll_refusal(cx, head),
             _ => None,

@@ -44,7 +44,7 @@ impl Route {
     }
 }
 
-/// Counters of all routes; the last ones are for requests that match no route.
+/// The request metrics of all routes. The last element of `routes` is for requests that match no route.
 pub(crate) struct Metrics {
     requests: Family<Labels, Counter>,
     durations: Family<Labels, DurationHistogram>,

@@ -1,7 +1,9 @@
-//! Finds one unbroken history in an archived log that two running copies of a node have both written.
+//! Finds one consistent history in a log archive that has forked, because two running copies of a node
+//! both wrote to it.
 //!
-//! Below feature level 7, nothing in a log file says which copy wrote it. Only the state hash shows
-//! whether a file continues the ones before it, so each wrong guess costs a replay from the backup.
+//! In clusters below feature level 7, a log file does not record which copy wrote it. The only test of
+//! whether a file continues the earlier ones is to replay it and compare the state hash, so each wrong
+//! guess costs a full replay from the backup.
 
 use std::path::Path;
 
@@ -21,8 +23,10 @@ pub(super) struct Line {
 }
 
 /// Returns the longest unbroken history in `archive` after a backup's `revision`, or `None` if the log
-/// does not fork there. `dir` must hold a failed restore, and `trial` restores into it. It has been
-/// removed if a history is returned.
+/// does not fork there.
+///
+/// Each branch is tested with `trial`, which restores into `dir`. That directory must hold only a failed
+/// restore, because it is deleted; it no longer exists if a history is returned.
 pub(super) fn longest(
     archive: &Archive,
     revision: u64,

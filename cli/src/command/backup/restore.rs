@@ -36,7 +36,8 @@ and payments, mail and webhooks are held. Next:
   4. Compare with your payment provider, and open the shop: firstcome reopen
 See `firstcome manual runbook/restore#reopen-the-shop`.";
 
-/// The changes that an operator must repeat by hand if no log archive replays them.
+/// The warning that lists the changes which a restore or recovery may have undone, and which the
+/// operator must repeat by hand if no log archive replays them.
 pub(crate) const REPEAT_BY_HAND: &str = "erased customers, blocked or demoted staff, removed webhooks \
     and retired keys may be back: repeat every erasure, block, demotion, removal and key retirement \
     made since";
@@ -52,8 +53,8 @@ pub(super) struct RestoreArgs {
     /// you want to undo.
     #[arg(long, requires = "archive")]
     no_reapply: bool,
-    /// Whether to keep the backup's connections to providers, relay and bucket. Required if it has
-    /// any.
+    /// Whether to keep the backup's settings for payment providers, the mail relay and the backup
+    /// bucket. Required if the backup has any of them.
     #[arg(long, value_name = "WHAT", value_enum)]
     connections: Option<Connections>,
     /// The id for the restored node. Set it if members were added later that are in neither the backup
@@ -67,8 +68,8 @@ pub(super) struct RestoreArgs {
 pub(crate) enum Connections {
     /// For the real shop.
     Keep,
-    /// For a rehearsal: the copy has no providers, relay or bucket, calls no webhook, and orders no
-    /// certificate.
+    /// For a test copy: it has no payment providers, mail relay or backup bucket, calls no webhook, and
+    /// requests no TLS certificate.
     Drop,
 }
 
@@ -122,11 +123,12 @@ pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
 }
 
 impl Choices {
-    /// Completes a restore: puts the shop on hold, reapplies later revocations, and makes `own` the
-    /// only member. If chosen, also raises the feature level and sets the shop's address. Returns a
-    /// report for the operator, or fails if a revocation cannot be reapplied. Also fails if the key
-    /// file does not fit the backup, or if the backup has connections to external services and
-    /// `--connections` is missing.
+    /// Completes a restore and returns a report for the operator. Pauses the shop until it is reopened,
+    /// reapplies erasures and revocations from after the restore point, and makes `own` the cluster's
+    /// only member. If requested, also raises the feature level and sets the shop's domain name.
+    ///
+    /// Fails if a revocation cannot be reapplied, if the key file does not match the backup, or if the
+    /// backup has connections to external services and `--connections` is missing.
     pub(crate) fn finish(
         &self,
         restore: Restore,
@@ -275,9 +277,11 @@ fn what_is_paused(purpose: RestorePurpose, rows: &ReadView) -> Option<&'static s
 }
 
 /// Returns at most one warning about changes after the restore point that the restored node lacks. With
-/// a log archive, warns only if the archive holds later history that was left out. Without one, always
-/// warns. If the restored node's id `chosen_id` is given, that warning adds that members who joined
-/// later may have used the same id.
+/// a log archive, warns only if the archive holds later changes that were not replayed. Without one,
+/// always warns.
+///
+/// `chosen_id` is the restored node's id. If it is given, the warning for a missing archive adds that a
+/// member who joined after the backup may have had the same id.
 fn left_out(source: &Source, reached: &Applied, chosen_id: Option<u64>) -> Vec<String> {
     let Some(archive) = &source.archive else {
         let more = chosen_id.map_or_else(String::new, |id| {

@@ -32,7 +32,7 @@ pub(super) struct SourceArgs {
 #[derive(clap::Args)]
 #[group(id = "replay")]
 pub(crate) struct ArchiveArgs {
-    /// Replay the log that the nodes archived in this directory, by default all of it.
+    /// Replay the log that the nodes archived in this directory. By default, the whole log is replayed.
     #[arg(long, value_name = "DIR")]
     archive: Option<PathBuf>,
     /// Replay up to and including this time, such as 2026-12-01T09:30:00Z.
@@ -157,8 +157,8 @@ impl Source {
     pub(super) fn fit_of(&self, restore: &Restore) -> anyhow::Result<Fit> {
         let mut needed: Vec<_> =
             restore.read(|rows| versions_in_use(rows))?.into_iter().map(KeyVersion::from).collect();
-        // The version that encrypts the backup is needed to read it, even if
-        // the restored rows have retired it.
+        // Always require the master key version that encrypts the backup file. It is needed to read the
+        // file, even if the restored data marks that version as retired.
         let of_head = self.head.keys.iter().flatten();
         needed.extend(of_head.filter(|it| Some(it.version) == self.head.encrypted_with).cloned());
         needed.sort();
@@ -166,9 +166,9 @@ impl Source {
         Ok(self.key_file.compare(&self.head.cluster_uuid, &needed))
     }
 
-    /// Returns the time of the newest archived log entry that the cluster wrote after a later
-    /// restore or recovery, each of which starts a separate log. Returns `None` if the archive has
-    /// no such log.
+    /// Returns the time of the newest archived log entry from after the cluster was restored or
+    /// recovered, if that happened after this backup. Each restore or recovery starts a separate log in
+    /// the archive. Returns `None` if the archive has no such log.
     pub(super) fn other_history(&self) -> Option<Millis> {
         self.archive.as_ref()?.successors().iter().filter_map(Archive::newest).max()
     }
@@ -222,8 +222,8 @@ impl Source {
         finished
     }
 
-    /// Fails if the backup is encrypted, and does not match its checksum. A plain one is checked only
-    /// as it is restored.
+    /// Fails if the backup is encrypted and does not match its checksum. An unencrypted backup is not
+    /// checked here, but while it is restored.
     pub(crate) fn require_intact(&self) -> anyhow::Result<()> {
         match self.head.encrypted_with {
             Some(_) => Ok(Backup::open(self.file.path(), None)?.check_sealed()?),

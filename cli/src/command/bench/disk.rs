@@ -1,4 +1,5 @@
-//! `firstcome bench disk`: writes as the log does, into space that is allocated, and times the syncs.
+//! `firstcome bench disk`: measures a disk's sync latency by writing into a preallocated file, as the
+//! Raft log does.
 
 use std::io::{self, Write as _};
 use std::os::unix::fs::FileExt as _;
@@ -17,7 +18,7 @@ const FILE_BYTES: usize = 16 << 20;
 
 #[derive(clap::Args)]
 pub(super) struct Args {
-    /// A directory on that disk. It needs 16 MiB of room, and nothing is left in it.
+    /// A directory on the disk to measure. It needs 16 MiB of free space, and no files are left behind.
     #[arg(long, value_name = "DIR", default_value = ".")]
     data_dir: PathBuf,
     /// Seconds to measure.

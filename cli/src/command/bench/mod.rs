@@ -97,8 +97,8 @@ pub(crate) struct Args {
     /// Pay for each order with the sandbox, before its connection places the next.
     #[arg(long, conflicts_with_all = ["ceiling", "draw", "sold_out"])]
     pay: bool,
-    /// After the purchases, let this many buyers enter a draw for 500 units on new nodes; then draw,
-    /// and verify the draw.
+    /// After the purchases, start new nodes and let this many buyers enter a draw for 500 units. Then
+    /// run the draw and verify it.
     #[arg(long, value_name = "ENTRANTS", value_parser = parse::between::<u64>(1, 5_000_000),
         conflicts_with_all = ["url", "tls", "rate", "ceiling", "sales", "variants", "sold_out",
             "products", "readers"])]
@@ -122,9 +122,10 @@ pub(crate) struct Args {
     #[arg(long, value_name = "PATH", requires = "readers", value_parser = parse_path,
         default_values_t = [op::live().target(), op::list_products().query("q", "zzzz").target()])]
     read_path: Vec<String>,
-    /// After a baseline round in which the readers request /livez, let them misuse the API in each of
-    /// these ways in turn: searches, waits, unread responses, slow bodies, orders for nothing, and a
-    /// connection per request.
+    /// Let the --readers connections misuse the API, after a baseline round in which they request
+    /// /livez. Each round has one kind of misuse: searches, reads that make the node wait, unread
+    /// responses, slow request bodies, orders for items that do not exist, and a new connection per
+    /// request.
     #[arg(long, requires = "readers", conflicts_with = "read_path")]
     abuse: bool,
 }

@@ -51,7 +51,7 @@ pub(super) async fn run(Args { dir }: Args) -> anyhow::Result<Exit> {
     Err(ExitError::new(Exit::Temporary, message).into())
 }
 
-/// Fails unless `cluster start` runs a node in `dir`. It keeps the id of each such process in a file.
+/// Fails unless `dir` has a `.pid` file, which `cluster start` keeps there for each node that it runs.
 fn require_running(dir: &Path) -> Result<(), ExitError> {
     let mut files = std::fs::read_dir(dir).into_iter().flatten().flatten();
     if files.any(|file| file.path().extension() == Some("pid".as_ref())) {

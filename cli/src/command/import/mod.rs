@@ -49,12 +49,12 @@ enum Verb {
     Products {
         #[command(flatten)]
         source: Source,
-        /// What to do with a changed line that has the name of a product, but not its ID or SKU
-        /// [default: refuse].
+        /// What to do with a line that matches an existing product by name, but not by ID or SKU, and
+        /// differs from that product [default: refuse].
         #[arg(long, value_name = "ACTION")]
         same_name: Option<SameName>,
-        /// Publish the products that this file imports as drafts, except those that it marks as
-        /// drafts.
+        /// Publish the products that the import would otherwise leave as drafts. Products that the file
+        /// itself marks as drafts stay drafts.
         #[arg(long)]
         publish: bool,
     },
@@ -86,7 +86,8 @@ struct Source {
     /// Check the lines and say what each would do, but import nothing.
     #[arg(long)]
     dry_run: bool,
-    /// Read the column with this title as that field; TITLE= leaves it out. Repeat for each column.
+    /// Import the column titled TITLE as the field FIELD; TITLE= ignores the column. Repeat for each
+    /// column.
     #[arg(long, value_name = "TITLE=FIELD")]
     column: Vec<String>,
     /// The sheet of a workbook [default: the first visible one with a header].

@@ -20,10 +20,9 @@ Examples:
 A line is recorded if it names one unpaid order that lacks exactly its amount. The others are left
 for you: assign them here, or in the console. No line is recorded twice, so statements may overlap.")]
 pub(super) struct Choices {
-    /// Record a line for this order, whatever its amount. Add :reinstate,
-    /// :reinstate:from_other_sale or :pay_back for an order that has ended, and
-    /// :repeat if it already has a transfer of that amount. LINE: leaves the
-    /// line out. Repeat for each line.
+    /// Record the statement's line LINE as a transfer for ORDER, whatever its amount. If the order has
+    /// ended, append :reinstate, :reinstate:from_other_sale or :pay_back. If it already has a transfer
+    /// of that amount, append :repeat. LINE: without an order skips the line. Repeat for each line.
     #[arg(long, value_name = "LINE:ORDER")]
     assign: Vec<String>,
     /// The order of day, month and year, if the file's dates can be read in several ways.
@@ -70,8 +69,8 @@ impl Choices {
     }
 }
 
-/// Formats the report. The lines that are left for staff and the counts come last, where a long list does
-/// not push them off the screen.
+/// Formats the report of a bank statement import. The statement lines that staff still have to resolve,
+/// and the counts, come last, so that a long list does not push them off the screen.
 fn report(statement: &StatementBody) -> String {
     let recorded = if statement.dry_run { "to record" } else { "recorded" };
     let mut lines: Vec<_> = statement.lines.iter().collect();

@@ -1,7 +1,8 @@
-//! Writes all files or none, and overwrites nothing.
+//! Writes the files that `init` generates: all of them or none, and without overwriting anything.
 //!
-//! The files go into a temporary directory first. That becomes the shop's directory in one rename or,
-//! if the directory exists, its entries are moved there, and moved back if one fails.
+//! The files go into a temporary directory first, which is then renamed to the shop's directory. If the
+//! shop's directory already exists, the files are moved into it one by one, and moved back if a move
+//! fails.
 
 use std::fs::{self, DirBuilder, File, OpenOptions, Permissions};
 use std::io::{self, Write as _};

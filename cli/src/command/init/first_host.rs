@@ -123,9 +123,10 @@ pub(super) fn require_terms(answers: &Answers) -> Result<(), ExitError> {
     ))
 }
 
-/// Checks that a host which is already set up matches the arguments and still has its data, and
-/// returns its `config`, so that `init` can continue. A `url` that differs from the settings is
-/// accepted if its port is the same, and the running node reports that the shop was renamed to it.
+/// Returns `config` so that `init` can continue on a host that is already set up, after checking that
+/// the host matches the arguments and still has its data. `url` may differ from the configured URL only
+/// if the port is the same, and the running node reports that the shop has been renamed to the domain of
+/// `url`.
 async fn resume(
     paths: &InstallPaths,
     config: Config,
@@ -161,9 +162,11 @@ async fn resume(
 }
 
 /// Validates the settings, ports and DNS records, writes the first host's files, and returns its
-/// configuration. Reuses an existing master key, and data that `uninstall` has kept, unless that
-/// node was removed from its cluster. Fails before writing anything if the host has other node
-/// data, or if the kept data lacks its master key or belongs to a shop that still runs.
+/// configuration. Reuses an existing master key. Also reuses the data that an earlier `uninstall` left
+/// behind, unless the uninstalled node was removed from its cluster.
+///
+/// Fails before writing anything if the host has any other node's data, or if the leftover data lacks
+/// its master key or belongs to a shop that is still running.
 async fn install(
     paths: &InstallPaths,
     address: IpAddr,
@@ -191,7 +194,8 @@ async fn install(
     };
     let text = settings.text(&own, &[], &paths.data);
     let key = paths.key_file();
-    // Reuse a key from an interrupted run or from the package, because the operator may have saved a copy.
+    // Reuse a master key that an interrupted run or the installed package has created, because the
+    // operator may already have saved a copy of it.
     let master = if key.exists() { credentials::load(&key)? } else { credentials::generate()? };
     let config = installation::check(&text, &settings)?;
     node::check_ports(&config.settings).await?;
@@ -294,7 +298,8 @@ async fn await_names(client: &Client) -> anyhow::Result<()> {
     };
     let since = Instant::now();
     let names = loop {
-        // A shop that an earlier release has set up has no list of names until its upgrade is finalized.
+        // Ignore a failure to list the domain names. A shop that was set up by an earlier release has no
+        // such list until its upgrade is finalized.
         let Ok(names) = client.get(op::list_names()).await else { return Ok(()) };
         if since.elapsed() > OPEN_TIME
             || !names.data.iter().any(|it| is_closed(it) || it.certificate.ordering)

@@ -71,7 +71,8 @@ Otherwise it writes files for a shop behind a proxy, overwrites nothing, and pri
 run next. It asks only on a terminal, and only if it gets no option but --dir.
 See `firstcome manual operate/going-live`.")]
 pub(crate) struct Args {
-    /// Directory for the files and the data; it is created if needed. The default is this one.
+    /// Directory for the generated files and the data; it is created if needed. The default is the
+    /// current directory.
     #[arg(long, value_name = "DIR")]
     dir: Option<PathBuf>,
     #[command(flatten)]
@@ -98,13 +99,14 @@ struct Answers {
     /// Number of nodes [default: 1, or 3 with --hosts].
     #[arg(long, value_parser = PossibleValuesParser::new(["1", "3"]).try_map(|it| it.parse::<u16>()))]
     nodes: Option<u16>,
-    /// Three machines, as they reach each other: IP addresses or names, separated by commas.
+    /// The IP addresses or names under which the three machines reach each other, separated by commas.
     #[arg(long, value_name = "A,B,C", value_delimiter = ',', value_parser = parse_host)]
     hosts: Vec<String>,
     /// REST port; further nodes on the same machine count up [default: 7400].
     #[arg(long, value_parser = value_parser!(u16).range(1..=65_533))]
     port: Option<u16>,
-    /// Port between the nodes; further nodes on the same machine count up [default: 7410].
+    /// Port for traffic between the nodes; further nodes on the same machine use the following ports
+    /// [default: 7410].
     #[arg(long, value_name = "PORT", value_parser = value_parser!(u16).range(1..=65_533))]
     peer_port: Option<u16>,
     /// The proxy that terminates TLS [default: caddy, which gets its certificate by itself].

@@ -151,8 +151,8 @@ fn nodes(builder: &mut Builder, plan: &Plan) -> Result<(), ExitError> {
     builder.set("tls.api.cert", "{dir}/certs/api.pem")?;
     builder.set("tls.api.key", "{dir}/certs/api.key")?;
     if !are_addresses(hosts) {
-        // On the host itself, its name often resolves to loopback. So listen on `[::]`, which covers all
-        // IPv4 and IPv6 addresses.
+        // On the host itself, the host's name often resolves to loopback, which other machines cannot
+        // reach. So listen on `[::]`, which covers all IPv4 and IPv6 addresses.
         builder.set("node.listen.api", &format!("[::]:{}", plan.api_port))?;
         builder.set("node.listen.peer", &format!("[::]:{}", plan.peer_port))?;
     }

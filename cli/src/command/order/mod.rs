@@ -145,7 +145,8 @@ enum Verb {
         #[arg(long, requires = "staff")]
         undeliverable: bool,
     },
-    /// Commit to a reservation without paying: completes a free one, or asks for a bank transfer.
+    /// Make a reserved order binding without paying now. A free order is then complete; otherwise you
+    /// are asked to pay by bank transfer.
     Commit {
         #[arg(help = ORDER)]
         id: OrderName,
@@ -195,7 +196,8 @@ enum Verb {
         /// Why, 1 to 200 characters; the customer sees it.
         #[arg(long)]
         reason: Option<String>,
-        /// With --accept: the parcel has left, although the order is not marked as shipped.
+        /// With --accept: state that the parcel has already been sent, although the order is not marked
+        /// as shipped.
         #[arg(long, conflicts_with = "reject")]
         shipped: bool,
     },
@@ -251,7 +253,8 @@ enum Verb {
             required_unless_present = "pay_by", conflicts_with = "pay_by"
         )]
         add: Option<u64>,
-        /// New end of the hold: 2026-12-04T10:00 in the shop's time zone, with an offset, or +2h.
+        /// New payment deadline: 2026-12-04T10:00 in the shop's time zone, the same with a UTC offset,
+        /// or a duration from now such as +2h.
         #[arg(long, value_name = "TIME")]
         pay_by: Option<String>,
         /// Idempotency key; a retry with the same key never adds the time twice.

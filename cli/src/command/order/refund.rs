@@ -26,7 +26,8 @@ reported that its parcel arrived.")]
 pub(super) struct Args {
     #[arg(help = ORDER)]
     id: OrderName,
-    /// Give back this much, such as 5 or 5.00EUR [default: the price of the lines, or all that is left].
+    /// Amount to refund, such as 5 or 5.00EUR [default: the price of the units given with --line, or
+    /// else all that is not refunded yet].
     #[arg(long)]
     amount: Option<Price>,
     /// Take back these units of a sale or product, such as sal_...=2; repeat it for more.

@@ -11,8 +11,8 @@ use super::list::table;
 
 #[derive(clap::Args)]
 pub(super) struct Args {
-    /// A text with an order number, or a name, a phone number, a street, a mail domain (@example.com), a
-    /// tracking number or a reference.
+    /// What to search for: any text that contains an order number, or a name, a phone number, a street,
+    /// a mail domain (@example.com), a tracking number or a payment reference.
     #[arg(required = true)]
     text: Vec<String>,
     /// Search the orders before this one (ord_...), as an earlier search suggests.

@@ -67,9 +67,9 @@ impl Args {
     }
 }
 
-/// Returns a warning with instructions for moving the transfer just recorded, if `order` was
-/// reinstated as a new order, or else `None`. Buyers often send their money with the old order's
-/// number, `name`.
+/// Returns a warning if `order` has ended and was replaced by a new order, or else `None`. Buyers often
+/// still quote the old order's number, `name`, in their bank transfer, so the warning explains how to
+/// move the transfer just recorded to the new order.
 fn reinstated_warning(name: &str, order: &Value) -> Option<String> {
     let new = order["reinstated_as"].as_str()?;
     let number = order["payment"]["transfers"].as_array()?.len();
@@ -89,7 +89,8 @@ pub(super) struct Reversal {
     /// Number of the transfer within the order, counted from 1.
     #[arg(long, value_parser = parse::count::<u32>)]
     number: u32,
-    /// The right amount. If a paid order is then short, the difference is waived.
+    /// The corrected amount of the transfer. If the order is marked as paid and its transfers no longer
+    /// cover the total, the difference is waived.
     #[arg(long)]
     amount: Option<Price>,
     /// The right time of arrival: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d.

@@ -1,5 +1,5 @@
-//! Subcommands for a withdrawal from the contract without the buyer's login: recorded by staff, or
-//! confirmed with a mailed code.
+//! Subcommands with which a buyer who is not logged in withdraws from a purchase contract. Either staff
+//! record the withdrawal, or the buyer confirms it with a code sent by mail.
 
 use firstcome_api_types::auth::EmailRequest;
 use firstcome_api_types::op;

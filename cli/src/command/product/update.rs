@@ -50,7 +50,7 @@ pub(super) struct Args {
     /// Whether it can be ordered only in a sale.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     sale_only: Option<bool>,
-    /// New tax rate, such as 7; with an empty value it has the shop's.
+    /// New tax rate in percent, such as 7; an empty value makes the product use the shop's rate.
     #[arg(long, value_name = "PERCENT")]
     tax: Option<TaxRate>,
     /// Whether orders need no shipping address.

@@ -16,7 +16,8 @@ use crate::command::time;
 
 #[derive(clap::Args)]
 pub(super) struct Flags {
-    /// Who is served first. A draw shuffles all who enter before the opening, and has a waitlist.
+    /// How the sale decides who is served first. A draw puts everyone who enters before the opening time
+    /// on a waitlist, in random order.
     #[arg(long, value_enum, ignore_case = true)]
     opening: Option<Opening>,
     /// The source of a draw's randomness; a new draw uses local by default.
@@ -28,8 +29,9 @@ pub(super) struct Flags {
     /// Maximum number of waitlist entries that become orders per second; an empty value means no limit.
     #[arg(long, value_name = "COUNT", value_parser = parse_pace)]
     admit_per_second: Option<Value>,
-    /// How to recognize one person for the purchase limit: account, mailbox or claim, separated by
-    /// commas; an empty value uses the setting limit_by.
+    /// What makes buyers count as one person for the purchase limit: the same account, mailbox (any
+    /// spelling of one e-mail address) or claim (a value in the token from your own login system).
+    /// Separate several with commas; an empty value uses the setting limit_by.
     #[arg(long, value_name = "IDENTITIES", value_parser = parse_limit_by)]
     limit_by: Option<Value>,
     /// Who may buy.
@@ -70,8 +72,9 @@ impl Flags {
         self.opening == Some(Opening::Draw)
     }
 
-    /// Adds the given admission options to a sale request. The API replaces `opening` as a whole,
-    /// so its unspecified fields are copied from `current`.
+    /// Adds these flags to the JSON `request` that creates or updates a sale. The API replaces the
+    /// request's `opening` object as a whole, so fields of it that no flag sets are copied from
+    /// `current`.
     pub(super) async fn add_to(
         self,
         request: &mut Value,

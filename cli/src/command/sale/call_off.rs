@@ -28,8 +28,8 @@ pub(super) async fn run(
     Ok(exit)
 }
 
-/// Returns a message that says whether anybody can buy the units that a canceled sale returns to its
-/// product, and how to prevent that.
+/// Returns a message about the units that go back to `product` when its sale is canceled. It says
+/// whether they can now be bought outside a sale and, if so, how to prevent that.
 fn fate_of_units(product: &ProductBody) -> String {
     let id = product.parent_id.as_ref().unwrap_or(&product.id);
     if product.is_sold_outside_sales() {

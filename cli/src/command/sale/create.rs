@@ -67,13 +67,15 @@ pub(super) struct Args {
     /// Hide the sale from buyers until `sale update --draft false`.
     #[arg(long)]
     draft: bool,
-    /// Use the defaults of the console's New drop: the winners of a draw get at least 12 hours to pay, and
-    /// the product is sold only in sales. For a draft, repeat this flag when you publish it.
+    /// Use the same defaults as the console's "New drop" form: the winners of a draw get at least 12
+    /// hours to pay, and the product is sold only in sales. For a draft, repeat this flag when you
+    /// publish it.
     #[arg(long)]
     safe_defaults: bool,
     #[command(flatten)]
     admission: admission::Flags,
-    /// Allow a sale that is already over, or opens more than a day ago or in over five years.
+    /// Allow a sale that is already over, or whose opening time is more than a day in the past or more
+    /// than five years in the future.
     #[arg(long)]
     allow_past: bool,
 }
@@ -145,7 +147,8 @@ impl Args {
     }
 }
 
-/// Returns the shop's time to pay in seconds. Only admins may read it, so it is 0 for other staff.
+/// Returns the shop's setting for how many seconds buyers have to pay. Only admins may read the
+/// settings, so this returns 0 for other staff.
 async fn shop_pay_within(client: &Client) -> anyhow::Result<i64> {
     let settings = client.send(op::get_settings()).await?.parse_success::<Value>()?;
     Ok(settings.and_then(|it| it["pay_within_seconds"].as_i64()).unwrap_or(0))

@@ -98,7 +98,8 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Show what buyers see of a draw: what became of its units and places.
+    /// Show the public outcome of a draw: what happened to the units and to the entrant at each drawn
+    /// position.
     Outcome {
         /// Sale id (sal_...). If the sale has variants, use the variant's own sale id.
         #[arg(value_parser = parse::id)]
@@ -221,7 +222,8 @@ enum Verb {
             required_unless_present = "pay_by", conflicts_with = "pay_by"
         )]
         add: Option<u64>,
-        /// New end of the holds, such as 2026-12-04T10:00; those that last longer stay as they are.
+        /// New payment deadline for the sale's unpaid orders, such as 2026-12-04T10:00. Orders with a
+        /// later deadline keep theirs.
         #[arg(long, value_name = "TIME")]
         pay_by: Option<String>,
         /// Idempotency key; a retry with the same key never adds the time twice.

@@ -6,7 +6,8 @@ use firstcome_api_types::product::{ProductBody, ProductChange};
 use firstcome_terminal::client::Client;
 use firstcome_terminal::output::{self, Format};
 
-/// Makes a product available only in sales, unless it is so already or is a variant, whose parent decides.
+/// Makes a product available only in sales. Does nothing if it already is, or if it is a variant, which
+/// inherits this setting from its parent product.
 pub(super) async fn set(client: &Client, id: &str, format: Format) -> anyhow::Result<()> {
     let read = client.send_ok(op::get_product(id)).await?;
     let product: ProductBody = read.parse()?;

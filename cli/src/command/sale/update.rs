@@ -47,8 +47,8 @@ pub(super) struct Args {
     /// Whether customers may wait in line when it is sold out.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     waitlist: Option<bool>,
-    /// New first day of shipping for this sale's unshipped orders, also once it is closed; an empty value
-    /// gives them the product's.
+    /// New first day of shipping for this sale's unshipped orders; it can be changed even after the sale
+    /// has closed. With an empty value, the product's date applies.
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
     /// New pick-up instructions for later orders; an empty value gives them the shop's.

@@ -92,8 +92,8 @@ struct Host<'a> {
 }
 
 impl<'a> Host<'a> {
-    /// Works out the program path and the systemd unit for the upgrade. Fails if a package owns the
-    /// installed program and the running one is another file.
+    /// Determines the program path and the systemd unit for the upgrade. Fails if the installed program
+    /// belongs to a package, and this command was started from a different executable.
     fn new(
         paths: &InstallPaths,
         config: &'a Config,
@@ -207,9 +207,10 @@ impl<'a> Host<'a> {
         }
     }
 
-    /// Saves `old_program` and the installed systemd unit for a rollback. Saves nothing if
-    /// `old_program` is missing, and keeps an earlier run's copies if it is already identical to
-    /// this program. Without such copies, an identical program is saved too.
+    /// Saves copies of `old_program` and the installed systemd unit for a rollback. Saves nothing if
+    /// `old_program` is missing. Also saves nothing if `old_program` is identical to the running
+    /// executable and a saved program already exists, so that repeating an upgrade does not overwrite
+    /// the earlier copies.
     fn save_previous(&self, old_program: &Path) -> anyhow::Result<()> {
         let [saved_program, saved_unit] = previous_files();
         if !old_program.exists()
@@ -222,8 +223,8 @@ impl<'a> Host<'a> {
     }
 
     /// Waits until the node has been ready for `STEADY_TIME`, and fails if it runs but is not ready
-    /// after `READY_TIME`. If the node exits, the inner error holds the end of its log. `level` is
-    /// raised to the cluster's feature level, which is read only while the node is ready.
+    /// after `READY_TIME`. If the node exits, the inner error holds the end of its log. Whenever the
+    /// node is ready, reads the cluster's feature level, and stores the highest value seen in `level`.
     async fn await_ready(&self, level: &mut Option<u16>) -> anyhow::Result<Result<(), String>> {
         let since = Instant::now();
         let mut ready_since = None;
@@ -253,9 +254,11 @@ impl<'a> Host<'a> {
     }
 
     /// Tries to restore the saved program and systemd unit and to restart the node, and returns a
-    /// sentence for the operator about the result. Changes nothing if a package owns the program,
-    /// or if nothing was saved. Reinstalls the new program if the old one refuses the upgraded
-    /// data. Waits for the old program to become ready, and fails if it runs but does not.
+    /// sentence for the operator about the result. Changes nothing if the program belongs to a package,
+    /// or if nothing was saved.
+    ///
+    /// Reinstalls the new program if the old one refuses the upgraded data. Fails if the old program
+    /// runs but does not become ready.
     async fn roll_back(&self) -> anyhow::Result<String> {
         let [saved_program, saved_unit] = previous_files();
         if program::is_packaged(&self.path) {
@@ -267,8 +270,9 @@ impl<'a> Host<'a> {
         else {
             return Ok("There is no earlier program to go back to.".to_owned());
         };
-        // The old unit may point into a build folder that now holds the new program, or is gone. In that
-        // case, point the unit to the installed program's path.
+        // The program path in the saved systemd unit may be in a build folder, which may now hold the
+        // new program or no longer exist. In that case, change the unit to use the installed program's
+        // path.
         let old_path = unit::program_in(&old_unit).unwrap_or(&self.path);
         let old_unit = if program::is_same(&saved_program, old_path) {
             old_unit.clone()
@@ -329,9 +333,9 @@ fn require_newer(
     )))
 }
 
-/// Fails if a downgrade was requested, but this program is newer than the `installed` release. A
-/// downgrade saves the newer program in place of the older one, so repeating the downgrade command would
-/// otherwise upgrade the host again.
+/// Fails if this program is newer than the `installed` release. Called when a downgrade is run from the
+/// program copy saved for rollbacks. A downgrade overwrites that copy with the newer program, so
+/// repeating the same command would otherwise upgrade the host again.
 fn require_way_back(installed: &str) -> Result<(), ExitError> {
     if installed.is_empty() || release_order(installed) >= release_order(RELEASE) {
         return Ok(());

@@ -1,7 +1,8 @@
 //! Checks whether the shop can keep selling while this host's node restarts.
 //!
-//! The queried node may run release 0.4.0, which tells a holder of the master key only who the members
-//! are and which of them answer. So their readiness is read from their `/readyz`.
+//! The readiness of the other members is read from their own `/readyz` endpoints, because this host's
+//! node may still run release 0.4.0. To a client with the master key, that release reports only who the
+//! members are and which of them are reachable.
 
 use std::time::Duration;
 
@@ -14,8 +15,8 @@ use firstcome_services::names::is_ready_at;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 
-/// The length of one host's turn when several hosts upgrade at once. A host must check the shop and stop
-/// its node within this time.
+/// The time that each host gets when several hosts are upgraded at once and restart one after another.
+/// Within this time, a host must check that the shop can do without its node, and stop that node.
 const TURN_TIME: Duration = Duration::from_secs(3);
 /// The fewest voters that keep a majority while one of them is down.
 const VOTERS_TO_SPARE_ONE: usize = 3;
@@ -29,11 +30,12 @@ pub(super) enum Effect {
     Outage,
 }
 
-/// Determines whether restarting this node interrupts the shop, which it does if the node is one of
-/// fewer than three voters. Fails if it is one of three or more, but too few of the others are
-/// ready to keep a quorum. A voter that this node can reach counts as ready unless its HTTPS port
-/// refuses the connection or answers with a failure. That port is tested only if the shop has an
-/// ACME certificate.
+/// Determines whether restarting this node interrupts the shop, which is the case if the node is a Raft
+/// voter and there are fewer than three voters. With three or more voters, fails if this node is one of
+/// them and too few of the others are ready to keep a quorum.
+///
+/// Another voter counts as ready if this node can reach it, unless its HTTPS port refuses the connection
+/// or returns an error. That port is tested only if the shop has an ACME certificate.
 pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::Result<Effect> {
     let voters: Vec<&MemberBody> =
         shop.members.iter().filter(|it| it.role == MemberRole::Voter).collect();
@@ -62,12 +64,12 @@ pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::R
     Err(cannot_spare(&shop.node, &missing.join(", and ")).into())
 }
 
-/// Drains this host's node, `own`, and fails if the cluster refuses. The leader checks the quorum once
-/// more, in case another host is being upgraded too.
+/// Asks the cluster to take this host's node, `own`, out of service, and fails if it refuses. The leader
+/// checks the quorum once more, in case another host is being upgraded too.
 ///
-/// A node of release 0.4.0 rejects the request's token, and drains itself when it is stopped. For such a
-/// node, this only waits `TURN_TIME` for each member with a lower id and then repeats `check`, so that
-/// hosts that are upgraded at the same time take turns.
+/// A node of release 0.4.0 rejects this request's token, and instead drains itself when it is stopped.
+/// In that case, this function waits `TURN_TIME` for each member with a lower id and then repeats
+/// `check`, so that hosts upgraded at the same time restart one after another.
 pub(super) async fn drain(
     client: &Client,
     shop: &InstallationBody,

@@ -17,12 +17,14 @@ use super::outcome::Finding;
 use super::outcome::{Outcome, Reported};
 use super::report::{Check, Placed, Report, Verdict};
 
-/// The receipts, saved copies and keys that the user supplies, for all waitlists of a sale.
+/// What the user supplies for checking a sale's draws: entry receipts, earlier saved copies of the draws
+/// and their outcomes, and a trusted key for the randomness beacon.
 pub(super) struct Evidence {
     pub(super) receipts: Vec<Receipt>,
     pub(super) earlier: Vec<Document>,
     pub(super) earlier_outcomes: Vec<Outcome>,
-    /// The public key of a beacon chain that the user trusts in addition to quicknet.
+    /// The public key of a drand randomness chain that the user trusts in addition to drand's public
+    /// `quicknet` chain.
     pub(super) beacon_key: Option<Vec<u8>>,
 }
 
@@ -188,8 +190,8 @@ fn committed(secret: &Hash, commitment: &Hash) -> Finding {
 /// that both documents contain are compared, so a briefly cached document causes no false alarm.
 fn unchanged(earlier: &Document, now: &Document) -> Finding {
     let root = |draw: &Document| draw.root.map(|(root, _)| root);
-    // Staff may change the sale's opening until somebody has entered, so the earlier document is binding
-    // only once it has entries or a Merkle root.
+    // Staff may change how and when the sale opens until somebody has entered the draw. So the shop is
+    // held to the earlier document only if that document has entries or a Merkle root.
     let is_binding = earlier.entries > 0 || earlier.root.is_some();
     let is_recounted = match (earlier.root.is_some(), now.root.is_some()) {
         (true, true) => earlier.entries != now.entries,
@@ -198,7 +200,8 @@ fn unchanged(earlier: &Document, now: &Document) -> Finding {
         (false, false) => false,
     };
     let count = format!("the number of entries (from {} to {})", earlier.entries, now.entries);
-    // A postponed draw lists its earlier opening, and uses a later round of the same beacon chain.
+    // Allow for a postponed draw: its document lists the previous opening time, and takes its randomness
+    // from a later round of the same drand chain.
     let is_put_off = earlier.root.is_none()
         && earlier.opens_at < now.opens_at
         && now.earlier_openings.contains(&earlier.opens_at);

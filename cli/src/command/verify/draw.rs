@@ -33,8 +33,8 @@ Exit codes: 0 verified, 65 does not verify, 75 not drawn, 74 a file cannot be re
 such draw or refuses the request.
 With --strict, an intervention is 65, and no outcome is 75.")]
 pub(super) struct Args {
-    /// The address of the sale's page or of its API, its id (with --url), a directory that --save
-    /// wrote, or a draw document.
+    /// The draw to verify: the URL of the sale's page or API resource, the sale's id (with --url), a
+    /// directory that --save wrote, or a draw document file.
     #[arg(value_name = "SALE")]
     source: String,
     /// File with the draw's entry hashes, for a draw document [default: leaves.txt beside the document].
@@ -47,16 +47,19 @@ pub(super) struct Args {
     /// repeated.
     #[arg(long, value_name = "FILE")]
     earlier: Vec<PathBuf>,
-    /// Keep the draw, its list and its outcome in this directory, to check them without the shop.
+    /// Save the draw's document, its list of entry hashes and its outcome in this directory, so that you
+    /// can check them later without the shop.
     #[arg(long, value_name = "DIR")]
     save: Option<PathBuf>,
-    /// Write all places of the draw to this CSV file, if the draw verifies.
+    /// Write all entries, in the order in which they were drawn, to this CSV file. Nothing is written
+    /// unless the draw passes verification.
     #[arg(long, value_name = "FILE")]
     order: Option<PathBuf>,
     /// Fail unless the shop has signed an outcome without any intervention.
     #[arg(long)]
     strict: bool,
-    /// Trust the drand chain with this public key, besides quicknet. Do not take it from the shop.
+    /// Also trust the drand randomness chain with this public key; by default only drand's quicknet
+    /// chain is trusted. Do not get the key from the shop that you are checking.
     #[arg(long, value_name = "HEX", value_parser = beacon_key)]
     beacon_key: Option<[u8; BEACON_KEY_BYTES]>,
 }
@@ -116,9 +119,9 @@ pub(super) async fn run(args: Args, remote: &Remote, format: Format) -> anyhow::
     Ok(verdict.exit(&reports, args.strict))
 }
 
-/// Fails unless at least one of `documents` is the draw of a sale in `sales`. The error names
-/// `what`, the input file that `sales` came from. If that file were silently ignored, it would seem
-/// verified.
+/// Fails unless at least one of `documents` is the draw of a sale in `sales`. `sales` comes from a file
+/// that the user supplied, and `what` names that file in the error. Silently ignoring a file about
+/// another sale would make the user think that it had been verified.
 fn require_among(documents: &[Document], sales: &[SaleId], what: &str) -> Result<(), ExitError> {
     if documents.iter().any(|document| sales.contains(&document.sale)) {
         return Ok(());
@@ -128,7 +131,8 @@ fn require_among(documents: &[Document], sales: &[SaleId], what: &str) -> Result
 }
 
 /// Fails with a temporary error if a draw has a saved outcome in `earlier`, but its current outcome
-/// could not be read. Reporting that outcome as missing would accuse a shop that was only busy.
+/// could not be read. Otherwise a shop that was only busy would be reported as having removed the
+/// outcome.
 fn require_comparable(
     documents: &[Document],
     outcomes: &[Reported],

@@ -160,9 +160,10 @@ pub(super) fn is_evidence(file: &Path) -> bool {
             || document(&file).is_ok())
 }
 
-/// Saves the draw documents under `directory`. Fails if a different document is already saved
-/// there, because that may be the only proof of a change. A new copy of a finished draw is marked as
-/// incomplete until [`save_outcomes`] has the shop's answer.
+/// Saves the draw documents under `directory`. Fails if a different document is already saved there,
+/// because the saved one may be the only proof that the shop changed the draw. If a newly saved draw has
+/// already taken place, its folder is marked as incomplete until [`save_outcomes`] has saved the outcome
+/// or found that there is none.
 pub(super) fn save_documents(directory: &Path, documents: &[Document]) -> anyhow::Result<()> {
     let files: Vec<_> = folders(directory, documents).map(|it| it.join(DOCUMENT)).collect();
     for (file, document) in files.iter().zip(documents) {
@@ -208,8 +209,8 @@ pub(super) fn save_lists(
     Ok(())
 }
 
-/// Saves each draw's outcome and places under `directory`. A copy stays incomplete if its outcome could
-/// not be read.
+/// Saves each draw's outcome and its list of places under `directory`, and removes the marker file that
+/// flags the saved draw as incomplete. The marker stays if the outcome could not be read.
 pub(super) fn save_outcomes(
     directory: &Path,
     documents: &[Document],

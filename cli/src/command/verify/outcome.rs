@@ -1,4 +1,5 @@
-//! The outcome of a draw: its checks, and what it says in plain words.
+//! Verifies the outcome that a shop publishes for a draw, and describes that outcome to the user in
+//! plain words.
 
 use std::fmt;
 
@@ -32,7 +33,8 @@ pub(super) type Reported = Result<Outcome, Missing>;
 pub(super) enum Missing {
     /// The shop has not published an outcome.
     Absent(String),
-    /// The shop may have one, but it could not be read. That is no evidence against the shop.
+    /// The shop may have published an outcome, but it could not be read. This does not count as evidence
+    /// that the shop cheated.
     Unread(String),
 }
 

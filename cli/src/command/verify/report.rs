@@ -58,7 +58,8 @@ pub(super) struct Placed {
     pub(super) index: u32,
     /// The entry's position in the drawn order, or `None` unless its draw is verified.
     pub(super) place: Option<u32>,
-    /// What became of the place; `None` if there is no outcome, or the place has not had its turn.
+    /// What happened to this entry after the draw. `None` if no outcome is available, or if the shop has
+    /// not reached the entry's position in the drawn order yet.
     pub(super) fate: Option<Fate>,
 }
 

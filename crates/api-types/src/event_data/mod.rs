@@ -14,8 +14,8 @@ use crate::rfc3339;
 use crate::stock::Numbers;
 use crate::words::{phase_word, pool_text, source_word};
 
-/// Returns every type of event with the schema of its data, including the two that only webhooks
-/// get.
+/// Returns the name of every event type with the schema of its data. This includes `webhook.test` and
+/// `webhook.events_missed`, which are only sent to webhooks.
 pub fn schemas() -> impl Iterator<Item = (&'static str, SchemaOf)> {
     let names = EVENT_NAMES.iter().copied().chain(["webhook.test", "webhook.events_missed"]);
     names.map(|name| (name, schema(name)))
@@ -56,8 +56,9 @@ fn schema(name: &str) -> SchemaOf {
     }
 }
 
-/// Builds the JSON `data` of an event. `row` is the event's order, which supplies the currency and
-/// the `test` and `external` flags. The revision in `stamp` becomes the `ticket` of a new order.
+/// Builds the JSON `data` of an event. `row` is the order that the event is about, and supplies the
+/// currency and the `test` and `external` flags. For a new order, the log index in `stamp` is reported
+/// as its `ticket`, which decides who was first.
 pub fn of(fact: &Event, stamp: Stamp, row: Option<&Order>) -> Value {
     let currency = row.map(|it| it.currency);
     let about = |id: OrderId| EventOrder {

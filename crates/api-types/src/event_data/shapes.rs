@@ -19,7 +19,8 @@ pub struct EventMoney {
 /// Units of one order line.
 #[derive(Serialize, ToSchema)]
 pub struct EventLine {
-    /// The sale that they come from, or the product whose general stock they are.
+    /// The id of the sale that the units come from, or the product's id if they come from its general
+    /// stock.
     pub pool: String,
     pub quantity: u32,
     pub unit_price: EventMoney,
@@ -29,7 +30,8 @@ pub struct EventLine {
 #[derive(Serialize, ToSchema)]
 pub struct EventOrder {
     pub order_id: String,
-    /// `true` if it was paid through the sandbox: do not ship or book it.
+    /// `true` if the order was paid through the sandbox (test) provider. Do not ship it or enter it in
+    /// your accounts.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub test: Option<bool>,
 }
@@ -153,10 +155,12 @@ pub struct PaymentData {
     pub order: EventOrder,
     pub payment_id: String,
     pub amount: EventMoney,
-    /// The cause of a failure, the result of a dispute, or the subject of a review.
+    /// Depending on the event: why the payment failed, how a dispute ended, or why staff must review the
+    /// payment.
     #[schema(example = "card_declined")]
     pub code: Option<String>,
-    /// `true` if the order is paid in the other shop, so that no money arrives here.
+    /// `true` if the buyer pays for the order in the seller's other shop, so that this shop receives no
+    /// money for it.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external: Option<bool>,
 }

@@ -88,10 +88,11 @@ words! {
         ReturnRequested "return_requested", PaymentFailed "payment_failed", Expired "expired",
         Confirmed "confirmed", Canceled "canceled", Returned "returned"
     }
-    /// The status of a reminder. `scheduled`: a mail will be sent. `sent`: it was sent for the current
-    /// opening time. With any other status no mail is sent: the reminder was booked in the last hour
-    /// (`too_late`), three were already sent for this sale (`limit_reached`), the buyer has no e-mail
-    /// address here (`no_mailbox`), or the buyer has entered the draw.
+    /// The status of a buyer's reminder of a sale's opening. `scheduled`: a mail will be sent. `sent`:
+    /// it was sent for the current opening time. With any other status no mail is sent: the reminder was
+    /// booked in the last hour before the opening (`too_late`), the buyer has already had three for this
+    /// sale (`limit_reached`), the buyer has no e-mail address in this shop (`no_mailbox`), or the buyer
+    /// has already entered the sale's draw (`entered`).
     ReminderStatus {
         Scheduled "scheduled", Sent "sent", TooLate "too_late", LimitReached "limit_reached",
         NoMailbox "no_mailbox", Entered "entered"
@@ -110,8 +111,9 @@ words! {
         Unpaid "unpaid", ByCustomer "by_customer", ByStaff "by_staff",
         PaymentRefused "payment_refused"
     }
-    /// What a withdrawal did: it ended the unpaid order, refunded its units, requested their return, or
-    /// holds the order until staff decide.
+    /// The effect of a buyer's withdrawal from a purchase. `canceled`: the unpaid order was canceled.
+    /// `refunded`: the units were refunded. `return_requested`: the units are to be sent back.
+    /// `with_staff`: the order is on hold until staff decide.
     WithdrawalEffect {
         Canceled "canceled", Refunded "refunded", ReturnRequested "return_requested",
         WithStaff "with_staff"
@@ -120,10 +122,12 @@ words! {
     /// mistake, and does not count. `carried_over`: it was moved here from the ended order that this
     /// order reinstates.
     TransferStatus { Received "received", Reversed "reversed", CarriedOver "carried_over" }
-    /// Why an order needs the attention of staff: a withdrawal awaits their decision, its parcel has
-    /// changed since its address was exported for a label, its sale was called off after it was handed
-    /// over, the provider is delaying a refund because the shop's balance is too low, or its buyer has
-    /// asked to cancel it.
+    /// Why an order needs the attention of staff. `withdrawal`: staff must accept or reject the buyer's
+    /// withdrawal from the purchase. `label_outdated`: the parcel has changed since its address was
+    /// exported for a shipping label. `called_off`: the sale was called off after the goods were handed
+    /// over. `refund_held`: the payment provider is delaying a refund because the shop's balance is too
+    /// low. `cancellation_requested`: the buyer has asked to cancel the order. `postponed`: the first
+    /// day of shipping moved into the future while the order was being packed.
     OrderConcern {
         Withdrawal "withdrawal", LabelOutdated "label_outdated", CalledOff "called_off",
         RefundHeld "refund_held", CancellationRequested "cancellation_requested", Postponed "postponed"

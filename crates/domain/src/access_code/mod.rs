@@ -1,7 +1,8 @@
 //! Access codes, which admit a buyer to a presale. Only their keyed hashes are stored.
 //!
-//! An order or a waitlist entry takes one use of its code. A promoted entry passes its use to its
-//! order, and the use is returned when either ends unpaid.
+//! A code can be used a limited number of times, and each order or waitlist entry made with it counts as
+//! one use. When a waitlist entry becomes an order, the two count as a single use. The use is given back
+//! if the entry or the order ends without being paid.
 
 pub mod command;
 pub mod row;

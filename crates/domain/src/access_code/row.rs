@@ -14,7 +14,7 @@ pub struct AccessCode {
     pub hash: Digest,
     /// The sale that the code admits buyers to; for a sale with variants, the parent sale.
     pub sale: SaleId,
-    /// How many orders and entries it is good for; 0 once it is withdrawn.
+    /// How many orders and waitlist entries may use this access code; 0 once the code is revoked.
     pub uses: u32,
     /// How many uses are currently taken.
     pub used: u32,
@@ -32,15 +32,16 @@ impl Row for AccessCode {
     }
 }
 
-/// Uses of an access code that stay reserved for customers who entered a draw with the code and then
-/// left it. They count against the code's limit until the draw's list of entries is frozen.
+/// Counts the uses of an access code that stay reserved for customers who entered a draw with the code
+/// and then left the draw. Until the draw's list of entries is fixed at the sale's opening, these
+/// reserved uses count against the code's limit.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeptUse {
     /// The code's sale; for a sale with variants, the parent sale. The row is deleted when the sale
     /// closes.
     pub sale: SaleId,
-    /// Identifies whose reserved uses this row counts: the code's hash for the total over all accounts,
-    /// or that hash XOR the user id for one account.
+    /// Says whose reserved uses of an access code this row counts. For the total over all accounts, it
+    /// is the code's hash. For one account, it is that hash XOR the user id.
     pub holder: Digest,
     /// The number of uses that are reserved.
     pub uses: u32,

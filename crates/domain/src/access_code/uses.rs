@@ -47,9 +47,9 @@ pub(crate) fn count(draft: &mut Draft<'_>, hash: Option<Digest>, change: i32) {
     }
 }
 
-/// Reserves a use of an access code for a customer who leaves a draw (`change` is 1), or ends that
-/// reservation when they enter again (-1). Does nothing without a code, or once the sale has opened
-/// or closed.
+/// Keeps one use of an access code reserved for a customer who entered a draw with that code and now
+/// leaves the draw (`change` is 1). If they enter again (`change` is -1), ends the reservation. Does
+/// nothing without a code, or once the sale has opened or closed.
 pub(crate) fn keep(
     draft: &mut Draft<'_>,
     sale: &Sale,

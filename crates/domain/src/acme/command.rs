@@ -24,7 +24,8 @@ pub enum AcmeReport {
     Failed {
         /// Why the order failed.
         problem: String,
-        /// Whether the authority no longer knows the account, so the next order needs a new one.
+        /// Whether the certificate authority no longer knows the shop's ACME account, so that a new
+        /// account is needed for the next certificate order.
         drops_account: bool,
     },
 }

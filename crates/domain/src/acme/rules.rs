@@ -51,8 +51,8 @@ impl Rule for AcmeReport {
                 field::text("/name", &certificate.name, TEXT_CHARS_MAX)?;
                 field::text("/directory", &certificate.directory, TEXT_CHARS_MAX)?;
                 field::credentials(&certificate.sealed)?;
-                // If the cluster's clock is far ahead, a new certificate is already due for renewal. In
-                // that case wait `WAIT_MAX_MS`, to avoid a renewal loop.
+                // If the cluster's clock is far ahead, even a newly issued certificate appears due for
+                // renewal. In that case, wait `WAIT_MAX_MS` before renewing it, to avoid a renewal loop.
                 let next_at = Some(certificate.renews_at()).filter(|at| now < *at);
                 row = Acme {
                     account: row.account,

@@ -29,8 +29,9 @@ impl Rule for CountriesFill {
                 draft.put_unstamped(Address { country: Some(country), ..(*row).clone() });
             }
         }
-        // Waitlist promotion skips any entry that the same decision has written. These writes cannot
-        // make it miss one, because promotion has already run and this command frees no units.
+        // The code that turns waitlist entries into orders skips entries that were written earlier in
+        // the same log entry. Writing entries here is still safe: that code has already run, and this
+        // command frees no units for it to hand out.
         for &(id, version, country) in &self.entries {
             let entry = draft.get::<WaitlistEntry>(id);
             if let Some(row) = entry.filter(|it| it.row.version == version && it.address.is_some())

@@ -159,8 +159,9 @@ fn mark(draft: &mut Draft<'_>, key: (UserId, AddressId), is_default: bool) {
     }
 }
 
-/// Returns the ids of the customer's saved addresses, oldest first, as of before this decision.
-/// Timers never change addresses, so the list is current when a command starts.
+/// Returns the ids of the customer's saved addresses, oldest first, ignoring writes of the current log
+/// entry. Timers run before a command but never change addresses, so the list is up to date when the
+/// command starts.
 fn own(draft: &Draft<'_>, customer: UserId) -> Vec<AddressId> {
     let first = (customer, REVISIONS.0, AddressId::new(0));
     let last = (customer, REVISIONS.1, AddressId::new(u128::MAX));

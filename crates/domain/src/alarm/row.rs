@@ -27,7 +27,7 @@ pub struct AlarmText {
 /// The latest mail about one alarm and node.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailedAlarm {
-    /// Mails in the outbox refer to the entry by this number, which is never reused.
+    /// The number by which queued mails refer to this record. It is never reused.
     pub number: u64,
     /// What the mail says.
     pub text: AlarmText,

@@ -56,8 +56,8 @@ pub struct UserReveal {
 pub struct AddressExport {
     /// The request's filters, which describe the orders. The audit log records them as the target.
     pub orders: String,
-    /// The reason for the export, encrypted and bound to the text in `orders`, which is the audit
-    /// entry's target.
+    /// The reason for the export. It is encrypted, and bound to the filter text in `orders`, which the
+    /// audit log records as the target of the export.
     pub reason: Sealed,
     /// Its optional fields.
     #[serde(skip)]

@@ -35,9 +35,9 @@ impl Rule for FeatureLevelRaise {
         let level = self.to;
         let release = self.release.clone();
         draft.put(FeatureLevel { level, release, row: RowStamp::default() });
-        // The cluster itself sends this command only when it is new, so apply the default settings for
-        // new clusters. Nodes cannot diverge here, because a release without this code stops at the new
-        // feature level anyway.
+        // Only a newly created cluster raises its feature level by itself, so in that case apply the
+        // default settings for new clusters. This cannot make nodes diverge: an older release that lacks
+        // this code does not support the new level, and stops anyway.
         let is_new = actor.user() == Some(AuditEntry::CLUSTER);
         if is_new && Level(level) == Level::SECOND && draft.get::<Settings>(()).is_none() {
             draft.put_defaults(Settings::for_new_cluster());

@@ -20,8 +20,8 @@ pub struct ConnectionSet {
     /// Whether the new settings switch to a different account at the provider than the one that received
     /// earlier payments.
     pub is_new_account: bool,
-    /// The admins who were already mailed about this change through the old SMTP relay. The other admins
-    /// get a notice.
+    /// The admins who were already mailed about this change through the old SMTP relay. This command
+    /// queues a mail about it to the other admins.
     pub told: Vec<UserId>,
 }
 

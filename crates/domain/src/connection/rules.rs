@@ -53,9 +53,9 @@ impl Rule for ConnectionRemove {
     }
 }
 
-/// Finishes a change of a service's connection settings, and mails the active admins who are not in
-/// `told`. For a payment provider, also deletes its recorded failures, which would keep it from
-/// being offered. Returns `Done::Noted` with the service's name.
+/// Finishes a change of a service's connection settings by mailing the active admins, except those who
+/// were already mailed (`told`). For a payment provider, also deletes its recorded failures, which would
+/// keep it from being offered to buyers. Returns `Done::Noted` with the service's name.
 fn changed(draft: &mut Draft<'_>, service: Service, told: &[UserId]) -> Done {
     if let Some(all) = draft.get::<Incidents>(()) {
         let others = all.0.iter().filter(|(_, it)| Some(it.provider) != service.provider());

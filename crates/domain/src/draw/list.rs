@@ -46,8 +46,9 @@ pub(crate) fn add(
     })
 }
 
-/// Creates or deletes a sale's draw to match its admission settings. Once the sale has opened,
-/// freezes the list of entries by storing its Merkle root, and starts the draw's report.
+/// Creates the sale's `Draw` row if the sale is set up to hold a draw, and deletes the row otherwise.
+/// Once the sale has opened, freezes the draw's list of entries by storing its Merkle root, and starts
+/// the report that tracks the draw's results.
 pub(crate) fn follow(draft: &mut Draft<'_>, sale: &Sale) {
     let row = draft.get::<Draw>(sale.id);
     if sale.extra.admission.draw.is_none() || sale.is_parent() {
@@ -65,8 +66,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>, sale: &Sale) {
     }
 }
 
-/// Adds `change` (1 or -1) to the draw's count of entries that want `quantity` units and have not had
-/// their turn yet. Does nothing for a product's general stock.
+/// Updates a draw's count of the entries that want `quantity` units and that the draw has not reached
+/// yet, by adding `change` (1 or -1). Does nothing if `pool` is a product's stock rather than a sale's.
 pub(crate) fn count(draft: &mut Draft<'_>, pool: PoolId, quantity: u32, change: i32) {
     let PoolId::Sale(sale) = pool else { return };
     let mut draw = Arc::unwrap_or_clone(draft.get::<Draw>(sale).expect("W2: a lot has a draw"));

@@ -12,9 +12,9 @@ use crate::order::row::{Order, Status};
 use crate::settings::row::SettingsExtra;
 
 const DAY_MS: i64 = 24 * 3_600_000;
-/// How many mails beyond the daily limit a buyer may get to acknowledge an order's first withdrawal,
-/// since the law requires that mail. For unpaid orders it cannot be fully exempt, because a buyer can
-/// place any number of them.
+/// How far a buyer's daily mail limit may be exceeded by mails that acknowledge the first withdrawal
+/// from an order, which the law requires. For unpaid orders, these mails still need some limit, because
+/// a buyer can place any number of such orders.
 const WITHDRAWALS_BEYOND: u32 = 80;
 
 /// How the limit applies to a mail.

@@ -26,8 +26,9 @@ use crate::view::View as _;
 /// these anyway.
 const EXAMINED_MAX: usize = 64;
 
-/// Keeps mails about an order in sequence, and maintains the copy of the order that is stored with each
-/// mail. Covers the mails that this decision has queued, finished or queued again.
+/// Makes sure that the mails about an order are sent in sequence, and creates or deletes the snapshot of
+/// the order that is stored with each mail. Handles the mails that the current log entry has queued,
+/// finished or queued again.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     let changed = draft.written::<Effect>().filter(|(before, now)| {
         now.order().is_some() && before.is_none_or(|it| it.failed != now.failed)
@@ -35,8 +36,9 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     let changed: Vec<_> = changed.map(|(before, now)| (before.is_none(), now.clone())).collect();
     let gone: Vec<_> =
         draft.deleted::<Effect>().filter_map(|it| Some((it.id, it.order()?))).collect();
-    // An order and the orders that reinstate it share one sequence of mails. Archiving one of them
-    // breaks that chain, so check the others for mails that were waiting their turn.
+    // Mails about an order, and about the orders that replaced it after it ended, are sent in one
+    // sequence. Archiving one of these orders breaks the link between them, so check whether mails about
+    // the remaining ones still have to wait.
     let archived = draft.deleted::<Order>();
     let neighbors = archived.flat_map(|it| [it.extra.reinstates, it.extra.reinstated_as]);
     let neighbors: Vec<_> = neighbors.flatten().collect();
@@ -95,8 +97,9 @@ fn copy_order(draft: &mut Draft<'_>, mail: &Effect) {
     draft.put(MailedOrder { mail: mail.id, order, is_resent: false });
 }
 
-/// Releases the oldest unsent mail about `orders` for sending, and makes the `new` mails wait for
-/// earlier ones. A released mail is never held again, since the mail worker may already be sending it.
+/// Lets the oldest unsent mail about `orders` be sent, and makes the `new` mails wait for earlier ones.
+/// Once a mail may be sent, it is never made to wait again, since the mail worker may already be sending
+/// it.
 fn sequence(draft: &mut Draft<'_>, orders: &BTreeSet<OrderId>, new: BTreeSet<EffectId>) {
     let mut stored: Vec<_> = orders.iter().flat_map(|order| stored_mails(draft, *order)).collect();
     stored.sort_unstable_by_key(|(_, revision, id)| (*revision, *id));
@@ -142,7 +145,8 @@ const fn mailing_of(mail: &Effect) -> Option<MailingMail> {
     }
 }
 
-/// Returns whether the mail is a message that staff wrote. It says nothing about the order's state.
+/// Returns whether the mail is a message that staff wrote. Such a message does not describe the order's
+/// state, so it need not wait for earlier mails about the order.
 fn is_message(draft: &mut Draft<'_>, mail: &Effect) -> bool {
     let mailing = mailing_of(mail).and_then(|it| draft.get::<Mailing>(it.mailing));
     mailing.is_some_and(|it| matches!(it.content, Content::Message { .. }))

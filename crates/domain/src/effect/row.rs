@@ -52,8 +52,9 @@ pub struct PaymentCall {
     pub call: Call,
     /// The deadline for starting the call: after it, the money is not requested.
     pub not_after: Option<Millis>,
-    /// When a node last started the call, which may therefore have reached the provider. From feature
-    /// level 7 on, a call about a payment link keeps the time of its first attempt.
+    /// When a node last started this call to the payment provider. If set, the provider may have
+    /// received the call. From feature level 7 on, a call about a payment link (an order in the seller's
+    /// external shop) keeps the time of its first attempt instead.
     pub begun_at: Option<Millis>,
     /// The provider to call; absent at level 1, where only the order names it.
     pub provider: Option<Provider>,
@@ -229,8 +230,8 @@ pub struct Effect {
     pub work: Work,
     /// Attempts that failed.
     pub attempts: u32,
-    /// When the effect is tried next. If it has failed for good: when its encrypted content is dropped
-    /// or, if it has none, when its row is deleted.
+    /// When this mail or call is next attempted. After a permanent failure, this is the time of cleanup
+    /// instead: any encrypted content is dropped then, and a row without such content is deleted.
     pub next_at: Millis,
     /// When retries stop.
     pub give_up_at: Millis,

@@ -79,8 +79,8 @@ pub(crate) fn notify_of_order(draft: &mut Draft<'_>, order: &Order) {
         | Status::Expired
         | Status::Canceled
         | Status::Returned => true,
-        // These statuses need no mail here: either the customer caused the change and its rule sends a
-        // mail of its own, or nothing changes for the customer.
+        // These statuses need no mail here. Either the customer caused the change, and the code that
+        // handled their request sends its own mail, or nothing changes for the customer.
         Status::PaymentPending | Status::ReturnRequested | Status::Confirmed => false,
     };
     // Once an external order is paid, the other shop sends the buyer's mails.
@@ -163,7 +163,8 @@ pub(crate) fn call(draft: &mut Draft<'_>, call: PaymentCall, wait_ms: i64) {
     }
 }
 
-/// Makes a payment's pending lookup due at once, because the provider may have an update.
+/// Moves a queued request for a payment's status forward to now, because the payment provider may have
+/// an update.
 pub(crate) fn expedite_lookup(draft: &mut Draft<'_>, payment: PaymentId) {
     let id = EffectId::new(payment.get());
     let now = draft.now();
@@ -217,8 +218,9 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
         (_, None) => return Ok(Done::Accepted),
         (Attempt::Begun, Some(effect)) => {
             if let Work::Payment(call) = effect.work {
-                // For a call about a payment link, keep the start time of the first attempt, because the
-                // timeout for closing the link counts from then.
+                // A call about a payment link (an order in the seller's external shop) keeps the start
+                // time of its first attempt, because the timeout for closing that order counts from
+                // then.
                 let keeps_first =
                     matches!(call.call, Call::Link { .. }) && draft.has(Feature::LinkCloseWait);
                 let begun_at = if keeps_first { call.begun_at.unwrap_or(now) } else { now };
@@ -228,8 +230,8 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
             return Ok(Done::Accepted);
         }
         (Attempt::Done | Attempt::Sent(_), Some(effect)) => {
-            // Only a mail leaves the outbox here. The result of a payment call is recorded on its order,
-            // which then updates the effect.
+            // Only mails are removed from the outbox here. The result of a call to a payment provider is
+            // recorded on the order instead, and that change then updates the call's outbox entry.
             if matches!(effect.work, Work::Mail(_)) {
                 draft.delete::<Effect>(command.id);
                 let at = if let Attempt::Sent(at) = command.attempt { at.min(now) } else { now };
@@ -250,8 +252,9 @@ fn report(draft: &mut Draft<'_>, command: &EffectReport) -> Result<Done, Refusal
     field::text("/code", code, CODE_CHARS_MAX)?;
     let Some(effect) = effect else { return Ok(Done::Accepted) };
     let has_notices = draft.has(Feature::OrderNotices);
-    // The time that a notice spent waiting in the queue, or while no mail could be sent at all, does not
-    // count towards the period in which it is retried.
+    // A notification mail is retried only for a limited period. Restart that period if this was the
+    // first attempt, or if no mail could be sent at all, so that time spent waiting does not count
+    // towards it.
     let has_waited = effect.attempts == 0 || effect.hold().or(MailBlocker::of(code)).is_some();
     let give_up_at = match &effect.work {
         Work::Mail(mail) if has_notices && has_waited => give_up_at(mail, now),

@@ -57,8 +57,8 @@ impl IssuedCode {
 indexes! {
     /// Rows by the instant at which they can be dropped.
     IssuedCodesByEnd(1125, "issued_codes_by_end", IndexKind::Stored): (Millis, EmailCodeKey);
-    /// Finds a row of issued codes by the id of a code's unsent mail. Only half of that id fits into the
-    /// key.
+    /// Maps the id of an unsent mail to the row that holds the verification code in that mail. The key
+    /// has only the low 64 bits of the mail's id, because the whole id does not fit.
     IssuedCodesByMail(1126, "issued_codes_by_mail", IndexKind::Stored): (u64, EmailCodeKey);
 }
 

@@ -20,12 +20,12 @@ use crate::view::{RowSource, View as _};
 /// A code's mail is not sent if less than this time is left to type the code.
 const TIME_TO_TYPE_MS: i64 = 60 * 1000;
 
-/// Issues a verification code and queues its mail, or refuses if the address is rate limited.
+/// Issues a verification code and queues its mail, or refuses if the e-mail address is rate limited.
 ///
-/// For a sign-up or a change of address, an address with an account gets a notice instead. For a
-/// password reset, an address without an account gets nothing. The caller sees the same outcome in all
-/// these cases. An earlier proof that the address was verified stays valid, because anybody can request
-/// a code.
+/// For a sign-up or a change of address, an address that already has an account gets a notice instead of
+/// a code. For a password reset, an address without an account gets nothing. The caller sees the same
+/// outcome in all these cases. If the address was verified earlier, that proof stays valid: anybody can
+/// request a code, so a request must not invalidate it.
 pub(crate) fn request(draft: &mut Draft<'_>, command: &EmailCodeRequest) -> Result<Done, Refusal> {
     request_for(draft, command, command.email)
 }
@@ -69,10 +69,11 @@ pub(crate) fn request_for(
     Ok(Done::Accepted)
 }
 
-/// Returns whether a request for a code is a duplicate: the last request counted under the rate limit
-/// key `counted` was for the same address, and its mail is still unsent. Codes issued beyond the rate
-/// limit are ignored here. Only existing accounts get those, so they would reveal that an account
-/// exists.
+/// Returns whether a request for a code to `address` is a duplicate. It is if the last request counted
+/// under the rate limit key `counted` was for the same address, and its mail is still unsent.
+///
+/// Codes that were issued despite the rate limit are ignored here. Only existing accounts get such
+/// codes, so considering them would reveal that an account exists.
 pub fn is_repeat(
     rows: &dyn RowSource,
     counted: (CodePurpose, EmailIndex),
@@ -182,13 +183,14 @@ impl Request<'_> {
         draft.get::<IssuedCodes>(EmailCode::key_of((self.command.purpose, self.address)))
     }
 
-    /// Stores the new code and queues its mail, unless an earlier code is still unsent or the address
-    /// has reached its rate limit. The code expires after `CODE_LIFE_MAX_MS` at the latest, and earlier
-    /// codes stay valid. If the address must not get a code, no usable code is stored, and its owner may
-    /// get a notice instead.
+    /// Stores a new verification code and queues its mail, unless the mail of an earlier code is still
+    /// unsent or the address has reached its rate limit. The code expires after `CODE_LIFE_MAX_MS` at
+    /// the latest, and earlier codes stay valid. If the address must not get a code, no usable code is
+    /// stored, and its owner may get a notice instead.
     ///
-    /// `is_counted` says whether the request counted towards the rate limit shared by all spellings of
-    /// the address. If so, its time is recorded even if an earlier code is unsent.
+    /// `is_counted` says whether this request counted towards the rate limit that all spellings of the
+    /// address share. If so, the time of the request is recorded even when an unsent mail prevents a new
+    /// code.
     fn issue(&self, draft: &mut Draft<'_>, is_counted: bool) {
         let command = self.command;
         let now = draft.now();
@@ -203,7 +205,8 @@ impl Request<'_> {
         }
         let Ok(sends) = Sends::next(before.as_ref().map(|row| row.sends), now) else { return };
         let expires_at = now.plus(CODE_LIFE_MAX_MS);
-        // If a notice is sent instead, store a dummy code, so that later requests get the same responses.
+        // If the address gets a notification mail instead of a code, still store a dummy code. Later
+        // requests then get the same responses as if a real code had been sent.
         let (mac, mail) = match (self.is_sent(), &self.owner, self.notice()) {
             (true, ..) => (command.mac, self.letter(expires_at.plus(-TIME_TO_TYPE_MS))),
             (false, Some(user), Some(notice)) => ([0; 32], Mail::Notice { user: user.id, notice }),

@@ -75,8 +75,8 @@ impl Sends {
     }
 }
 
-/// One row per address and purpose. From level 4 on, new codes are in
-/// [`IssuedCodes`](super::IssuedCodes).
+/// The verification state of one e-mail address for one purpose, such as signing up. From feature level
+/// 4 on, new codes are stored in [`IssuedCodes`](super::IssuedCodes) instead of here.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EmailCode {
     /// What it is for.

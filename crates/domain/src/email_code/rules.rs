@@ -104,8 +104,9 @@ pub(crate) fn end_one(draft: &mut Draft<'_>, sent_for: (CodePurpose, EmailIndex)
     });
 }
 
-/// Moves an account's reset links and sign-in codes to the new hash of its address, so that they
-/// still work. They replace any row of the same kind that `to` already has.
+/// Moves an account's password reset links and sign-in codes from the old hash of its e-mail address
+/// (`from`) to the new one (`to`), so that they still work. Overwrites any row of the same kind that is
+/// already stored under `to`.
 pub(crate) fn move_codes(draft: &mut Draft<'_>, from: EmailIndex, to: EmailIndex) {
     if from == to {
         return;

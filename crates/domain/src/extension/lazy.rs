@@ -12,9 +12,9 @@ use crate::kernel::value::{Millis, Revision};
 use crate::order::row::{LiveOrders, Order, Status};
 use crate::view::{RowSource, View as _};
 
-/// The most bulk deadline extensions that can be waiting to be applied to one order. The number is
-/// bounded because each outage lasts at least a second, and extensions are deleted once no order needs
-/// them.
+/// The most bulk extensions of payment deadlines that can be pending for one order. Their number is
+/// bounded, because an outage must last at least a second to create one, and they are deleted once no
+/// order needs them.
 const MISSED_MAX: usize = 1_000;
 
 /// Returns a copy of an unpaid order with the outstanding extensions of its payment deadline
@@ -40,8 +40,8 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
         let order = longer.as_ref().unwrap_or(order);
         if let Some(end) = extension.end_of(order) {
             let mut order = until(order, end, Some(extension.stamp.revision));
-            // A reservation with an early deadline also stores its full payment deadline, so extend that
-            // too.
+            // Some unpaid orders have a shortened payment deadline, and store the regular one in
+            // `full_pay_by`. Extend that one too.
             order.extra.full_pay_by = order.extra.full_pay_by.map(|at| extension.applied_to(at));
             longer = Some(order);
         }
@@ -49,8 +49,9 @@ fn with(order: &Order, extensions: &[Extension]) -> Option<Order> {
     longer
 }
 
-/// Returns a copy of the order with its payment deadline and timer set to `end`, and `pay_by_max`
-/// moved by the same amount. `extended` is the revision of the last extension applied.
+/// Returns a copy of the order with its payment deadline and timer set to `end`. `pay_by_max`, the
+/// furthest that payment attempts can extend the deadline, moves by the same amount. `extended` is the
+/// log index of the last bulk extension that was applied to the order.
 pub(crate) fn until(order: &Order, end: Millis, extended: Option<Revision>) -> Order {
     let longer_ms = order.pay_by.map_or(0, |pay_by| end.get().saturating_sub(pay_by.get()));
     let pay_by_max = order.pay_by_max.map(|latest| latest.plus(longer_ms));

@@ -89,8 +89,9 @@ fn extend_order(
     };
     let fits = pay_by < end && end <= draft.now().plus(longest_ms(draft));
     field::require(fits, pointer(more), "out_of_range")?;
-    // An extension also ends a reservation's early deadline (its short hold), so the order gets at least
-    // its full time to pay.
+    // Some unpaid orders have a shortened payment deadline, and store the regular one in `full_pay_by`.
+    // Extending such an order cancels the shortening, so the new deadline is never earlier than the
+    // regular one.
     let end = order.extra.full_pay_by.take().map_or(end, |full| full.max(end));
     lazy::store(draft, lazy::until(&order, end, order.extended));
     notify_of_change(draft, &order, OrderNotice::Extended);

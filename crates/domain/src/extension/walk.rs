@@ -1,5 +1,6 @@
-//! Applies the extension of a sale to its unpaid orders in batches, so that every buyer gets the mail
-//! within moments. The deadlines themselves do not depend on this: see [`super::lazy`].
+//! Applies an extension of a sale's payment deadlines to its unpaid orders in batches, so that every
+//! buyer is mailed about it within moments. An order that no batch has reached yet still gets the later
+//! deadline when it is accessed: see [`super::lazy`].
 
 use super::lazy::catch_up;
 use super::row::ExtensionWalk;
@@ -21,11 +22,13 @@ const STEP_ORDERS_MAX: usize = 30;
 
 const FIRST_ORDER: (Revision, OrderId) = (REVISIONS.0, OrderId::new(0));
 
-/// Updates the first unpaid orders of a sale that this decision has extended, and schedules the rest.
+/// Applies the extension of a sale's payment deadlines, which the current command has granted, to a
+/// first batch of its unpaid orders. Schedules the rest for later batches.
 pub(super) fn start(draft: &mut Draft<'_>, sale: SaleId) {
     let walk = ExtensionWalk { sale, stamp: draft.stamp(), variants_done: 0, next: FIRST_ORDER };
-    // If orders remain, store the position for the next batch, replacing that of any earlier extension.
-    // If none remain, an earlier position can stay: its batches will find nothing left to update.
+    // If unpaid orders remain, store where the next batch starts, replacing the progress of any earlier
+    // deadline extension of this sale. If none remain, that earlier progress can stay: its batches will
+    // find nothing left to update.
     if let Some(rest) = advance(draft, walk, AT_ONCE_MAX)
         && draft.has(Feature::ExtensionWalks)
     {
@@ -43,8 +46,8 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, sale: SaleId) {
     }
 }
 
-/// Updates up to `room` orders, oldest first within each variant. Returns the position after them, or
-/// `None` if the walk is complete.
+/// Applies a sale's deadline extension to up to `room` unpaid orders, oldest first within each variant.
+/// Returns where the next batch starts, or `None` if no orders remain.
 fn advance(draft: &mut Draft<'_>, walk: ExtensionWalk, mut room: usize) -> Option<ExtensionWalk> {
     let sale = draft.get::<Sale>(walk.sale)?;
     let pools = sale.extra.variants.iter().chain([&sale.id]).map(|id| PoolId::Sale(*id));

@@ -38,8 +38,9 @@ impl Rule for ImageResize {
                 let retry_at = Some(now.plus(RETRY_AFTER_MS));
                 draft.put(ImageSizes { image, attempts, retry_at, files: Vec::new() });
             }
-            // Ignore a step that arrives while no resize attempt is running. A late chunk would start a
-            // new upload, whose expiry would delete the chunks of a finished resized copy.
+            // Ignore a chunk or a result that arrives while no resize attempt is running. Storing a late
+            // chunk would open a new upload that never finishes. Cleaning up that upload would then
+            // delete the chunks of a finished resized copy.
             (ResizeStep::Chunk(_) | ResizeStep::Finish(_), None) => {}
             (ResizeStep::Chunk(chunk), Some(_)) => {
                 ImageChunkPut { chunk: chunk.clone() }.decide(draft, actor)?;

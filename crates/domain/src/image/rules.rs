@@ -19,8 +19,9 @@ use crate::view::{RowSource, View as _};
 
 /// How long an upload waits for its next chunk: 10 minutes, far longer than any request.
 const UPLOAD_LIFE_MS: i64 = 10 * 60 * 1000;
-/// How many uploads one cleanup run (`Tick`) examines. Uploads are few, and the first ones eventually
-/// finish or expire, so every upload is reached.
+/// How many unfinished uploads one cleanup run (`Tick`) checks for expiry. Each run starts at the first
+/// upload. Later ones are still reached, because uploads are few and the first ones eventually finish or
+/// expire.
 const UPLOADS_EXAMINED_MAX: usize = 64;
 const CHUNKS_MAX: usize = IMAGE_BYTES_MAX.div_ceil(CHUNK_BYTES);
 
@@ -105,8 +106,8 @@ impl Rule for ImageRemove {
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let image = *draft.get::<Image>(self.id).ok_or(Refusal::NotFound(Kind::Image))?;
-        // Reading the state from before this decision is safe, because the timers that ran before the
-        // command never change where a picture is used.
+        // `draft.base()` lacks the writes of the timers that ran just before this command. That is safe
+        // here, because timers never change where a picture is used.
         if is_in_use(draft.base(), self.id) {
             return Err(Refusal::ImageInUse { product: shown_by(draft.base(), self.id) });
         }

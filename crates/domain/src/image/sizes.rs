@@ -71,8 +71,9 @@ impl SizeFile {
 }
 
 impl ImageSizes {
-    /// Returns whether another attempt to resize `image` may begin now. Attempts must be left, and
-    /// either a retry is due, or release 0.5.0 may have skipped the picture as too large.
+    /// Returns whether another attempt to resize `image` may begin now. That requires fewer than
+    /// `ATTEMPTS_MAX` attempts so far, and one of two reasons: a retry is due, or release 0.5.0 may have
+    /// skipped the picture as too large.
     pub fn may_retry(&self, image: &Image, level: Level, now: Millis) -> bool {
         if self.attempts >= ATTEMPTS_MAX {
             return false;

@@ -22,7 +22,8 @@ pub struct InvitationRedeem {
     pub host: [u8; 32],
     /// Its peer address, for the audit log.
     pub address: String,
-    /// The highest node number in use by any cluster member, either as its id or in its name.
+    /// The highest number that any cluster member uses, either as its id or in its name. The joining
+    /// host's node is named with a higher number.
     pub numbers_used: u64,
 }
 

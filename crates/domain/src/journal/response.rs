@@ -12,8 +12,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
 
-/// A command that only stores a response. The response is its outcome, so its idempotency receipt keeps
-/// the response for a retry.
+/// A command that changes nothing and returns the given API response as its outcome. Outcomes are stored
+/// under the request's idempotency key, so a retry gets the same response.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ResponseStore {
     /// The encrypted response. Decrypting it requires the client's idempotency key.

@@ -1,7 +1,8 @@
-//! Retention: removes expired receipts and events from the journal.
+//! Retention: removes expired idempotency receipts and events from the journal.
 //!
-//! Two marks record how far retention has progressed through the journal, one for receipts and one
-//! for events. Rows up to a mark are not scanned again. A row that has movements keeps them.
+//! Two stored positions record how far the cleanup has progressed through the journal, one for receipts
+//! and one for events. Rows up to those positions are not scanned again. A row's stock movements are
+//! kept.
 
 use crate::draft::Draft;
 use crate::journal::row::{Journal, Retention};
@@ -63,9 +64,10 @@ pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> bool {
     left == 0
 }
 
-/// The cutoff times up to which the journal's receipts and events have expired. A row without a receipt
-/// is treated as if it had one. Otherwise, each such row would need its own `Tick` command to move the
-/// cleanup position past it.
+/// The cutoff times up to which the journal's idempotency receipts and events have expired.
+///
+/// The cleanup of receipts also waits for a row without a receipt to reach the cutoff. Otherwise every
+/// such row would be due at once, and would need its own `Tick` command to move the cleanup past it.
 struct Cutoffs {
     now: Millis,
     receipts_until: Millis,

@@ -89,8 +89,9 @@ impl Journal {
 
     /// Returns who caused the event at `offset`.
     pub fn actor_of(&self, offset: u16) -> Actor {
-        // Waitlist promotions are recognised by the kind of event, so this also works at feature level
-        // 1, which does not record `node_events`.
+        // Events that turn a waitlist entry into an order always belong to the node, not the command's
+        // sender. Recognise them by their kind, because feature level 1 does not record them in
+        // `node_events`.
         let is_promotion = matches!(
             self.events.get(usize::from(offset)),
             Some(

@@ -22,8 +22,8 @@ pub(crate) trait OptionalFields {
         needed.filter_map(|(_, it)| it.map(Feature::level)).fold(Level::FIRST, Level::max)
     }
 
-    /// Returns how many fields a release must know to read this value: all up to the last that is
-    /// set.
+    /// Returns how many optional fields a release must know to decode this value: the number of fields
+    /// up to and including the last one that is set.
     fn in_use(&self) -> u8 {
         self.are_set().zip(1..).filter(|(is_set, _)| *is_set).last().map_or(0, |(_, count)| count)
     }

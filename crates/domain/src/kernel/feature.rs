@@ -53,7 +53,8 @@ features! {
     /// A payment follows what its provider reports: each refund has a record of its own, and a slow
     /// provider extends the order instead of failing the payment.
     ProviderReports,
-    /// Buyers are mailed about changes to an order, and waiting in the queue costs a mail no retries.
+    /// Buyers are mailed about changes to an order. The time that a mail waits in the queue does not
+    /// count towards the period in which it is retried.
     OrderNotices,
     /// Events that timers and waitlists cause during a user's command are attributed to the node instead
     /// of the user.
@@ -73,11 +74,11 @@ features! {
     /// asks for more than the limit per customer gets units up to that limit. Buyers can lower an
     /// entry's quantity.
     KeptPlaces,
-    /// If a draw's available units are too few for any of its entries, they are kept from other buyers
-    /// for one payment period. The same units are not kept back a second time.
+    /// If a draw's available units are too few for any of its entrants, other buyers cannot take them
+    /// for as long as the sale's time to pay. The same units are not held back a second time.
     WaitingUnits,
-    /// In a draw, a use of an access code stays reserved for the account that took it. A canceled
-    /// order returns its use, and staff can withdraw codes.
+    /// A customer who enters a draw with an access code and then leaves keeps that use of the code
+    /// reserved. Canceling an order frees the use that it took, and staff can revoke codes.
     KeptCodeUses,
     /// A refund scraps units that are not known to have come back, leaves free units in the order, and
     /// includes the shipping fee when nothing is left to ship. When staff cancel an order, they choose
@@ -207,11 +208,12 @@ features! {
     IntegrationFilters,
     ;
     SIXTH:
-    /// New hosts get the setting `storage.repair`, and the audit log names members that were removed
-    /// for a repair.
+    /// New hosts get the setting `storage.repair`, with which a node whose data is damaged leaves the
+    /// cluster and rejoins under a new id. The audit log names the members that were removed for that
+    /// reason.
     SelfRepair,
-    /// The backup bucket holds a copy of the log, and files (claims) that say which history of the
-    /// cluster is current. A shop whose data is older than the bucket's stops selling.
+    /// The backup bucket holds a copy of the log. It also holds claim files, which say which copy of the
+    /// cluster is current after a restore. A shop whose data is older than the bucket's stops selling.
     BucketHistory,
     /// Timers do not run while the shop is closed after a restore, and a restore records the point in
     /// the log that it reached.
@@ -229,10 +231,10 @@ features! {
     /// A mail about an order keeps a copy of the order, and waits for the earlier mails about it. The
     /// shop keeps old versions of its legal texts.
     MailFacts,
-    /// Bank transfers are refused for free orders. The `settlements` route publishes the same events as
-    /// in release 0.4.0. When staff refund an overpayment that was recorded through that route, the
-    /// amount is not owed to the buyer a second time. Address changes can move an order's partial
-    /// payments to another tax country only a few times.
+    /// Four fixes for bank transfers. Transfers are refused for free orders. The `settlements` API route
+    /// publishes the same events as in release 0.4.0. If that route recorded an overpayment and staff
+    /// refund it, the amount is not owed to the buyer a second time. When a partly paid order's address
+    /// changes, the money paid so far moves to the new tax country, but only a few times per order.
     CheckedTransfers,
     /// Erasing a customer removes the references of their bank transfers.
     ErasedReferences,
@@ -263,11 +265,11 @@ features! {
     /// The log in the backup bucket records who wrote it, so that only one of two running copies of a
     /// cluster continues. A copy for a rehearsal has its own id in the bucket.
     BucketFencing,
-    /// Reopening a restored shop stores its progress in the log, and records each refund before making
-    /// it.
+    /// Reopening a shop after a restore stores its progress in the log. When a payment without an order
+    /// is refunded, the refund is recorded before the payment provider is called.
     ReopeningProgress,
-    /// The timeout for closing a payment link in the seller's other shop counts from the first attempt
-    /// to close it.
+    /// An order that a buyer pays in the seller's external shop has a counterpart there, called a
+    /// payment link. The timeout for closing that link counts from the first attempt to close it.
     LinkCloseWait,
     /// A buyer cannot cancel an order that is being packed, and an export for shipping labels marks
     /// exactly the orders that it contains.
@@ -287,8 +289,8 @@ features! {
     /// Once a customer has left three orders from one waitlist unpaid, their further orders from that
     /// waitlist get an early payment deadline, and they are not mailed about them.
     UnpaidTurns,
-    /// If staff re-enter an order that a restore has lost, but for the wrong buyer, that buyer keeps
-    /// their place on the waitlist.
+    /// When staff re-enter an order that was lost in a restore, its buyer's waitlist entry does not end
+    /// at once. So if staff picked the wrong buyer and undo the order, that buyer keeps their position.
     ReenteredPlaces,
     /// The lines of a bank statement can be recorded, each at most once.
     Statements,

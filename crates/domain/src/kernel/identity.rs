@@ -22,8 +22,8 @@ pub struct LimitBy {
 pub struct Pass {
     /// The access code that they sent.
     pub access_code: Option<Digest>,
-    /// The keyed hash of the claim in the buyer's token that identifies them across accounts. It
-    /// replaces the one stored in their user row.
+    /// The keyed hash of the token claim that identifies the buyer across accounts. It replaces the hash
+    /// that is stored in the buyer's user row.
     pub claim: Option<Digest>,
 }
 

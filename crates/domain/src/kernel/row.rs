@@ -46,8 +46,9 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     /// Adds the index rows derived from this row.
     fn index(&self, _: &mut IndexRows) {}
 
-    /// Returns the key at which startup begins to read another table to rebuild the in-memory indexes.
-    /// Only a row that such a table names in [`LiveRows::From`] returns a key; all others return `None`.
+    /// Returns the key from which startup reads another table to rebuild the in-memory indexes. That
+    /// table names this row's table in [`LiveRows::From`]. Rows of tables that are not named in this way
+    /// return `None`.
     fn live_from(&self) -> Option<Key> {
         None
     }
@@ -90,9 +91,9 @@ pub trait Index {
 pub enum IndexKind {
     /// On disk, one record per key. Keys are added and removed as the indexed row changes.
     Stored,
-    /// Stored on disk, with many keys per record. Among keys that share their first `term_bytes` bytes,
-    /// a new key always sorts last, because those bytes are followed by the revision. Removing a key
-    /// rewrites its record.
+    /// Stored on disk, with many keys per record. A key starts with `term_bytes` bytes, followed by a
+    /// log index (revision). So among keys with the same start, a new one always sorts last and can be
+    /// appended. Removing a key rewrites its record.
     Appended {
         /// The number of key bytes before the revision.
         term_bytes: usize,

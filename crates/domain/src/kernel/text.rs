@@ -29,8 +29,9 @@ impl BuyerText {
         }
     }
 
-    /// Returns the text as it is stored. For a bank reference, this is also the name of the payment's
-    /// capture.
+    /// Returns the text in its stored form: unchanged if it is plain, and with a marker in front if it
+    /// is encrypted. For the reference of a bank transfer, this form also names the record of the money
+    /// received (the capture).
     pub(crate) fn to_stored(&self) -> String {
         match self {
             Self::Plain(text) => text.clone(),

@@ -37,8 +37,8 @@ impl Level {
     pub const SEVENTH: Self = Self(7);
     /// The highest level of this release.
     pub const NEWEST: Self = Self::SEVENTH;
-    /// The highest level that this build knows: one above the newest if it simulates a later
-    /// release.
+    /// The highest feature level that this build supports. It is `NEWEST`, or one more in a build that
+    /// simulates a later release (cargo feature `next`).
     pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });
 
     /// Returns feature level 2 if `uses_level_2`, and otherwise feature level 1.

@@ -66,7 +66,7 @@ pub struct ClusterKeyAdd {
     pub after_ms: i64,
 }
 
-/// Advances the cluster keys that are due to their next state. Proposed by the leader.
+/// Moves each cluster key whose rotation step is due to its next `KeyState`. Proposed by the leader.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClusterKeysStep;
 

@@ -105,9 +105,9 @@ impl Purpose {
         self.needed_for_ms(0, 0).is_some()
     }
 
-    /// Returns how long a key is needed after its last use, until everything made with it has
-    /// expired; `None` for keys that are never rotated. `session_ms` and `code_ms` are how long a
-    /// session and a mailed code may still last.
+    /// Returns how long a key must be kept after its last use, so that everything made with it has
+    /// expired. Returns `None` for keys that are never rotated. `session_ms` and `code_ms` are the
+    /// longest times for which a session and a mailed code may still be valid.
     pub const fn needed_for_ms(self, session_ms: i64, code_ms: i64) -> Option<i64> {
         match self {
             Self::AccessToken => Some(ACCESS_TOKEN_MS_MAX),

@@ -219,8 +219,8 @@ impl Rule for ClusterKeysStep {
             if kept.state != KeyState::Retiring || !is_due(kept) {
                 return true;
             }
-            // Keep the key while some accounts' e-mail addresses are still hashed with it. The leader is
-            // rehashing them.
+            // A retiring key whose time is up is kept a little longer if some accounts' e-mail addresses
+            // are still hashed with it. The leader is rehashing those addresses.
             kept.until = Some(now.plus(SLACK_MS));
             finds_accounts(draft, &kept.key)
         });
@@ -229,8 +229,8 @@ impl Rule for ClusterKeysStep {
     }
 }
 
-/// Advances a key by one step of a rotation. A `Next` key becomes active. An active key starts
-/// retiring, and is kept for as long as sessions or codes may need it. A key that is already
+/// Advances a key by one step of a rotation. A `Next` key becomes active. An active key starts retiring,
+/// and is kept for as long as session tokens or mailed codes may still need it. A key that is already
 /// retiring is left unchanged.
 fn step(kept: &mut KeyringEntry, (session_ms, code_ms): (i64, i64), now: Millis) {
     (kept.state, kept.until) = match kept.state {
@@ -284,8 +284,8 @@ impl Rule for UsersRekey {
     }
 }
 
-/// Refuses an account whose e-mail address is hashed with a removed key: the node that hashed it
-/// lags behind.
+/// Refuses an account whose e-mail address was hashed with a key that is no longer in the keyring. That
+/// happens if the node that computed the hash had an outdated keyring.
 pub(crate) fn require_email_key(draft: &mut Draft<'_>, account: &Account) -> Result<(), Refusal> {
     let keyring = draft.get::<Keyring>(());
     let is_kept = keyring.is_none_or(|keyring| keyring.has_email_key(account.email_key));
@@ -300,8 +300,9 @@ pub(crate) fn is_retired(draft: &mut Draft<'_>, sealed: &Sealed) -> bool {
     version.is_some_and(|version| version.state == MasterState::Retired)
 }
 
-/// Adds those of `keys` whose purpose has no key yet, as in a keyring from an earlier release, and
-/// stores the keyring if it changed. The added keys are active at once.
+/// Adds each of `keys` to the keyring unless the keyring already has a key for the same purpose, and
+/// stores the keyring if it changed. A keyring created by an earlier release may lack keys for some
+/// purposes. The added keys are active at once.
 fn complete(
     draft: &mut Draft<'_>,
     mut keyring: Keyring,

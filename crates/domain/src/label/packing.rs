@@ -21,8 +21,8 @@ pub fn packed_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
 }
 
 /// Returns when an unshipped order's address was last exported for the courier. From feature level 6 on,
-/// an export does not count if the order was waiting for a decision by staff at that time, because
-/// exports omit such orders.
+/// an export does not count if staff had yet to answer the buyer's withdrawal or request to cancel at
+/// that time, because exports omit such orders.
 pub(super) fn exported_at(view: &dyn RowSource, order: &Order) -> Option<Millis> {
     if order.extra.exported_at.is_some() && has_parcel_to_pack(order) {
         return order.extra.exported_at;
@@ -31,7 +31,8 @@ pub(super) fn exported_at(view: &dyn RowSource, order: &Order) -> Option<Millis>
     view.get::<Labels>(())?.matching(order).find(|at| !is_left_out(*at))
 }
 
-/// Returns whether a withdrawal or a request to cancel was waiting for staff at the time `at`.
+/// Returns whether, at the time `at`, staff had yet to answer the buyer's withdrawal from the contract
+/// or request to cancel the order.
 fn awaited_decision(order: &Order, at: Millis) -> bool {
     let statements = order.extra.withdrawals.iter();
     let withdrawals = statements

@@ -25,8 +25,8 @@ optional_fields! {
         pub product: Option<ProductId>,
         /// Only orders of this customer.
         pub customer: Option<UserId>,
-        /// Only the order with this number, given as the revision that placed it and its position in
-        /// that log entry.
+        /// Selects only the order with this order number. The number is given as the index of the log
+        /// entry that placed the order, and the order's position within that entry.
         pub number: Option<(Revision, u16)>,
         /// Only orders that were placed after this revision.
         pub ticket_after: Option<Revision>,

@@ -29,16 +29,18 @@ pub(crate) fn is_packed(draft: &Draft<'_>, order: &Order) -> bool {
     packed_at(&draft.after(), order).is_some()
 }
 
-/// Stores in the order when its packing began, if it is being packed. Call this when the order starts to
-/// wait for a decision by staff. That time could otherwise be lost, because the next address export
-/// omits the order and replaces the record of the earlier export. The caller must write the order.
+/// Copies the time at which packing began into the order, if it is being packed. Call this when the
+/// order starts to wait for staff, for example because the buyer asks to cancel. The time may be known
+/// only from the record of the last address export, and the next export replaces that record and omits
+/// orders that wait for staff. The caller must write the order.
 pub(crate) fn keep_mark(draft: &Draft<'_>, order: &mut Order) {
     order.extra.packed_at = packed_at(&draft.after(), order).or(order.extra.packed_at);
 }
 
-/// Returns whether a buyer's withdrawal from `units` (one count per line) must wait for staff, because
-/// the parcel may have left. From feature level 6 on, that is so if the order is being packed. Below
-/// that level, those units must have been in an address export.
+/// Returns whether staff must review a buyer's withdrawal from the purchase of `units` (one count per
+/// order line), because the parcel may have left. From feature level 6 on, this is true if the order is
+/// being packed. Below that level, it is true if those units are in a parcel whose address was exported
+/// for the courier.
 pub(crate) fn protects(draft: &Draft<'_>, order: &Order, units: &[u32]) -> bool {
     if draft.has(Feature::Packing) {
         is_packed(draft, order)

@@ -1,10 +1,10 @@
-//! Mailings: one pass over the buyers and the waitlist of a sale or a product, for messages,
-//! notices and calling off a sale.
+//! Mailings: background jobs that go through the buyers and the waitlist of a sale or a product, to send
+//! a message from staff or an automatic notice, or to cancel a sale.
 //!
-//! A mailing is a row with a cursor. The leader moves it in bounded steps (`walk`): first it changes
-//! the orders, if the mailing does that, and then it queues one mail for each person, no faster than
-//! the outbox drains. Staff start messages (`rules`). Notices follow from the rows that a decision has
-//! written (`notices`), so no rule can forget one.
+//! A mailing is stored with a cursor, which the leader advances in bounded steps (`walk`). The mailing
+//! first updates the orders, if it needs to, and then queues one mail for each person, no faster than
+//! the outbox drains. Staff start messages with a command (`rules`). Notices start automatically, based
+//! on the data that each command has changed (`notices`), so no command handler can forget to send one.
 
 pub mod command;
 pub mod not_drawn;

@@ -1,10 +1,10 @@
 //! The mail that tells entrants who did not win a draw their position in the drawn order. From feature
 //! level 6 on.
 //!
-//! It may go to a hundred thousand people, and must not use up the mail server's capacity while winners
-//! still need their sign-in codes. So the mailing starts with the draw, and then waits twice: until the
-//! draw has given out its units, and then until the winners have committed to their orders, for two
-//! hours at most.
+//! This mail may go to a hundred thousand people, and must not use up the mail server's capacity while
+//! winners still need their sign-in codes. So the mailing is created when the draw takes place, but
+//! waits before it sends: first until the units have been allocated to the winners, and then, for two
+//! hours at most, until the winners have made their orders binding.
 
 use super::row::{Content, Mailing, Stage};
 use crate::draft::Draft;
@@ -20,11 +20,12 @@ use crate::view::{RowSource, View as _};
 
 /// The longest that this mailing waits for the draw's winners to commit or pay.
 const WAIT_MAX_MS: i64 = 2 * 3_600_000;
-/// The content of the mailing while the draw is still giving out its units.
+/// The initial content of the mailing to entrants who did not win. It marks the mailing as waiting until
+/// the draw's units have been allocated to the winners.
 const SERVING: Content = Content::NotDrawn { is_served: false };
 
-/// Starts the mailing for each sale that this decision has drawn, if anybody has entered and the setting
-/// `line_mails` is on.
+/// Starts the mailing to entrants who did not win, for each sale whose draw took place in the current
+/// log entry. Does nothing if the draw has no entrants or the setting `line_mails` is off.
 pub(super) fn follow(draft: &mut Draft<'_>) {
     let drawn = draft.written::<Draw>().filter(|(before, now)| {
         now.entries > 0
@@ -66,8 +67,9 @@ pub(super) fn end_serving(draft: &Draft<'_>, mailing: &mut Mailing) -> bool {
     mailing.content != SERVING
 }
 
-/// Returns whether a mailing cannot advance at `now` because it waits for a draw or its winners. Reads
-/// only the next order to be processed, so that the leader can call this often.
+/// Returns whether a mailing to the entrants who did not win a draw must still wait at `now`, either for
+/// the units to be allocated or for a winner to make their order binding. Reads at most one order, the
+/// next to be processed, so that the leader can call this often.
 pub fn is_waiting(view: &dyn RowSource, mailing: &Mailing, now: Millis) -> bool {
     let Content::NotDrawn { is_served } = mailing.content else { return false };
     if !is_served {
@@ -77,8 +79,9 @@ pub fn is_waiting(view: &dyn RowSource, mailing: &Mailing, now: Millis) -> bool 
     mailing.stage == Stage::Orders && order().is_some_and(|it| waits_for(mailing, &it, now))
 }
 
-/// Returns whether the mailing still waits for the buyer of this order: a winner who has neither committed to
-/// a reservation nor paid.
+/// Returns whether the mails to entrants who did not win must still wait for this order. That is the
+/// case if its buyer won the draw and has neither made the order binding nor paid, and `WAIT_MAX_MS` has
+/// not passed.
 pub(super) fn waits_for(mailing: &Mailing, order: &Order, now: Millis) -> bool {
     let has_committed = order.extra.is_reservation && !order.awaits_commitment();
     order.status == Status::PaymentPending
@@ -87,8 +90,9 @@ pub(super) fn waits_for(mailing: &Mailing, order: &Order, now: Millis) -> bool {
         && now < mailing.since.now.plus(WAIT_MAX_MS)
 }
 
-/// Returns whether any draw of the mailing is still giving out units: it has enough for an entry that
-/// has not had its turn. That happens while the sale is paused, or limits its admissions per second.
+/// Returns whether any draw that the mailing covers is still allocating units, meaning that the
+/// available stock is enough for an entrant who has not been served yet. That happens while the sale is
+/// paused, or if it limits how many entrants are admitted per second.
 fn is_serving(view: &dyn RowSource, mailing: &Mailing) -> bool {
     mailing.pools.iter().any(|pool| {
         let PoolId::Sale(id) = pool else { return false };

@@ -1,8 +1,8 @@
-//! Notices: a mailing starts whenever a decision changes something for buyers or for customers on a
-//! waitlist.
+//! Starts automatic notification mails whenever a command changes something that affects buyers or
+//! customers on a waitlist.
 //!
-//! Changes are detected by comparing the written rows with their old values, whichever rule wrote
-//! them.
+//! Such changes are detected by comparing the rows that the command wrote with their old values, so this
+//! works for every kind of command.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,21 +27,22 @@ use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
 use crate::waitlist::row::{ReservingEntry, WaitlistEntry};
 
-/// Starts the automatic mailings that tell buyers and waitlists what this decision changed about a
-/// product or sale.
+/// Starts the automatic mailings that tell buyers and customers on waitlists what the current command
+/// changed about a product or sale.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     if draft.changes() == 0 || !draft.has(Feature::Mailings) {
         return;
     }
     let mut due: BTreeMap<MessageId, Mailing> = BTreeMap::new();
     for (content, pool) in if draft.has(Feature::Acts) { compared(draft) } else { changes(draft) } {
-        // Send no availability notice while the shop is closed after a restore. The restore takes
-        // products off sale only until the shop reopens, so no buyer sees that.
+        // Do not announce changes of availability while the shop is closed after a restore from backup.
+        // The restore takes products off sale only until the shop reopens, so buyers never see that
+        // change.
         if content == Content::Offer && !ShopMode::of(draft.base()).runs_timers() {
             continue;
         }
-        // Check the waitlist as it was before this decision, which may already have served it on
-        // the new terms.
+        // Check whether anybody was on the waitlist before this command. The command may already have
+        // turned their entries into orders on the new terms.
         let row = draft.base().get::<Pool>(pool);
         let holds = is_for_unpaid(&content) && row.as_ref().is_some_and(|it| it.balances.held > 0);
         if let Some(target) = target_of(draft, &content, pool)
@@ -90,8 +91,8 @@ const fn is_for_unpaid(content: &Content) -> bool {
     matches!(content, Content::Changed(_) | Content::Fees)
 }
 
-/// Compares what buyers are offered before and after this decision, and returns the notices to
-/// send, each with the pool whose customers it affects.
+/// Compares what buyers are offered before and after the current command. Returns the notices to send,
+/// each with the product or sale whose customers it affects.
 fn compared(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
     let base = draft.base();
     let after = draft.after();
@@ -160,8 +161,8 @@ fn compared(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
     found
 }
 
-/// Returns the notices that this decision's changes require, each with the affected pool. This is
-/// the rule of feature level 3, which compares a fixed list of fields.
+/// Returns the notices to send about the current command's changes, each with the affected product or
+/// sale. This is the implementation for feature level 3, which compares a fixed list of fields.
 fn changes(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
     let mut found = Vec::new();
     for (before, now) in changed::<Sale>(draft) {
@@ -196,7 +197,8 @@ fn changes(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
     found
 }
 
-/// Returns the existing rows of a kind that this decision wrote, as they were and as they are.
+/// Returns the old and the new value of each row of type `R` that the current command wrote, leaving out
+/// newly created rows.
 fn changed<'a, R: Declared>(draft: &'a Draft<'_>) -> impl Iterator<Item = (&'a R, &'a R)> {
     draft.written::<R>().filter_map(|(before, now)| Some((before?, now)))
 }
@@ -223,10 +225,12 @@ fn of_product(view: &dyn RowSource, before: &Product, now: &Product) -> Vec<(Con
     found
 }
 
-/// Returns the sale or product under which a notice about `pool` is stored; for a variant, that is its
-/// parent. Notices that apply to paid orders are stored under the product, unless the sale's own first
-/// day of shipping has changed. Returns `None` if a row is missing or the notice is no longer relevant,
-/// which is true of most notices once the sale has closed.
+/// Returns the sale or product under which to store a notice about the stock `pool`. For a variant, this
+/// is the parent sale or product. Notices that affect paid orders are stored under the product, unless
+/// the sale's own shipping date has changed.
+///
+/// Returns `None` if the sale or product is missing, or the notice is no longer relevant, which is true
+/// of most notices once the sale has closed.
 fn target_of(draft: &mut Draft<'_>, content: &Content, pool: PoolId) -> Option<PoolId> {
     let product = match pool {
         PoolId::Product(id) => id,
@@ -254,7 +258,8 @@ fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
     if let Some(last) = last.as_ref().filter(|it| {
         matches!(it.content, Content::Changed(_)) && !walk::waiting(draft.base()).is_empty()
     }) {
-        // The previous mailing's unsent mails will be dropped, so merge its content into this one.
+        // The new mailing supersedes the previous one, whose mails may still be in the outbox and will
+        // be dropped. So also announce the changes that those mails list.
         mailing = join(mailing, &Mailing { pools: Vec::new(), ..Mailing::clone(last) });
     }
     if let Some(last) = last.filter(|last| last.is_sending()) {
@@ -273,18 +278,19 @@ fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
     walk::start(draft, mailing);
 }
 
-/// Starts the mailings that confirm new waitlist entries, or tell a waitlist that this decision sold its
-/// last units. Does nothing unless the setting `line_mails` is on. Each entry gets such a mail only
-/// once, so a repeated mailing skips the entries that already have it.
+/// Starts the mailings that confirm new waitlist entries, or that tell the customers on a waitlist that
+/// the current command sold the last units. Does nothing unless the setting `line_mails` is on. Each
+/// waitlist entry gets such a mail only once, so a repeated mailing skips the entries that already got
+/// it.
 fn line_mails(draft: &mut Draft<'_>) {
     let is_sold_out = |it: &Pool| it.balances.available == 0 && it.balances.held == 0;
     let sold_out = changed::<Pool>(draft).filter(|(before, now)| {
         now.waiting > 0 && now.balances.sold > 0 && is_sold_out(now) && !is_sold_out(before)
     });
     let added = draft.written::<WaitlistEntry>().filter(|(before, _)| before.is_none());
-    // Confirm every entry of a draw by mail, but other waitlist entries only if they ask for a
-    // reservation. The remaining ones come from API clients that have their own pages, and expect no
-    // mail.
+    // Confirm by mail every entry into a draw, but an ordinary waitlist entry only if it asks to become
+    // a reservation (a non-binding order). Other waitlist entries come from API clients that have their
+    // own pages and expect no mail.
     let confirmed = added.filter_map(|(_, it)| match it.lot {
         Some(_) => Some((Content::Entered, it.pool)),
         None => (draft.has_written::<ReservingEntry>(it.id) && draft.has(Feature::LineNews))

@@ -17,8 +17,9 @@ use crate::stock::row::PoolId;
 use crate::view::{RowSource, View as _};
 use crate::waitlist::row::{EntriesByPool, EntryEnd, EntryStatus, ReservingEntry, WaitlistEntry};
 
-/// Returns the pools that have the orders and waitlists of a sale, or of a product with all its
-/// variants and sales. `None` if there is no such sale or product.
+/// Returns the ids of the stock pools under which a sale's orders and waitlists are indexed. For a
+/// product, this includes the pools of all its variants and sales. Returns `None` if there is no such
+/// sale or product.
 pub fn pools_of(view: &dyn RowSource, target: PoolId) -> Option<Vec<PoolId>> {
     let product = match target {
         PoolId::Sale(id) => {
@@ -36,8 +37,9 @@ pub fn pools_of(view: &dyn RowSource, target: PoolId) -> Option<Vec<PoolId>> {
     Some(pools.collect())
 }
 
-/// Returns the positions of up to `limit` orders of a pool, oldest first, from the given position
-/// to the revision `until`. Includes orders that were exchanged into the pool.
+/// Returns the cursor positions (creation log index and order id) of up to `limit` orders of the product
+/// or sale `pool`, oldest first, from the given position up to the log index `until`. Includes orders
+/// that got units of `pool` only later, in exchange for another variant.
 pub fn orders(
     view: &dyn RowSource,
     pool: PoolId,
@@ -53,8 +55,9 @@ pub fn orders(
     keys.into_iter().take(limit).map(|(_, ticket, id)| (ticket, id.get())).collect()
 }
 
-/// Returns the positions (creation revision and id) of up to `limit` waitlist entries of a pool,
-/// waiting or ended, oldest first, from the given position to the revision `until`.
+/// Returns the cursor positions (creation log index and entry id) of up to `limit` waitlist entries for
+/// the product or sale `pool`, oldest first, from the given position up to the log index `until`.
+/// Includes entries that are no longer waiting.
 pub fn entries(
     view: &dyn RowSource,
     pool: PoolId,
@@ -86,13 +89,14 @@ pub fn is_with_shop(order: &Order, line: &Line, level: Level) -> bool {
 }
 
 impl Mailing {
-    /// Returns whether the order's customer gets this mailing because of the order's line from `pool`;
-    /// `false` if there is no such line.
+    /// Returns whether the order's customer gets this mailing because they ordered from the product or
+    /// sale `pool`. Returns `false` if the order has no line for `pool`.
     ///
-    /// A mailing about a called-off sale goes to the lines that this affected. One about changed terms
-    /// goes to unpaid orders, and one about changed shipping fees to unpaid orders without an address.
-    /// One about a new shipping day goes to unshipped lines whose day has changed since they were
-    /// ordered. Any other mailing goes to customers who hold or have bought units of the line.
+    /// A mailing about a canceled sale applies to the order lines that the cancellation affected. One
+    /// about changed terms applies to unpaid orders, and one about changed shipping fees to unpaid
+    /// orders without an address. One about a new shipping date applies to unshipped lines whose date
+    /// has changed since they were ordered. Any other mailing goes to customers who have units of the
+    /// line reserved or have bought them.
     pub(super) fn concerns_order(&self, order: &Order, pool: PoolId, level: Level) -> bool {
         let Some(line) = order.lines.iter().find(|it| it.pool == pool) else { return false };
         if matches!(self.content, Content::CalledOff(_)) {
@@ -157,8 +161,8 @@ pub fn offer(view: &dyn RowSource, pool: PoolId) -> Option<(Arc<Product>, Option
     }
 }
 
-/// Returns when the latest change of terms or shipping that affects a waitlist entry was announced,
-/// or `None` if there was none since it joined.
+/// Returns when the latest change of terms or shipping that affects this waitlist entry was announced,
+/// or `None` if there has been none since the customer joined the waitlist.
 pub fn terms_changed_at(view: &dyn RowSource, entry: &WaitlistEntry) -> Option<Millis> {
     let (product, sale) = offer(view, entry.pool)?;
     let product = PoolId::Product(product.extra.parent.unwrap_or(product.id));
@@ -180,8 +184,8 @@ pub fn terms_changed_at(view: &dyn RowSource, entry: &WaitlistEntry) -> Option<M
     notices.filter(is_news).map(|it| it.since.now).max()
 }
 
-/// Returns the shipping fee that an entry's order would have; `None` if nothing is shipped, or it
-/// cannot be shipped to the entry's address.
+/// Returns the shipping fee that would be charged if this waitlist entry became an order. Returns `None`
+/// if the product needs no shipping, or cannot be shipped to the entry's address.
 pub fn fee(view: &dyn RowSource, profile: &Profile, entry: &WaitlistEntry) -> Option<Money> {
     let (product, sale) = offer(view, entry.pool)?;
     let price = sale.map_or(product.price, |sale| sale.price);

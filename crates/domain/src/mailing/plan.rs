@@ -1,8 +1,9 @@
-//! Tells the buyers who have booked a reminder of a sale that its details have changed before the
-//! opening. From feature level 6 on.
+//! Notifies buyers who asked to be reminded of a sale when its details change before it opens. From
+//! feature level 6 on.
 //!
-//! A buyer gets at most [`NOTICES_MAX`] of these notices. No count is stored for each buyer: the mailing
-//! records when the earlier notices started, and a buyer received those that started after they booked.
+//! A buyer gets at most [`NOTICES_MAX`] of these notices. No count is stored per buyer. Instead, the
+//! mailing records when the earlier notices started, and a buyer is taken to have received those that
+//! started after they asked for the reminder.
 
 use std::collections::BTreeSet;
 
@@ -23,12 +24,13 @@ use crate::waitlist::row::{EntryEnd, WaitlistByCustomer, WaitlistEntry};
 
 /// The most notices about changes to one sale that a buyer with a reminder gets.
 const NOTICES_MAX: usize = 3;
-/// The most ended waitlist entries that are examined to find out whether a buyer with a reminder already
-/// gets another mail about the sale.
+/// The most ended waitlist entries of one buyer that `was_closed_out` examines. It checks whether the
+/// buyer already gets a mail saying that the sale has closed, and so needs no second one.
 const ENTRIES_MAX: usize = 100;
 
-/// Returns the sales that have booked reminders and whose announced details this decision has changed,
-/// each with those details.
+/// Returns the sales whose announced details, such as the price or opening time, the current command has
+/// changed, each with the changed details. Includes only sales that some buyer has asked to be reminded
+/// of.
 pub(super) fn changed(draft: &Draft<'_>) -> Vec<(SaleId, BTreeSet<Detail>)> {
     let base = draft.base();
     let mut sales: BTreeSet<_> = draft.written::<Sale>().map(|(_, it)| it.whole()).collect();
@@ -45,8 +47,8 @@ pub(super) fn changed(draft: &Draft<'_>) -> Vec<(SaleId, BTreeSet<Detail>)> {
     found.filter(|(_, details)| !details.is_empty()).collect()
 }
 
-/// Returns the announced details of a sale that this decision has changed. Returns `None` once the sale
-/// has opened, or if it was already closed.
+/// Returns which of a sale's announced details, such as the price or opening time, the current command
+/// has changed. Returns `None` if the sale has opened, or was already closed before the command.
 fn details(draft: &Draft<'_>, id: SaleId) -> Option<BTreeSet<Detail>> {
     let base = draft.base();
     let after = draft.after();
@@ -65,17 +67,17 @@ fn details(draft: &Draft<'_>, id: SaleId) -> Option<BTreeSet<Detail>> {
         (Detail::Opening, opening(&was) != opening(&is)),
         (Detail::Price, has_new_price),
         (Detail::ShipsFrom, ships_from(&old, Some(&was)) != ships_from(&new, Some(&is))),
-        // Ignore the change if it comes from a restore, which takes products off sale until the shop
-        // reopens. No buyer sees that.
+        // Ignore a change of availability while the shop is closed after a restore from backup. The
+        // restore takes products off sale only until the shop reopens, so buyers never see that change.
         (Detail::Offer, old.is_offered() != new.is_offered() && ShopMode::of(base).runs_timers()),
         (Detail::Closing, is.closed),
     ];
     Some(all.into_iter().filter_map(|(detail, differs)| differs.then_some(detail)).collect())
 }
 
-/// Builds the notice that these `details` of a sale have changed, which replaces the previous notice. It
-/// also includes the previous notice's details if some of its mails may be unsent, because that mailing
-/// is still running or `has_backlog` is set.
+/// Builds a mailing that announces that these `details` of a sale have changed, and that replaces the
+/// previous such mailing. The changes from the previous mailing are announced again if some of its mails
+/// may be unsent: if it is still running, or bulk mails are waiting in the outbox (`has_backlog`).
 pub(super) fn notice(
     draft: &mut Draft<'_>,
     sale: SaleId,
@@ -100,8 +102,9 @@ pub(super) fn notice(
     Mailing { next: from.map_or(Mailing::START, |revision| (revision, 0)), ..mailing }
 }
 
-/// Returns the positions (booking revision and buyer) of up to `limit` reminders of a sale, from the given
-/// position to the revision `until`.
+/// Returns the cursor positions of up to `limit` reminders of a sale, from the given position up to the
+/// log index `until`. A position consists of the log index at which the reminder was booked and the
+/// buyer's id.
 pub(super) fn holders(
     view: &dyn RowSource,
     pool: PoolId,
@@ -116,9 +119,9 @@ pub(super) fn holders(
     keys.into_iter().map(|(_, booked, user)| (booked, user.get())).collect()
 }
 
-/// Returns what the mail to the owner of the reminder at `position` is about. Returns `None` if they
-/// need no mail, because they hear of the change as an entrant of the draw, or from the reminder itself,
-/// which is due now.
+/// Returns the data for the mail that announces a sale's changes to the buyer whose reminder is at the
+/// cursor `position`. Returns `None` if that buyer learns of the change from another mail: as an entrant
+/// of the draw or waitlist, or from the reminder itself because it is due now.
 pub(super) fn about(view: &dyn RowSource, mailing: &Mailing, position: Position) -> Option<About> {
     let (Content::Plan { details, earlier }, PoolId::Sale(id)) = (&mailing.content, mailing.target)
     else {
@@ -137,7 +140,8 @@ pub(super) fn about(view: &dyn RowSource, mailing: &Mailing, position: Position)
     Some(About::Reminder { is_last: had.saturating_add(1) == NOTICES_MAX })
 }
 
-/// Returns whether the closing of a sale has ended an entry of this user, who gets another mail about that.
+/// Returns whether the user had a waitlist entry that ended because this sale closed. Such a user is
+/// told of the closing in a separate mail.
 fn was_closed_out(view: &dyn RowSource, sale: SaleId, user: UserId) -> bool {
     let Some(sale) = view.get::<Sale>(sale).filter(|it| it.closed) else { return false };
     let first = (user, true, sale.row.created.revision, WaitlistEntryId::new(0));

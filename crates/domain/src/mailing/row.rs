@@ -1,5 +1,5 @@
-//! The rows of mailings: each mailing's cursor and recipients, and the total number of mails
-//! queued.
+//! The stored state of bulk mailings: each mailing's progress and recipients, and the total number of
+//! mails queued.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -19,7 +19,8 @@ const HOUR_MS: i64 = 60 * 60 * 1_000;
 /// Who gets a message.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Audience {
-    /// Customers who hold or have bought a unit. Before level 4, the order's status decides.
+    /// Customers who have a unit reserved or have bought one. Below feature level 4, this is determined
+    /// from the status of the whole order.
     Buyers,
     /// Customers on the waitlist.
     Line,
@@ -85,8 +86,8 @@ pub enum Content {
     /// The recipient has entered a draw, and was not drawn. This variant and those declared after it
     /// exist from feature level 6 on.
     NotDrawn {
-        /// Whether the draw has given out its units. If so, the mailing's `since` records when that
-        /// happened.
+        /// Whether the draw's units have been allocated to the winners. If so, `Mailing::since` records
+        /// when that happened.
         is_served: bool,
     },
     /// Confirms that the recipient has joined a waitlist, with an entry that will become a reservation.
@@ -96,8 +97,8 @@ pub enum Content {
     Plan {
         /// What has changed.
         details: BTreeSet<Detail>,
-        /// The log entries that started the previous notices of this kind, oldest first. Only as many are
-        /// kept as one buyer may get.
+        /// The indexes of the log entries that started the previous notices about changes to this sale,
+        /// oldest first. The list is capped at the number of such notices that one buyer may get.
         earlier: Vec<Revision>,
     },
 }
@@ -173,8 +174,8 @@ impl Content {
         Self::Plan { details: BTreeSet::new(), earlier: Vec::new() }.notice_id(PoolId::Sale(sale))
     }
 
-    /// Returns whether a mailing with this content also visits the orders and entries that came after its
-    /// start.
+    /// Returns whether a mailing with this content also processes the orders and waitlist entries that
+    /// were created after the mailing started.
     pub(super) const fn is_open_ended(&self) -> bool {
         matches!(self, Self::Entered | Self::Joined | Self::NotDrawn { .. })
     }
@@ -220,11 +221,13 @@ impl Content {
 /// What a mailing does next.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Stage {
-    /// It updates orders, or waits for the winners of a draw. This stage does not wait for the mail server.
+    /// The mailing updates orders, or waits for the winners of a draw. It queues no mails in this stage,
+    /// so it does not wait for the mail server.
     Orders,
     /// It queues the mails of buyers.
     Buyers,
-    /// It queues the mails of customers on the waitlist, or of those who have booked a reminder.
+    /// The mailing queues mails to the customers on the waitlist, or to those who have booked a reminder
+    /// of the sale.
     Line,
     /// The mailing deletes the [`Recipient`] rows that record who already got its mail.
     Forget,

@@ -139,9 +139,10 @@ impl Rule for MailingStep {
     }
 }
 
-/// Returns whether a mailing is out of date, and should stop. Confirmations of draw entries stop when
-/// the sale opens or closes. Notices to buyers with a reminder stop when the sale opens. Mails to
-/// entrants who did not win stop when the sale closes, or `line_mails` is turned off.
+/// Returns whether a mailing is out of date and should stop. Mails that confirm entry into a draw stop
+/// when the sale opens or closes. Mails that announce changes to buyers who booked a reminder stop when
+/// the sale opens. Mails to entrants who did not win the draw stop when the sale closes, or the setting
+/// `line_mails` is turned off.
 pub fn is_too_late(view: &dyn RowSource, mailing: &Mailing) -> bool {
     let PoolId::Sale(id) = mailing.target else { return false };
     let sale = || view.get::<Sale>(id);

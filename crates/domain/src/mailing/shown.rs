@@ -1,7 +1,8 @@
 //! The terms of an offer as they were shown to buyers who are on its waitlist or have an unpaid order.
 //!
-//! Notices to buyers and interventions in a draw are both detected by comparing these terms before and
-//! after a decision, so add a new term here and nowhere else.
+//! These terms are compared before and after a command for two purposes: to notify buyers of changes,
+//! and to detect staff actions that can affect who wins a draw. Both use this one definition, so add a
+//! new term here and nowhere else.
 
 use std::collections::BTreeSet;
 
@@ -121,9 +122,9 @@ impl Shown {
         .filter_map(|(detail, differs, is_worse)| differs.then_some((detail, is_worse)))
     }
 
-    /// Checks whether shipping has become more expensive or unavailable, for any country and
-    /// quantity within the limit, compared with the `old` rules. Always false if the product needs
-    /// no shipping.
+    /// Checks whether shipping has become more expensive or unavailable compared with the `old` shipping
+    /// rules, for any country and for any quantity that one customer may buy. Always false if the
+    /// product needs no shipping.
     pub(crate) fn ships_worse_than(&self, old: &[ShippingRule]) -> bool {
         let fee = |rules: &[ShippingRule], country, subtotal| {
             let naming = |country| rules.iter().find(|rule| rule.countries.contains(&country));

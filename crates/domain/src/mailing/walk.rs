@@ -70,9 +70,9 @@ pub(super) fn step(draft: &mut Draft<'_>, mailing: Mailing, room: u32) {
     }
 }
 
-/// Stores a new mailing. If it changes orders, for example by canceling them, processes a first batch at
-/// once. The stored mailing still starts from the beginning, because the indexes do not yet list the
-/// orders that this decision has placed.
+/// Stores a new mailing. If the mailing changes orders, for example by canceling them, a first batch of
+/// orders is processed at once. The progress of that batch is not saved, because it misses any orders
+/// that the current log entry has placed: those are not in the indexes yet.
 pub(super) fn start(draft: &mut Draft<'_>, mailing: Mailing) -> Arc<Mailing> {
     if mailing.stage == Stage::Orders {
         let mailing = mailing.clone();
@@ -123,8 +123,8 @@ impl Walk {
 
     /// Processes one order or waitlist entry. In the `Orders` stage, this cancels, refunds or updates
     /// the order; otherwise it queues the customer's mail if the mailing applies to them. Returns
-    /// `false` if the item must be processed again, because this batch's work limit is reached or the
-    /// mailing is waiting for the buyer.
+    /// `false` if the item must be processed again later, because this batch's work limit is reached or
+    /// the mailing must wait for a draw winner to make their order binding.
     fn visit(&mut self, draft: &mut Draft<'_>, pool: PoolId, position: Position) -> bool {
         let mailing = &self.mailing;
         let (_, id) = position;
@@ -171,8 +171,8 @@ impl Walk {
         let since = self.mailing.since.revision;
         let content = &self.mailing.content;
         let is_confirmation = matches!(content, Content::Entered | Content::Joined);
-        // These mailings cover one waitlist, draw or reminder list, where nobody
-        // appears twice, so skip deduplication.
+        // Skip deduplication for the kinds of mailing named here. Each covers a single waitlist, draw or
+        // list of reminders, in which no user appears twice.
         let may_repeat = !is_confirmation
             && !matches!(
                 content,
@@ -212,8 +212,8 @@ impl Walk {
     }
 }
 
-/// Returns whether `mailing` announces a new first day of shipping that the waitlist of `pool` already
-/// hears of in another mail, the one about changed terms.
+/// Returns whether `mailing` announces a new shipping date that is also listed in a mailing about
+/// changed terms to the waitlist of `pool`. That waitlist then needs no separate mail about the date.
 fn is_told_with_terms(view: &dyn RowSource, mailing: &Mailing, pool: PoolId) -> bool {
     if mailing.content != Content::ShipsFrom {
         return false;

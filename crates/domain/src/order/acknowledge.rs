@@ -12,8 +12,8 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 
-/// Clears the problems flagged on these orders. An order without any is left unchanged. A withdrawal
-/// that awaits a decision cannot be cleared in this way.
+/// Clears the problems flagged on these orders. An order without any is left unchanged. A buyer's
+/// withdrawal from the contract that staff have yet to accept or reject cannot be cleared in this way.
 impl Rule for OrdersAcknowledge {
     const SINCE: Level = Feature::LinesApart.level();
 

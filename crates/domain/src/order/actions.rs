@@ -1,8 +1,8 @@
 //! Computes what a buyer or a member of staff can do with an order now.
 //!
-//! The checks of the rules are not duplicated here. Instead, each action has a few sample commands,
-//! which are decided as a dry run. An action is possible if one of them is accepted and changes the
-//! order.
+//! To avoid duplicating the validation of the command handlers, each action has a few sample commands,
+//! which are executed as a dry run. An action is possible if one of its samples is accepted and changes
+//! the order.
 
 use super::command::{
     CancellationAsk, CancellationReject, OrderAddressSet, OrderCancel, OrderConfirm, OrderDeliver,
@@ -121,8 +121,8 @@ pub enum Reader {
     Staff,
 }
 
-/// Returns the actions on an order that the rules would accept from `actor` in a log entry with this
-/// `stamp`, given suitable values. An action that would change nothing is left out.
+/// Returns the actions on an order that `actor` could perform, given suitable arguments, at the log
+/// index and time in `stamp`. An action that would change nothing is left out.
 pub fn possible(
     view: &dyn RowSource,
     order: &Order,
@@ -146,8 +146,8 @@ pub fn possible(
     OrderAction::ALL.iter().copied().filter(is_possible).collect()
 }
 
-/// Decides a command about the order `id` without keeping the result. Returns whether it changed the
-/// order, or `None` if it was refused.
+/// Executes a command on the order `id` as a dry run, discarding its writes. Returns whether it changed
+/// the order, or `None` if it was refused.
 fn try_out(
     view: &dyn RowSource,
     id: OrderId,
@@ -160,7 +160,8 @@ fn try_out(
         return None;
     }
     let touches = action.touches();
-    // Ignore a backlog of timers: a real command would be retried, and then succeed.
+    // Ignore whether overdue timers remain to be run. A real command would be refused for that only
+    // temporarily, and would succeed on a retry.
     let _is_current = sweep::catch_up(&mut draft, actor, &touches);
     promotion::run(&mut draft);
     draft.act_as(actor);
@@ -341,8 +342,9 @@ fn new_addresses(view: &dyn RowSource, order: &Order) -> impl Iterator<Item = Or
     })
 }
 
-/// Returns sample commands that record money for the order: a transfer of one minor unit and, for
-/// feature level 4, a late payment.
+/// Returns sample commands that record a bank transfer for the order: one for the smallest amount (one
+/// minor currency unit) and, unless the order still awaits payment, the command for a late payment that
+/// feature level 4 uses.
 fn transfers(order: &Order) -> Vec<Action> {
     let id = order.id;
     let reference = None;

@@ -68,8 +68,9 @@ impl Rule for OrderAddressSet {
             follow_fee(draft, &mut order, &new, is_own)?;
         }
         if has_links && order.total == 0 && total > 0 && draft.has(Feature::ComparedStates) {
-            // Refuse an address that would make the order free: it would get no new payment link, and
-            // the old link could still charge the shipping fee.
+            // Refuse an address that would bring the total down to 0 if the order has a payment link (a
+            // checkout page in the seller's external shop). A free order gets no new link to replace the
+            // old one, which could still charge the shipping fee.
             return Err(Refusal::PaymentInProgress);
         }
         if order.total == 0 && order.payment.deposit() > 0 {
@@ -86,8 +87,9 @@ impl Rule for OrderAddressSet {
             mismatch::after_new_address(&mut order);
         }
         if is_own && order.total != total {
-            // The total has changed, so the buyer must commit again. If they were asked for a bank
-            // transfer, tell them, so that they do not pay the old total.
+            // The total has changed, so the buyer must agree to the purchase again. If they were already
+            // asked to pay by bank transfer, mail them about the change, so that they do not pay the old
+            // total.
             let had_committed = order.extra.committed_at.take().is_some();
             if had_committed && order.extra.is_transfer_asked && order.awaits_commitment() {
                 notify_of_change(draft, &order, OrderNotice::TotalChanged);
@@ -111,11 +113,11 @@ impl Rule for OrderAddressSet {
     }
 }
 
-/// Mails the bank details to the buyer, and sets the order's `is_transfer_asked`. `is_first` selects the
-/// first request for payment; otherwise the mail says that the total has changed.
+/// Mails the shop's bank details to the buyer, and sets the order's `is_transfer_asked`. With
+/// `is_first`, the mail is the first request for payment; otherwise it says that the total has changed.
 ///
-/// Does nothing unless the shop takes transfers and has `Feature::Transfers`, and the order is binding,
-/// awaits payment in this shop and still lacks money.
+/// Does nothing unless the shop accepts bank transfers, `Feature::Transfers` is enabled, and the order
+/// is binding, not fully paid, and to be paid here rather than in the seller's external shop.
 pub(super) fn ask_for_transfer(draft: &mut Draft<'_>, order: &mut Order, is_first: bool) {
     let status = order.status;
     let takes_transfers =

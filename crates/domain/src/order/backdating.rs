@@ -10,8 +10,9 @@ use crate::outcome::Refusal;
 const SKEW_MAX_MS: i64 = 60 * 1_000;
 const DAY_MS: i64 = 24 * 3_600_000;
 
-/// Returns `at`, clamped to the time between the placing of the order and now. Refuses the field at
-/// `pointer` if `at` lies further outside than clock skew or a date without a time can explain.
+/// Returns `at`, clamped to the range from when the order was placed until now. Refuses with a
+/// validation error for the request field `pointer` if `at` is too far outside that range to be
+/// explained by clock skew, or by a date entered without a time of day.
 pub(super) fn within_life(
     draft: &Draft<'_>,
     order: &Order,

@@ -67,7 +67,8 @@ fn cancel(
     let (mut order, is_own) = reachable(draft, actor, id)?;
     let status = order.status;
     require_cancelable(draft, actor, &order)?;
-    // The parcel may have left, so only staff can tell whether to refund it.
+    // If the order is being packed, its parcel may already have left, so only staff may cancel and
+    // refund it.
     let is_staff = may(actor, Permission::OrdersAct);
     if !is_staff && draft.has(Feature::ExactPacking) && label::is_packed(draft, &order) {
         return Err(Refusal::NotCancelable { status });

@@ -68,8 +68,8 @@ pub struct OrderCreate {
     pub address: Option<ShipTo>,
     /// The total that the buyer saw, if the request includes it.
     pub expected_total: Option<Money>,
-    /// The buyer's access code, and the claim from their token that identifies them across accounts.
-    /// From feature level 2 on.
+    /// The buyer's access code, and a hash of the claim in their login token that identifies the same
+    /// person across accounts. From feature level 2 on.
     pub pass: Pass,
 }
 
@@ -89,7 +89,8 @@ pub struct OrderCreateFor {
 pub struct OrderReenter {
     /// The order and its buyer.
     pub create: OrderCreateFor,
-    /// The number that the order had, and keeps. Without it, the order gets a new one.
+    /// The number of the lost order, which the re-entered order keeps. If this is `None`, the order gets
+    /// a new number.
     pub number: Option<OrderNumber>,
     /// The account to create for the buyer, if the restore has lost that too.
     pub account: Option<Box<LostAccount>>,
@@ -229,12 +230,13 @@ impl OrderRefund {
 pub struct OrderAddressSet {
     /// Which order.
     pub id: OrderId,
-    /// The customer that the order must belong to, because the address is sealed or saved for them.
+    /// The customer that the order must belong to. The address is encrypted for this customer, or is one
+    /// of their saved addresses.
     pub customer: UserId,
     /// Where it goes.
     pub address: ShipTo,
-    /// The order's current encrypted address, with the country that the node read from it. The order
-    /// does not store that country in plain text.
+    /// The order's current encrypted address, and the country that the proposing node found by
+    /// decrypting it. The order does not store that country in plain text.
     pub previous: Option<(Sealed, CountryCode)>,
 }
 

@@ -86,8 +86,9 @@ pub(super) fn require_active(draft: &mut Draft<'_>, customer: UserId) -> Result<
     field::require(is_active, "/customer_id", "blocked")
 }
 
-/// Lists the sales, unpaid orders and stock whose due timers must run before these lines are ordered.
-/// `hold` maps a sale to the customer's unpaid order in it.
+/// Lists the sales, unpaid orders and stock whose overdue timers must run before an order for `lines` is
+/// placed, so that its checks see up-to-date state. `hold` maps a sale to the customer's unpaid order in
+/// that sale.
 pub(crate) fn touches(lines: &[RequestedLine], hold: impl Fn(SaleId) -> Touch) -> Vec<Touch> {
     let sums = sums(lines);
     let sales = sums.iter().filter_map(|(pool, _)| match pool {
@@ -98,7 +99,8 @@ pub(crate) fn touches(lines: &[RequestedLine], hold: impl Fn(SaleId) -> Touch) -
     sales.flatten().chain(units).collect()
 }
 
-/// An order line after validation, with the quantity from one pool and the rows that its checks need.
+/// An order line after validation: a quantity from the stock of one product or sale, together with the
+/// product and sale that later checks need.
 pub(super) struct ResolvedLine {
     pub(super) pool: PoolId,
     pub(super) quantity: u32,
@@ -137,7 +139,8 @@ pub(crate) fn create_at(
 }
 
 /// Builds the `Placement` (the data from which the order is written) for a binding order that has passed
-/// all other checks, and stores the buyer's identity claim. Refuses if the order's id is in use.
+/// all other checks. Also stores the hashed token claim that identifies the buyer across accounts.
+/// Refuses if the order's id is in use.
 pub(super) fn prepare(
     draft: &mut Draft<'_>,
     customer: UserId,
@@ -241,8 +244,9 @@ pub(crate) fn sums(lines: &[RequestedLine]) -> Vec<(PoolId, u32)> {
     sums
 }
 
-/// Loads the product of a pool, and its sale if it has one. Refuses a target that is missing, a
-/// draft, or a parent of variants.
+/// Loads the product whose stock `pool` names, and also the sale if it is a sale's stock. Refuses if the
+/// product or sale does not exist, is an unpublished draft, or only groups variants and so cannot be
+/// ordered itself.
 pub(crate) fn target(
     draft: &mut Draft<'_>,
     target: PoolId,
@@ -265,8 +269,8 @@ pub(crate) fn target(
     Ok((product, sale))
 }
 
-/// Validates the fields, the targets and the address, then sums the lines per pool. Returns the
-/// lines and the address to store.
+/// Validates the order request: its fields, the products and sales that it names, and the address.
+/// Returns the address to store, and the lines, with those for the same product or sale merged into one.
 pub(super) fn resolve_lines(
     draft: &mut Draft<'_>,
     customer: UserId,
@@ -326,8 +330,8 @@ fn check(
         for (sale, _) in sales {
             require_unblocked_mailbox(draft, customer, sale)?;
             let shown = command.pass.access_code;
-            // If the buyer's own waitlist entry has already taken a use of this access code, the order
-            // takes over that use instead of needing another.
+            // An access code has a limited number of uses. If the buyer's own waitlist entry has already
+            // consumed one use of this code, the order takes over that use instead of consuming another.
             let is_held = |entry: &Arc<WaitlistEntry>| {
                 entry.pool == PoolId::Sale(sale.id) && entry.access_code == shown
             };
@@ -339,7 +343,8 @@ fn check(
     for line in wanted {
         let pool = pool_of(draft, line.pool);
         let mut available = seeded::available(pool.balances.available);
-        // Available units are reserved for the waitlist while they could serve one of its entries.
+        // Other buyers cannot order the available units as long as those units could fill the request of
+        // somebody on the waitlist.
         let is_taken = source != Source::Waitlist
             && waitlist::is_spoken_for(draft, &pool, line.sale.as_deref());
         if is_taken && line.sale.as_ref().is_some_and(|sale| sale.extra.admission.is_managed()) {
@@ -347,8 +352,8 @@ fn check(
             // pool as sold out, which sends the buyer to the waitlist.
             available = 0;
         } else if is_taken && available >= u64::from(line.quantity) {
-            // The waitlist is still being served, over several log entries, and may leave some units
-            // over, so the buyer should retry.
+            // The available units are still being allocated to the waitlist, which takes several log
+            // entries. Some may be left over afterwards, so tell the buyer to retry.
             return Err(Refusal::Backlog);
         }
         if available < u64::from(line.quantity) {
@@ -477,8 +482,9 @@ pub(crate) fn require_no_hold(
     Err(Refusal::AlreadyHolding { order: order.id, pay_by })
 }
 
-/// Refuses with `limit_reached` if `quantity` more units would exceed the limit for the buyer's
-/// account or for one of their identities. The refusal reveals only the usage of their own account.
+/// Refuses with `limit_reached` if `quantity` more units would exceed the sale's limit per customer,
+/// counted for the buyer's account or for anything that identifies them across accounts, such as an
+/// e-mail address. The refusal reveals only the count for their own account.
 pub(crate) fn require_within_limit(
     draft: &mut Draft<'_>,
     buyer: Buyer,

@@ -14,7 +14,8 @@ use crate::view::View as _;
 /// The most orders of one customer that an erasure examines.
 const ERASED_ORDERS_MAX: usize = 2_000;
 
-/// Cancels the reservations of a customer who is being blocked, so that their units are free again.
+/// Cancels the reservations (unpaid orders that are not binding yet) of a customer who is being blocked,
+/// so that the units are available again.
 pub(crate) fn end_reservations(draft: &mut Draft<'_>, customer: UserId) {
     if !draft.has(Feature::ShortHolds) {
         return;
@@ -29,8 +30,9 @@ pub(crate) fn end_reservations(draft: &mut Draft<'_>, customer: UserId) {
     }
 }
 
-/// Removes the free texts from the orders of a customer who is being erased, because those may have their
-/// name. Feature level 6 removes only the bank references.
+/// Removes free-text fields, such as notes, from the orders of a customer whose personal data is being
+/// erased, because they may contain the customer's name. At feature level 6, only the references of bank
+/// transfers are removed.
 pub(crate) fn erase_texts(draft: &mut Draft<'_>, customer: UserId) {
     if !draft.has(Feature::ErasedReferences) {
         return;

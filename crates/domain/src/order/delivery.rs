@@ -71,14 +71,16 @@ impl Order {
         self.delivery() == Delivery::Arrived(Evidence::Reported) || !self.needs_shipping()
     }
 
-    /// Returns when the order's shipment was reported. Returns `None` if it was not, or if the order
-    /// left the status `Shipping` below feature level 6.
+    /// Returns when the order's shipment was reported. Returns `None` if none was reported, or if the
+    /// order moved on from `Shipping` before the cluster reached feature level 6, because earlier levels
+    /// did not keep the time.
     pub fn shipped_at(&self) -> Option<Millis> {
         self.extra.shipped_at.or_else(|| self.since(Delivery::Underway(Evidence::Reported)))
     }
 
-    /// Returns when the order arrived, as reported. Returns `None` if nobody reported that, or if the
-    /// order left the status `Delivered` below feature level 6.
+    /// Returns when the order arrived, as reported. Returns `None` if no arrival was reported, or if the
+    /// order moved on from `Delivered` before the cluster reached feature level 6, because earlier
+    /// levels did not keep the time.
     pub fn delivered_at(&self) -> Option<Millis> {
         self.extra.delivered_at.or_else(|| self.since(Delivery::Arrived(Evidence::Reported)))
     }

@@ -58,9 +58,9 @@ impl Destination {
     }
 }
 
-/// Returns the country whose tax applies to an order: the parcel's destination if its shipping rule
-/// has its own rate or the shop has no country, and otherwise the shop's country. Returns `None` if
-/// neither is known, or below feature level 4.
+/// Returns the country whose tax applies to an order. This is the parcel's destination if the shipping
+/// rule for that country sets a tax rate, or if the shop's own country is not set. Otherwise it is the
+/// shop's country. Returns `None` if neither is known, or below feature level 4.
 pub(super) fn tax_country(
     draft: &mut Draft<'_>,
     parcel: Option<&Destination>,

@@ -54,8 +54,9 @@ impl Rule for OrderExchange {
         }
         let is_disputed = order.payment.disputed_link().is_some();
         if let Some(external) = &mut order.payment.extra.external {
-            // Refuse while a payment link may still be paid, or was paid for a different total, because
-            // the order in the other shop still has the old variant.
+            // The order's payment link leads to a copy of the order in the seller's external shop, which
+            // still has the old variant. So refuse the exchange while that copy may still be paid, or if
+            // it was paid with a different total.
             if is_disputed || external.links.iter().any(PaymentLink::may_be_paid) {
                 return Err(Refusal::PaymentInProgress);
             }
@@ -65,8 +66,8 @@ impl Rule for OrderExchange {
         let old = old.ok_or_else(|| field::invalid("/from", "not_in_order"))?;
         field::require(quantity <= old.units_left(), "/quantity", "more_than_ordered")?;
         let (new, added) = other_variant(draft, &old, self)?;
-        // The hold of an unpaid order is tied to its sale, so the new variant must be in the same
-        // sale.
+        // The units reserved for an unpaid order are tied to its sale, so the new variant must be in the
+        // same sale.
         let stays = new.whole_sale() == old.whole_sale();
         field::require(stays || order.status == Status::Paid, "/to", "not_in_sale")?;
         if order.status == Status::Paid && order.extra.paid_lines.is_empty() {
@@ -103,13 +104,13 @@ impl Rule for OrderExchange {
     }
 }
 
-/// Returns a copy of the line `old` for the variant that the command names, from the same sale if that
-/// sale offers the variant. Refuses unless it is another variant of the same product, has the same
-/// price, and is not discontinued.
+/// Returns a copy of the order line `old` with the variant that the command asks for, bought in the same
+/// sale if that sale offers the variant. Refuses unless it is another variant of the same product, has
+/// the same price, and is not discontinued.
 ///
-/// With `from_other_sale`, the order stays in its own sale even if that sale does not offer the variant.
-/// The second return value is then a new sale for that variant, which the caller must add to the parent
-/// sale.
+/// A sale with variants consists of a parent sale and one child sale per variant. With
+/// `from_other_sale`, the order stays in its parent sale even if that has no child for the requested
+/// variant. The second return value is then a new child sale, which the caller must add to the parent.
 fn other_variant(
     draft: &mut Draft<'_>,
     old: &Line,
@@ -171,9 +172,10 @@ fn other_variant(
     Ok((line, added))
 }
 
-/// Refuses an exchange unless the new variant's price in the pool `source` equals either the price of
-/// the line `old`, or the price that `source` would charge for the old variant. This accepts a later
-/// sale that charges more for all variants, but not a more expensive size.
+/// Refuses an exchange unless the new variant costs the same as the old one. `source` is the sale or
+/// general stock that supplies the new variant. Its price must equal either the price in the order line
+/// `old`, or what the old variant would cost there. This accepts a later sale that charges more for all
+/// variants, but not a more expensive size.
 fn require_same_price(draft: &mut Draft<'_>, old: &Line, source: PoolId) -> Result<(), Refusal> {
     let asked = price_now(draft, source);
     let asked_for_old = match source {
@@ -183,8 +185,9 @@ fn require_same_price(draft: &mut Draft<'_>, old: &Line, source: PoolId) -> Resu
     field::require(asked == Some(old.unit_price) || asked == asked_for_old, "/to", "other_price")
 }
 
-/// Returns the price of the variant `product` in the parent sale of the sale `id`. If the parent sale
-/// does not offer that variant, returns the price that it would have there.
+/// Returns the price of the variant `product` in the same multi-variant sale that the sale `id` is part
+/// of. If that multi-variant sale does not offer `product`, returns the price that it would charge for
+/// it.
 fn price_beside(draft: &mut Draft<'_>, id: SaleId, product: ProductId) -> Option<Money> {
     let whole = draft.get::<Sale>(id)?.whole();
     let whole = draft.get::<Sale>(whole)?;

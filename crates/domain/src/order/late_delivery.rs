@@ -1,9 +1,9 @@
 //! Handles a delivery that is reported after a timer has marked the order as delivered, or after the
 //! buyer has asked for a return.
 //!
-//! The periods for returning and withdrawing then count from the reported arrival, but never get
-//! shorter. If another timer has confirmed the order in the meantime, it is reopened while its new
-//! period is still running.
+//! The periods for returning the goods and for withdrawing from the contract then count from the
+//! reported arrival, but never get shorter. If a timer has meanwhile closed the order as `Confirmed`,
+//! the order is reopened, unless the new period is over too.
 
 use std::sync::Arc;
 
@@ -18,9 +18,9 @@ use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::user::row::{User, UserStatus};
 
-/// Checks whether a delivery can still be reported: the order has moved on from `Shipping` without
-/// a report of its arrival, it has units left, and its customer was not erased. Always false
-/// without `Feature::LateDeliveries`.
+/// Checks whether a delivery can still be reported late: the order has moved on from `Shipping` without
+/// a report of its arrival, not all its units were refunded, and its customer's data was not erased.
+/// Always false without `Feature::LateDeliveries`.
 pub(super) fn is_possible(draft: &mut Draft<'_>, order: &Order) -> bool {
     let is_unreported = match order.delivery() {
         Delivery::Arrived(evidence) => evidence == Evidence::Assumed,

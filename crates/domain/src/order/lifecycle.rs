@@ -29,7 +29,7 @@ use crate::stock::row::{Reason, Usage};
 use crate::waitlist::queue as waitlist;
 use crate::waitlist::{reentry, turns};
 
-/// An order that was paid in the other shop counts as confirmed after 30 days.
+/// An order that was paid in the seller's external shop counts as confirmed after 30 days.
 const ELSEWHERE_MS: i64 = 30 * 24 * 3_600_000;
 
 /// Returns how long the order stays in its status before a timer advances it, or `None` if no timer
@@ -92,8 +92,9 @@ pub(crate) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     transition(draft, order, Status::Paid)
 }
 
-/// Records this log entry as the one that makes the order binding, if the stored order is still a
-/// reservation that the buyer has not committed to. The caller writes the order.
+/// Stores the current log index and time in `order` as the moment when it became binding. Does nothing
+/// unless the stored version of the order is still a non-binding reservation. The caller writes the
+/// order.
 pub(crate) fn note_binding(draft: &mut Draft<'_>, order: &mut Order) {
     let was_reserved = draft.get::<Order>(order.id).is_some_and(|it| it.is_uncommitted());
     if was_reserved && draft.has(Feature::OrderTimes) {
@@ -112,7 +113,8 @@ pub(super) fn pay_if_free(draft: &mut Draft<'_>, order: Arc<Order>) -> Arc<Order
         return order;
     }
     let mut order = Arc::unwrap_or_clone(order);
-    // The other shop has no payment page for a free order, so this shop fulfils it.
+    // The seller's external shop, which would normally take the payment and ship, has no payment page
+    // for a free order. So this shop fulfils the order itself.
     order.payment.extra.external = None;
     order.payment.status = PaymentStatus::Paid;
     events::publish(draft, &order, PaymentEvent::Paid, 0, None);
@@ -126,10 +128,11 @@ pub(super) fn release_units(draft: &mut Draft<'_>, order: &mut Order, reason: Re
     release(draft, order, &units, reason);
 }
 
-/// Releases `units[i]` held or sold units of each line `i`, so that they no longer count towards the
-/// customer's limit. `reason` decides whether they return to stock or are scrapped. Also updates the
-/// refunded quantities and any draw's report, and marks an affected shipping label as outdated. The
-/// caller writes the order.
+/// Releases `units[i]` reserved or sold units of each order line `i`, so that they no longer count
+/// towards the customer's purchase limit. `reason` decides whether they return to stock or are scrapped.
+///
+/// Also updates the refunded quantities and, for units won in a draw, the draw's report. Marks the
+/// shipping label as outdated if the parcel changes. The caller writes the order.
 pub(super) fn release(draft: &mut Draft<'_>, order: &mut Order, units: &[u32], reason: Reason) {
     if label::concerns(draft, order, units) {
         label::outdate(draft, order);
@@ -175,10 +178,11 @@ pub(crate) fn transition(draft: &mut Draft<'_>, order: Order, to: Status) -> Arc
     enter(draft, order, to, false)
 }
 
-/// Moves the order to the status `to`, sets its next timer, publishes the event and notifies the
-/// buyer. `is_assumed` means that a timer set the status, and nobody reported it. An order that is
-/// canceled or ends unpaid gives back its use of an access code, and leftover transferred money
-/// becomes owed to the buyer.
+/// Moves the order to the status `to`, sets its next timer, publishes the event and notifies the buyer.
+/// `is_assumed` means that a timer set the status, and nobody reported it.
+///
+/// If the order is canceled or ends unpaid, it no longer counts as a use of its access code. Money from
+/// bank transfers that was not used to pay for the order becomes owed to the buyer.
 pub(super) fn enter(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -233,8 +237,8 @@ pub(super) fn enter(
     order.due_at = stay_ms(draft, &order).map(|span_ms| start.plus(span_ms));
     period::apply(draft, &mut order);
     if arrived_at.is_some() {
-        // If the return and withdrawal periods are already over, let the next log entry confirm the
-        // order.
+        // If the return and withdrawal periods are already over, make the timer due just after now, so
+        // that a later log entry moves the order to `Confirmed`.
         order.due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
     }
     seeded::keep_timer(&mut order);
@@ -248,8 +252,9 @@ pub(super) fn enter(
     });
     let mut is_silent = false;
     if let Some(line) = unpaid_turn(&order, from) {
-        // A buyer who has left too many orders from this waitlist unpaid was not mailed about this
-        // reservation. Unless they committed to it, do not mail them about its end either.
+        // If a buyer has left too many orders from this waitlist unpaid, they were not mailed when this
+        // order was reserved for them. So do not mail them that it has ended either, unless they had
+        // made it binding.
         is_silent = order.is_uncommitted() && turns::are_used_up(draft, line, order.customer);
         turns::note_unpaid(draft, line, order.customer);
     }
@@ -259,8 +264,8 @@ pub(super) fn enter(
     order
 }
 
-/// Returns the pool whose waitlist this order came from, if the order has just ended unpaid. `from` is
-/// its previous status.
+/// Returns the product or sale whose waitlist this order came from, if the order has just ended unpaid.
+/// `from` is the order's previous status.
 fn unpaid_turn(order: &Order, from: Status) -> Option<PoolId> {
     let has_lapsed = from == Status::PaymentPending && !order.status.is_sold();
     if order.source != Source::Waitlist || !has_lapsed {

@@ -26,9 +26,10 @@ impl Order {
             && (self.extra.left_without_parcel || never_ships())
     }
 
-    /// Returns whether a line has units that this shop has yet to ship or hand over. False for an
-    /// order that was paid in the other shop, which fulfills it. A line that needs no shipping
-    /// stays outstanding after the parcel with the other lines has shipped.
+    /// Returns whether an order line has units that this shop has yet to ship or hand over. False for an
+    /// order that was paid in the seller's external shop, because that shop fulfills it. A line that
+    /// needs no shipping, such as a ticket, stays outstanding after the parcel with the other lines has
+    /// shipped.
     pub fn is_outstanding(&self, line: &Line) -> bool {
         self.units_of(line) > 0
             && !self.is_paid_elsewhere()
@@ -40,8 +41,8 @@ impl Order {
         self.payment.extra.external.is_some()
     }
 
-    /// Checks whether the order was paid in the other shop, which then also ships and refunds it.
-    /// False once the order is canceled or returned.
+    /// Checks whether the order was paid in the seller's external shop, which then also ships and
+    /// refunds it. False once the order is canceled or returned.
     pub const fn is_paid_elsewhere(&self) -> bool {
         self.is_external() && self.status.is_sold()
     }

@@ -1,5 +1,5 @@
-//! The changes that a background pass over orders (a mailing) makes to one order when its sale is called
-//! off, its shipping day changes, or its refunds are retried. Each step is idempotent.
+//! The changes that a background job (a `Mailing`) makes to each affected order when staff cancel a
+//! sale, change its shipping date, or retry its failed refunds. Each change is idempotent.
 
 use super::lifecycle::amend;
 use super::row::{EndReason, Line, Order};
@@ -15,9 +15,10 @@ use crate::sale::lookup::current_ships_from;
 use crate::seeded::orders as seeded;
 use crate::stock::row::PoolId;
 
-/// Cancels an unpaid order of a sale that is called off, or refunds the sale's units that are still with
-/// the shop. Lines that were already shipped or handed over are marked, so that their buyer gets a mail
-/// too. Returns whether there was anything to do.
+/// Applies the cancellation of a sale to one order. An unpaid order is canceled. In a paid order, the
+/// sale's units that have not left the shop are refunded. Lines that were already shipped or handed over
+/// are only marked, so that their buyer is mailed about the cancellation too. Returns whether there was
+/// anything to do.
 pub(crate) fn call_off(draft: &mut Draft<'_>, order: &Order, sale: PoolId, reason: &str) -> bool {
     if !order.is_unshipped() && (!draft.has(Feature::LinesApart) || seeded::skips_shipped_orders())
     {
@@ -33,7 +34,7 @@ pub(crate) fn call_off(draft: &mut Draft<'_>, order: &Order, sale: PoolId, reaso
         line.extra.outlasts_call_off |= is_due && !is_taken;
     }
     if units.iter().any(|units| *units > 0) {
-        // The reason is about the sale and not about a buyer, so it is stored unencrypted.
+        // The reason for canceling the sale contains no data about a buyer, so it is stored unencrypted.
         let note = Some(reason.into());
         draft.quietly(|draft| take_back(draft, changed, units, EndReason::ByStaff, note));
     } else if changed == *order {
@@ -53,8 +54,8 @@ pub(crate) fn retry_refunds(draft: &mut Draft<'_>, order: &Order) -> bool {
     order.payment.has_refund_to_retry() && review::retry(draft, order.clone(), None).is_ok()
 }
 
-/// Updates the order's line from `pool` to the first shipping day of its sale or product, unless its
-/// units have left. Returns whether the day changed.
+/// Copies the current earliest shipping date of the product or sale `pool` into the order's line for it,
+/// unless the goods have already left the shop. Returns whether the date changed.
 pub(crate) fn follow_ships_from(draft: &mut Draft<'_>, order: &Order, pool: PoolId) -> bool {
     let waits = |line: &Line| line.pool == pool && order.is_outstanding(line);
     let is_open =
@@ -71,17 +72,17 @@ pub(crate) fn follow_ships_from(draft: &mut Draft<'_>, order: &Order, pool: Pool
     }
     line.extra.ordered_ships_from.get_or_insert(line.extra.ships_from);
     line.extra.ships_from = day;
-    // Flag the order for staff if it is being packed and may no longer ship today, because the parcel
-    // may already be on its way to the courier.
+    // Flag the order for staff if it is already being packed and the new shipping date is later than
+    // today, because the parcel may already be on its way to the courier.
     order.extra.is_postponed_while_packed =
         is_watched && !is_due(draft.base(), &order, draft.now());
     amend(draft, order, OrderEvent::ShipsFromChanged);
     true
 }
 
-/// Extends the cancellation deadline of an unshipped order's line from `pool` to the product's
-/// current `cancel_until`, if that is later, or removes it if the product has none. Returns whether
-/// the deadline changed.
+/// Updates the cancellation deadline in an unshipped order's line for the product or sale `pool`. The
+/// deadline is extended to the product's current `cancel_until` if that is later, and removed if the
+/// product has none. Returns whether it changed.
 pub(crate) fn follow_cancel_until(draft: &mut Draft<'_>, order: &Order, pool: PoolId) -> bool {
     let mut order = if order.is_unshipped() { order.clone() } else { return false };
     let Some(line) = order.lines.iter_mut().find(|line| line.pool == pool) else { return false };

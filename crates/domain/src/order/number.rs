@@ -33,8 +33,8 @@ pub struct OrderNumber {
     pub position: u16,
 }
 
-/// Maps the number of an order that a restore has lost to the order that staff entered in its place.
-/// From feature level 6 on.
+/// Maps the number of an order that was lost in a restore from backup to the order that staff entered to
+/// replace it. From feature level 6 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeptNumber {
     /// The number that the buyer knows.

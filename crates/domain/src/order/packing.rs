@@ -43,9 +43,9 @@ impl Rule for OrdersPack {
     }
 }
 
-/// Records an export of orders for shipping labels, skipping those that have no parcel to pack or are
-/// waiting for staff. The outcome lists the others, and only those go into the file. Those that are due
-/// to ship are marked as being packed.
+/// Records that orders are exported to a file for printing shipping labels. Skips orders that have no
+/// parcel to pack or are waiting for staff. The result lists the remaining orders, and only these go
+/// into the file. Exported orders that are due to ship are marked as being packed.
 impl Rule for OrdersExport {
     const SINCE: Level = Feature::ExactPacking.level();
 
@@ -76,8 +76,8 @@ impl Rule for OrdersExport {
     }
 }
 
-/// Records that a packing slip is printed. The order in the outcome has the count of its slips, so the
-/// caller can mark a repeated one as a copy.
+/// Records that a packing slip is printed. The returned order includes the number of slips printed for
+/// it, so the caller can mark a reprint as a copy.
 impl Rule for SlipPrint {
     const SINCE: Level = Feature::OrderDesk.level();
 

@@ -53,9 +53,10 @@ pub(super) struct Placement {
     pub(super) is_reentry: bool,
 }
 
-/// Writes a validated order and holds its units, which must be available. Takes a use of its access
-/// code, and removes the matching wishlist items and waitlist entries. A free order may be paid at
-/// once, and if the shop takes bank transfers, the buyer may be mailed instructions.
+/// Writes a validated order and reserves its units, which must be available. Counts one use of its
+/// access code, and removes the buyer's matching wishlist items and waitlist entries. A free order may
+/// be marked as paid at once. If the shop accepts bank transfers, the buyer may be mailed payment
+/// instructions.
 pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
     let Placement {
         id,
@@ -160,8 +161,9 @@ pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
     order
 }
 
-/// Moves a line's units from available to held. In a sale, also counts them towards the customer's
-/// limit, and records `order` as their unpaid order there.
+/// Moves an order line's units from available to held (reserved). If the line is from a sale, also
+/// counts the units towards the customer's purchase limit, and records `order` as the customer's unpaid
+/// order in that sale.
 fn hold(draft: &mut Draft<'_>, order: OrderId, customer: UserId, line: &Line) {
     let quantity = u64::from(line.quantity);
     shift(draft, line.pool, Reason::Hold, quantity, Cause::line(order, line));

@@ -7,10 +7,10 @@ use crate::outcome::Refusal;
 use crate::rule::Touch;
 use crate::view::View as _;
 
-/// Refuses with `VersionMismatch` if the command's order is no longer at `if_version`.
+/// Refuses with `VersionMismatch` if the order that the command changes is no longer at `if_version`.
 ///
-/// Timers run before the command, in the same log entry, and may write the order. The sender cannot
-/// have seen that, so it counts as a change only if it gave the order another status.
+/// Due timers run just before the command, in the same log entry, and may modify the order. The client
+/// cannot have seen such a modification, so it causes a mismatch only if it changed the order's status.
 pub(crate) fn require(
     draft: &mut Draft<'_>,
     actor: Actor,
@@ -25,8 +25,8 @@ pub(crate) fn require(
     let Some((stored, order)) = draft.base().get::<Order>(*id).zip(draft.get::<Order>(*id)) else {
         return Ok(());
     };
-    // Skip the version check for another customer's order: the command's own rule refuses that as if the
-    // order did not exist.
+    // Skip the version check if the order belongs to another customer. The command's handler then
+    // refuses the command as if the order did not exist.
     let is_foreign =
         matches!(actor, Actor::User { id, role: Role::Customer } if id != order.customer);
     if is_foreign || (stored.row.version == seen && stored.status == order.status) {

@@ -1,9 +1,10 @@
 //! Re-enters an order that was lost when the shop was restored from a backup.
 //!
-//! Its buyer was already served once, so no admission rule applies: the shop may be closed, the sale
-//! paused or over, and others may be waiting, even for a draw. The stock and the limit per customer
-//! still apply. The buyer gets no mail, because staff go on to record what was paid. The order can keep
-//! its old number, which also prevents it from being entered twice.
+//! The buyer had already got this order, so the usual checks on who may buy now are skipped: the shop
+//! may be closed, the sale may be paused or over, and others may be on a waitlist or in a draw. The
+//! stock and the limit per customer are still checked. The buyer gets no mail, because staff record the
+//! earlier payment next. The order can keep its old number, which also prevents it from being entered
+//! twice.
 
 use std::sync::Arc;
 
@@ -109,8 +110,8 @@ impl Rule for OrderReenter {
     }
 }
 
-/// Refuses lines that would exceed a sale's limit per customer for the e-mail address `mailbox`, whose
-/// account does not exist yet.
+/// Refuses order lines that would exceed a sale's limit per customer, for a buyer who has no account
+/// yet. Earlier purchases are counted by `mailbox`, the hash of the buyer's normalised e-mail address.
 fn require_room_in_mailbox(
     draft: &mut Draft<'_>,
     mailbox: Digest,
@@ -142,16 +143,17 @@ fn require_lost(draft: &mut Draft<'_>, number: OrderNumber) -> Result<Option<Ord
     Ok(mistaken.map(Arc::unwrap_or_clone))
 }
 
-/// Returns whether an order was re-entered with a lost order's number, and then canceled without being
-/// paid and without any money to be paid back.
+/// Returns whether this order was an abandoned attempt to re-enter a lost order: it has the lost order's
+/// number, was canceled without being paid, and has no money to be paid back.
 fn is_undone(order: &Order) -> bool {
     let has_no_money = order.paid_at().is_none() && order.payment.owed() == 0;
     order.extra.kept_number.is_some() && order.status == Status::Canceled && has_no_money
 }
 
-/// Drops the unsent mails about orders that staff re-entered by mistake after a restore, if this
-/// decision has canceled them while the shop is closed. Those mails would tell a buyer that their order
-/// is canceled, although its number is still valid.
+/// Drops the unsent mails about orders that staff re-entered by mistake after a restore, when the
+/// current command cancels such an order while the shop is still closed. Those mails would tell the
+/// buyer that their order number is canceled, although only the mistaken copy is, and the number remains
+/// valid.
 pub(crate) fn drop_mails_of_mistakes(draft: &mut Draft<'_>) {
     let undone = draft.written::<Order>().filter(|(_, it)| is_undone(it));
     let undone: Vec<_> = undone.map(|(_, it)| it.id).collect();
@@ -172,8 +174,9 @@ fn require_restored(draft: &mut Draft<'_>) -> Result<(), Refusal> {
     field::require(is_restored, "/lost", "never_restored")
 }
 
-/// Refuses to re-enter an order if one of its sales was called off or has not opened yet. Before the
-/// opening, a draw's list of entrants is not frozen, so its report could not show the order.
+/// Refuses to re-enter an order from a sale that was canceled or has not opened yet. If the sale has a
+/// draw, the list of entrants is not final before the opening, so the draw's report could not account
+/// for the order.
 fn require_could_sell(draft: &Draft<'_>, sale: &Sale) -> Result<(), Refusal> {
     sale.require_not_called_off()?;
     if draft.now() < sale.opens_at {

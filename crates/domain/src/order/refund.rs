@@ -44,8 +44,8 @@ pub(super) fn units_left(order: &Order) -> Vec<u32> {
     order.lines.iter().map(left).collect()
 }
 
-/// Sums the requested units for each line. A product id also matches a line from a sale, if that is
-/// the product's only line.
+/// Sums the requested quantities for each line of the order. A request may name a line that was bought
+/// in a sale by its product id, if no other line has that product.
 pub(super) fn named_units(order: &Order, asked: &[RequestedLine]) -> Result<Vec<u32>, Refusal> {
     let mut units = vec![0_u32; order.lines.len()];
     for (at, RequestedLine { target, quantity }) in asked.iter().enumerate() {
@@ -56,8 +56,8 @@ pub(super) fn named_units(order: &Order, asked: &[RequestedLine]) -> Result<Vec<
     Ok(units)
 }
 
-/// Returns the index of the order line for `target`. A product also matches a line from a sale, if
-/// that is the product's only line.
+/// Returns the index of the order line that was bought from the product or sale `target`. A product id
+/// also matches a line bought in a sale of that product, if no other line has that product.
 pub(super) fn position_of(order: &Order, target: PoolId) -> Option<usize> {
     let of_product = || {
         let lines = order.lines.iter().enumerate();

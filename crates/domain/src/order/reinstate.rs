@@ -69,7 +69,8 @@ impl Rule for OrderReinstate {
             return Ok(done(deposit::pay_in_full(draft, order)));
         }
         let order = if is_paid {
-            // The buyer paid late in the other shop. That payment now pays for the new order.
+            // The buyer paid for the old order in the seller's external shop, but too late. Use that
+            // payment for the new order.
             let order = draft.quietly(|draft| place_again(draft, &expired, self.id, &offers));
             paid_elsewhere::take_over(draft, Arc::unwrap_or_clone(order), &mut expired)
         } else {
@@ -90,10 +91,10 @@ impl Rule for OrderReinstate {
     }
 }
 
-/// Takes the bank transfers that are owed back to the buyer out of an ended order, so that they can pay
-/// for its reinstatement. Returns a copy of the order without them, and their sum as one transfer.
-/// Returns `None` if they do not cover the total, or if the total is not final because the order lacks
-/// an address.
+/// Collects the bank transfers that an ended order owes back to its buyer, so that they can pay for the
+/// new order that replaces it. Returns a copy of the ended order without that money, and the sum as one
+/// transfer. Returns `None` if the sum does not cover the total, or if the total is not final because
+/// the order lacks an address.
 fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
     let mut ended = ended.clone();
     let earlier = reversal::carry_over(&mut ended)?;
@@ -104,11 +105,12 @@ fn take_whole_total(ended: &Order) -> Option<(Order, Transfer)> {
     }
 }
 
-/// Places an ended order again under `id`, marks the old one as reinstated, and returns the new
-/// one. Sends no mail, because the caller is about to pay it with bank transfers. `earlier` is the
-/// money taken out of the ended order, which is credited to the new one. The new order never has
-/// its checkout in the other shop, because the money is here. The caller must write the returned
-/// order.
+/// Places a copy of an ended order under the new `id`, marks the old order as reinstated, and returns
+/// the new one, which the caller must write.
+///
+/// The caller is about to pay for the new order with bank transfers that this shop has received. So no
+/// mail is sent, and the order never gets a checkout in the seller's external shop. `earlier` is money
+/// taken from the ended order, and is credited to the new one.
 pub(crate) fn place_with_money(
     draft: &mut Draft<'_>,
     ended: Order,
@@ -128,10 +130,10 @@ pub(crate) fn place_with_money(
     order
 }
 
-/// Checks that an ended order can be reinstated under the new `id`, and returns the product and the
-/// sale of each of its lines. Refuses if another order has taken its place, `id` is in use, one of
-/// its sales was called off, or a new order would be refused, for example for lack of stock or
-/// because of the customer's limits.
+/// Checks that an ended order can be placed again under the new `id`, and returns the product and the
+/// sale of each of its lines. Refuses if another order has already replaced it, `id` is in use, one of
+/// its sales was canceled, or a new order would be refused, for example for lack of stock or because of
+/// the customer's limits.
 pub(crate) fn offers(
     draft: &mut Draft<'_>,
     ended: &Order,
@@ -158,12 +160,12 @@ pub(crate) fn offers(
 }
 
 /// Places a new order with the lines, prices and address of one that has ended. As with any new order,
-/// this holds the units, takes a use of the access code, and may mail the buyer. The order awaits
+/// this reserves the units, counts one use of the access code, and may mail the buyer. The order awaits
 /// payment, except that a free order may be paid at once.
 ///
 /// If a line's sale has closed, its units come from the product's general stock. With
-/// `Feature::Mailings`, the lines get the current shipping days of their products in `offers`. A
-/// reservation that the buyer never committed to stays a reservation.
+/// `Feature::Mailings`, the lines get the current shipping dates of their products in `offers`. If the
+/// old order was a non-binding reservation that the buyer never committed to, so is the new one.
 pub(crate) fn place_again(
     draft: &mut Draft<'_>,
     ended: &Order,
@@ -208,9 +210,9 @@ pub(crate) fn place_again(
         tax_country: ended.extra.tax_country,
         source: Source::Direct,
         reinstates: Some(ended.id),
-        // The new order is a reservation again unless the buyer explicitly committed to the old one. A
-        // bank transfer that is carried over does not make it binding, because staff can still reverse
-        // the transfer.
+        // If the old order was a non-binding reservation, so is the new one, unless the buyer had
+        // explicitly committed to buying. A bank transfer moved over from the old order does not make
+        // the new one binding, because staff can still reverse the transfer.
         start: if ended.extra.is_reservation && ended.extra.committed_at.is_none() {
             Start::Reserved
         } else {
@@ -220,9 +222,9 @@ pub(crate) fn place_again(
     place(draft, placement)
 }
 
-/// Records on an ended order which new order has replaced it, and publishes an event. If the ended order
-/// was won in a draw and closed in the external shop, the draw's report no longer counts it as closed
-/// there.
+/// Records on an ended order which new order has replaced it, and publishes an event. A draw's report
+/// counts the winners' orders that ended because they were closed in the seller's external shop. If the
+/// ended order is one of those, it is removed from that count.
 pub(crate) fn link(draft: &mut Draft<'_>, mut ended: Order, id: OrderId) {
     if ended.payment.was_closed_there() {
         places::count_closed_elsewhere(draft, &ended, -1);

@@ -1,7 +1,8 @@
 //! Reservations: orders that hold their units, but do not bind their buyer yet.
 //!
-//! The buyer commits to a reservation by paying for it, or with [`OrderCommit`]. Until then, a free order
-//! is not completed, and no mail asks for a bank transfer. In all else it is an unpaid order.
+//! The buyer makes a reservation binding (commits to it) by paying for it, or with [`OrderCommit`].
+//! Until then, an order with a total of 0 is not marked as paid, and no mail asks for a bank transfer.
+//! In every other respect, a reservation is an ordinary unpaid order.
 
 use serde::{Deserialize, Serialize};
 
@@ -180,8 +181,9 @@ impl Rule for OrderCommit {
         if self.expected_total.is_some_and(|seen| seen != total) {
             return Err(Refusal::PriceChanged { total });
         }
-        // Check `committed_at`, not whether the order is binding. A partial payment also binds the
-        // buyer, but staff can reverse it, so the commitment must still be recorded.
+        // Check for the buyer's explicit commitment (`committed_at`), not whether the order is binding.
+        // A partial payment also makes the order binding, but staff can reverse that payment, so the
+        // explicit commitment must still be recorded.
         if !order.extra.is_reservation || order.extra.committed_at.is_some() {
             return Ok(done(order));
         }

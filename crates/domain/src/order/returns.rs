@@ -103,10 +103,12 @@ fn open(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     transition(draft, order, Status::ReturnRequested)
 }
 
-/// Adds the `units` that the buyer has withdrawn from (one count per line) to the order's return
-/// request, opening a request if there is none, and notifies the buyer. A line that is already being
-/// returned gets the larger of the two counts, not their sum. Final-sale lines are included too. A
-/// confirmed order is reopened.
+/// Adds `units` (one count per order line) to the order's return request, after the buyer has withdrawn
+/// from buying them. Opens a request if there is none, and notifies the buyer.
+///
+/// A line that is already being returned gets the larger of the two counts, not their sum. Final-sale
+/// lines, which normally cannot be returned, are included too. An order that was `Confirmed` is
+/// reopened.
 pub(super) fn include(draft: &mut Draft<'_>, mut order: Order, units: &[u32]) -> Arc<Order> {
     let is_requested = order.status == Status::ReturnRequested;
     for (line, units) in order.lines.iter_mut().zip(units) {
@@ -236,7 +238,8 @@ pub(super) fn accept(
         PartialRefund { units, scrapped, amount, movement, reason, note: None }
             .apply(draft, &mut order);
         return if goes_on {
-            // If the order's timer ran out while the return was open, let the next log entry run it.
+            // If the order's deadline passed while the return request was open, make its timer due just
+            // after now, so that a later log entry runs it.
             let due_at = order.due_at.map(|at| at.max(draft.now().plus(1)));
             draft.put(Order { due_at, ..order })
         } else {

@@ -37,7 +37,8 @@ pub enum Status {
     PaymentFailed,
     /// Terminal: unpaid at `pay_by`.
     Expired,
-    /// Terminal: the customer keeps the goods, unless staff accept their withdrawal or report a late delivery.
+    /// Terminal: the customer keeps the goods. The order is reopened only if staff accept the customer's
+    /// withdrawal from the contract, or report its delivery afterwards.
     Confirmed,
     /// Terminal: canceled before delivery.
     Canceled,
@@ -162,12 +163,13 @@ optional_fields! {
         pub kept_quantity: u32,
         /// An exchange added it to the order.
         pub is_from_exchange: bool,
-        /// The position in the draw that won this line, if that draw has a report.
+        /// If the line was won in a draw: the winner's position in the drawn order. Set only if that
+        /// draw has a report.
         pub draw_place: Option<u32>,
         /// The line's own tax rate, kept while a shipping rule's rate overrides it.
         pub own_tax_basis_points: Option<u16>,
-        /// Its sale was called off after its units had been shipped or handed over. This and the later
-        /// fields are set from level 4 on.
+        /// Whether the line's sale was canceled after the line's units had been shipped or handed over.
+        /// This field and those declared after it are set from feature level 4 on.
         pub outlasts_call_off: bool,
         /// The units that the buyer has withdrawn from buying, while staff have yet to decide about that
         /// withdrawal.
@@ -181,15 +183,16 @@ optional_fields! {
 }
 
 impl Line {
-    /// Returns the sale whose limit per customer this line counts towards, which for a variant is
-    /// the parent sale. Returns `None` for a line from general stock.
+    /// Returns the sale whose limit per customer this order line counts towards. For a variant, that is
+    /// the parent sale that groups all the variants. Returns `None` if the line was not bought in a
+    /// sale.
     pub fn whole_sale(&self) -> Option<SaleId> {
         let PoolId::Sale(sale) = self.pool else { return None };
         Some(seeded::parent_sale(self.extra.parent_sale).unwrap_or(sale))
     }
 
-    /// Returns whether this order line was bought from the stock `pool` or, if `pool` is a parent
-    /// sale, from one of its variants.
+    /// Returns whether this order line was bought from the product or sale `pool`. A sale that groups
+    /// several variants also matches a line for any of those variants.
     pub fn is_from(&self, pool: PoolId) -> bool {
         self.pool == pool || self.extra.parent_sale.map(PoolId::Sale) == Some(pool)
     }
@@ -276,7 +279,8 @@ pub struct Order {
     pub total: i64,
     /// The one currency of all lines.
     pub currency: Currency,
-    /// Where it goes; absent when every product is `no_shipping`, or while the address is to follow.
+    /// The encrypted shipping address. `None` if every product is `no_shipping`, or the buyer has yet to
+    /// provide the address.
     pub address: Option<Sealed>,
     /// How it was placed.
     pub source: Source,
@@ -342,8 +346,8 @@ optional_fields! {
         pub exchanged: Vec<(PoolId, u32)>,
         /// The order's lines as they were paid for. Set only once an exchange has changed them.
         pub paid_lines: Vec<Line>,
-        /// Its shipping fee is split across the tax rates of the shipped goods, unless they are
-        /// free.
+        /// Whether the order's shipping fee is split across the tax rates of the shipped goods. It is
+        /// not split if those goods are free.
         pub is_fee_split: bool,
         /// The country whose tax applies to the order. This and the later fields are set from feature
         /// level 4 on.
@@ -375,9 +379,9 @@ optional_fields! {
         pub is_reservation: bool,
         /// When its buyer committed to the reservation and its current total, without paying.
         pub committed_at: Option<Millis>,
-        /// While the reservation has an early deadline (a [short hold](super::short_hold)): the full
-        /// payment deadline, which applies once the buyer proceeds. This field and those declared after
-        /// it are set from feature level 6 on.
+        /// The regular payment deadline of a reservation that currently has an earlier one (a [short
+        /// hold](super::short_hold)). It takes effect once the buyer proceeds with the purchase. This
+        /// field and those declared after it are set from feature level 6 on.
         pub full_pay_by: Option<Millis>,
         /// The log entry that last made the reservation binding. Read it with [`Order::bound`].
         pub bound: Option<Stamp>,
@@ -390,24 +394,26 @@ optional_fields! {
         /// When staff marked the order as being packed. An export for shipping labels can also mark it,
         /// so read the time with [`packed_at`](crate::label::packed_at).
         pub packed_at: Option<Millis>,
-        /// When staff last removed the order's mark as being packed. Earlier exports for shipping labels
-        /// no longer count for it.
+        /// When staff last removed the order's "being packed" mark. Address exports for shipping labels
+        /// before this time no longer count as the start of packing.
         pub unpacked_at: Option<Millis>,
         /// The buyer's request to cancel it while it was being packed.
         pub cancellation: Option<CancellationRequest>,
-        /// How often a change of address has moved the order's partial payments to another tax country.
+        /// How many times the order's partial payments were rebooked to another country for tax
+        /// purposes, because the shipping address changed.
         pub deposit_moves: u8,
-        /// The tax country in which the order's partial payments stay booked while it is unpaid. Set
-        /// once address changes have moved them to another country the maximum number of times
-        /// (`deposit_moves`).
+        /// The country in which the order's partial payments stay booked for tax purposes while it is
+        /// unpaid, whatever its address. Set once address changes have caused the maximum number of
+        /// rebookings (counted in `deposit_moves`).
         pub deposit_country: Option<Option<CountryCode>>,
         /// The number that the order had before it was lost in a restore and entered again. Read it with
         /// [`Order::number`].
         pub kept_number: Option<OrderNumber>,
-        /// Set if staff created this order by mistake while re-entering one that a restore had lost.
-        /// Holds the corrected order, which has taken over its number.
+        /// The order that replaced this one and took over its number. Set if this order was a mistaken
+        /// attempt by staff to re-enter an order that was lost in a restore from backup.
         pub replaced_by: Option<OrderId>,
-        /// When it was last exported for a label. This and the later fields are set from level 7 on.
+        /// When the order's address was last exported for printing a shipping label. This field and
+        /// those declared after it are set from feature level 7 on.
         pub exported_at: Option<Millis>,
         /// How many packing slips were printed since it was marked as being packed.
         pub slips: u8,
@@ -496,13 +502,15 @@ impl Order {
         self.extra.kept_number.or(self.extra.position.map(own))
     }
 
-    /// Returns the order that has taken this one's place, by reinstating it or by taking its number.
+    /// Returns the order that replaced this one, either because staff placed this order again after it
+    /// had ended, or because they entered a corrected order under the same number.
     pub fn successor(&self) -> Option<OrderId> {
         self.extra.reinstated_as.or(self.extra.replaced_by)
     }
 
     /// Returns whether the order was placed at feature level 1. Such an order has no number, its lines
-    /// have no terms, and it does not record whether a timer set its status.
+    /// have no copy of the product's terms (such as `no_shipping`), and it does not record whether a
+    /// timer set its status.
     pub const fn is_from_level_1(&self) -> bool {
         self.extra.position.is_none()
     }
@@ -609,8 +617,9 @@ impl Order {
             && self.paid_at().is_none()
             && self.payment.captures.is_empty()
             && self.payment.deposit() == 0
-            // Reinstating an order moves its money to the new order, so only `bound` still shows whether
-            // a payment had made it binding.
+            // When an ended order is placed again (reinstated), its money moves to the new order, so the
+            // payment checks above find nothing. Only `bound` then still shows whether a payment had
+            // made the old order binding.
             && (self.extra.reinstated_as.is_none() || self.extra.bound.is_none())
     }
 
@@ -619,9 +628,9 @@ impl Order {
         self.status == Status::PaymentPending && self.is_uncommitted()
     }
 
-    /// Returns the log entry that made the order binding, or `None` if it is still only a reservation.
-    /// For a reservation that became binding at feature level 5, the time is correct, but the revision
-    /// is that of the order's creation.
+    /// Returns the log index and time at which the order became binding, or `None` if it is still a
+    /// non-binding reservation. For a reservation that became binding at feature level 5, the time is
+    /// correct, but the log index is that of the order's creation.
     pub fn bound(&self) -> Option<Stamp> {
         if !self.extra.is_reservation {
             return Some(self.ticket);
@@ -645,8 +654,9 @@ impl Order {
             && self.amount_missing() > 0
     }
 
-    /// Returns whether the buyer may have sent a bank transfer: they were shown the bank details, or the
-    /// shop `takes_transfers` and the order is binding, costs something and is paid here.
+    /// Returns whether the buyer may have sent a bank transfer for this order. That is the case if they
+    /// were shown the bank details. If the shop accepts transfers (`takes_transfers`), it is also the
+    /// case for any binding order that is not free and is not to be paid in the seller's external shop.
     pub fn may_get_transfer(&self, takes_transfers: bool) -> bool {
         self.extra.is_transfer_asked
             || (takes_transfers && self.total > 0 && !self.is_external() && !self.is_uncommitted())
@@ -720,11 +730,12 @@ indexes! {
     /// A customer's orders, in the order in which they were placed.
     OrdersByCustomer(1031, "orders_by_customer", IndexKind::Appended { term_bytes: 16 }):
         (UserId, Revision, OrderId);
-    /// The orders that have a line from a pool, in the order in which they were placed.
+    /// For each product's or sale's stock, the orders that bought from it, oldest first.
     OrdersByPool(1032, "orders_by_pool", IndexKind::Appended { term_bytes: 17 }):
         (PoolId, Revision, OrderId);
-    /// The orders that got a line from a pool through an exchange, by creation revision. These keys
-    /// arrive out of order, so an append-only index cannot hold them.
+    /// For each product's or sale's stock, the orders that got units from it later, in exchange for
+    /// another variant, oldest order first. An old order can be added at any time, so the keys are not
+    /// inserted in ascending order, and an append-only index cannot hold them.
     ExchangedOrdersByPool(1122, "exchanged_orders_by_pool", IndexKind::Stored):
         (PoolId, Revision, OrderId);
     /// Open orders, by status and creation revision.
@@ -746,24 +757,25 @@ indexes! {
     /// Open orders, which a node reads at startup.
     OngoingOrders(1040, "ongoing_orders", IndexKind::Appended { term_bytes: 0 }):
         (Revision, OrderId);
-    /// Orders with money that is owed to the customer and not yet confirmed as refunded, by creation
-    /// revision.
+    /// Orders with money that is owed to the customer and not yet confirmed as refunded, oldest order
+    /// first.
     OrdersOwed(1102, "orders_owed", IndexKind::Stored): (Revision, OrderId);
     /// Orders whose payment is under review, by creation revision.
     OrdersToReview(1103, "orders_to_review", IndexKind::Stored): (Revision, OrderId);
-    /// Orders by the [`charge_key`] of their Stripe captures, because Stripe's refunds and disputes
-    /// carry none of our ids.
+    /// Orders by the [`charge_key`] of their Stripe payments. Stripe's refunds and disputes carry none
+    /// of our ids, so their order is looked up by Stripe's id for the payment.
     OrdersByCharge(1104, "orders_by_charge", IndexKind::Stored): (u128, OrderId);
     /// A customer's orders for which the shop owes a refund, or will owe one if the payment provider
     /// turns out to have taken the money.
     OwedByCustomer(1105, "owed_by_customer", IndexKind::Stored): (UserId, OrderId);
-    /// Orders that need the attention of staff, by the number of the [`Concern`] and by creation
-    /// revision.
+    /// Orders that need the attention of staff, sorted by the reason (the numeric value of the
+    /// [`Concern`]), and then oldest order first.
     OrdersByConcern(1127, "orders_by_concern", IndexKind::Stored): (u8, Revision, OrderId);
     /// Orders that had ended and were reopened. They cannot be added to the append-only
     /// [`OngoingOrders`], so a node also reads this index at startup.
     ReopenedOrders(1128, "reopened_orders", IndexKind::Stored): (Revision, OrderId);
-    /// The paid, unshipped orders of a pool, each with the number of its units from that pool.
+    /// For each product's or sale's stock, the paid orders that have not shipped yet, each with the
+    /// number of units that it bought from that stock.
     UnshippedByPool(1131, "unshipped_by_pool", IndexKind::Live): (PoolId, OrderId, u32);
     /// Orders that await a bank transfer, by their deadline.
     AwaitedTransfers(1136, "awaited_transfers", IndexKind::Live): (Millis, OrderId);

@@ -1,17 +1,18 @@
-//! Short holds: reservations that expire early unless their buyer proceeds with the purchase. From
-//! feature level 6 on.
+//! Short holds: non-binding orders (reservations) that expire early unless their buyer proceeds with the
+//! purchase. From feature level 6 on.
 //!
-//! A shop that takes bank transfers gives days to pay, and an idle click should not hold a unit for that
-//! long. During a short hold, `pay_by` is the early deadline, and the order stores the full deadline
-//! separately.
+//! A shop that accepts bank transfers gives buyers days to pay, and somebody who only clicks and walks
+//! away should not block a unit for that long. During a short hold, `pay_by` is the early deadline, and
+//! the order stores the full deadline separately.
 
 use super::row::{Order, Status};
 use crate::draft::Draft;
 use crate::extension::lazy;
 use crate::journal::event::Event;
 
-/// How long a reservation with an early deadline lasts if it came from a waitlist without a draw: 24
-/// hours, because the buyer's turn may come at night.
+/// How long a buyer has to proceed with a reservation that was made for them from a waitlist, other than
+/// by a draw, if an early deadline applies. It is 24 hours, because they may reach the front of the
+/// waitlist at night.
 pub const TURN_HOLD_MS: i64 = 24 * 3_600_000;
 
 /// Whether a new order binds its buyer.

@@ -84,8 +84,8 @@ fn refund(
 ) -> Result<Arc<Order>, Refusal> {
     let status = order.status;
     let left = refundable(&order);
-    // A partial refund of a fully refunded order is refused for its amount, not for the order's
-    // status.
+    // If staff request a partial refund of an order that is already fully refunded, skip the status
+    // check, so that the error says that the amount is too high.
     let asks_too_much = is_partial(command) && !order.payment.captures.is_empty();
     if !status.is_sold() && left == 0 && !asks_too_much {
         return Err(Refusal::WrongStatus { status });
@@ -93,13 +93,15 @@ fn refund(
     let is_exact_refund = draft.has(Feature::ExactRefunds);
     let (units, amount) = requested(&order, command, is_exact_refund)?;
     let moves_units = units.iter().any(|quantity| *quantity > 0);
-    // Refuse `restock` without units, or staff would believe that units are on sale again.
+    // Refuse `restock` if the refund takes back no units. Accepting it would let staff believe that
+    // units are on sale again.
     field::require(moves_units || command.restock != Some(true), "/restock", "no_units")?;
     let provider = order.payment.capture(0).and_then(|capture| capture.provider);
     let is_exact = provider.is_none_or(|it| it.has_precision_for(amount, order.currency));
     field::require(is_exact || amount == left, "/amount", "too_precise")?;
-    // For the refund limit, a refund of units is added to the amount that failed refunds still owe. Any
-    // other refund pays that amount first, so it is not added.
+    // Work out how much counts towards the staff member's refund limit. A refund of units comes on top
+    // of any money still owed from failed refunds, so both count. A refund of money alone covers that
+    // owed money first, so only its own amount counts.
     let owed = if moves_units { order.payment.shortfall(0) } else { 0 };
     require_within_limit(draft, actor, &order, amount.saturating_add(owed).min(left))?;
     let ends = moves_units && status != Status::Confirmed && units == units_left(&order);
@@ -144,8 +146,8 @@ fn refund(
     Ok(draft.put(order))
 }
 
-/// Returns the units of each line and the amount that the command refunds. Refuses if that is nothing,
-/// or more than is left.
+/// Returns how many units of each order line the command takes back, and the amount that it refunds.
+/// Refuses if both are zero, or either is more than is left.
 ///
 /// Refunding all the money of an unshipped order also takes back all its units. `is_exact`
 /// (`Feature::ExactRefunds`) changes two things: if the command names units, only those are taken back,
@@ -178,8 +180,8 @@ fn requested(
     }
     if order.status == Status::Paid && amount > 0 && amount == free && !(is_exact && has_units) {
         if promised > 0 {
-            // A failed refund is still owed, so ending the order now would refund more than staff asked
-            // for.
+            // Refunding all the available money would end the order, and that would also pay out the
+            // money still owed from a failed refund. This is more than staff asked for, so refuse.
             return Err(Refusal::PaymentUnderReview { review: Review::RefundFailed });
         }
         // All the money is refunded, so take back all units too: the order must not ship.

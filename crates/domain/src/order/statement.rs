@@ -25,7 +25,7 @@ pub struct Withdrawal {
     pub at: Millis,
     /// The name that the buyer gave, sealed under their key.
     pub name: Sealed,
-    /// The units that the buyer withdraws from, as a quantity for each stock pool.
+    /// The units that the buyer no longer wants, as a quantity for each product or sale.
     pub units: Vec<(PoolId, u32)>,
     /// The immediate effect on the order.
     pub effect: WithdrawalEffect,
@@ -65,8 +65,8 @@ impl WithdrawalEffect {
 pub struct CancellationRequest {
     /// When it was received.
     pub at: Millis,
-    /// What became of it. Canceling the order grants it, and shipping the order rejects it without a
-    /// reason.
+    /// Whether the request was granted or rejected, or `None` while it is open. Canceling the order
+    /// grants it, and shipping the order rejects it without a stated reason.
     pub verdict: Option<Verdict>,
 }
 

@@ -1,9 +1,9 @@
-//! Finds the units for an order that staff reinstate, re-enter after a restore, or change by an
-//! exchange.
+//! Finds the units for an order that staff place again after it has ended, re-enter after a restore from
+//! backup, or change to another variant.
 //!
-//! The order's sale may have closed, and returned its unsold units to the product's general stock. They
-//! are then moved back to the sale, so that the order counts there. If staff choose so, units can be
-//! moved from another sale of the product in the same way.
+//! The order's sale may have closed, and returned its unsold units to the product's general stock. The
+//! units needed are then moved back to the sale, so that the order is accounted for in that sale. If
+//! staff choose to, they can move units from another sale of the product in the same way.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +25,8 @@ const OTHER_SALES_MAX: usize = 100;
 #[derive(Clone, Copy)]
 pub(super) struct Supply {
     product: ProductId,
-    /// The pool that currently has the units, from which they will be moved if it is not `pool`.
+    /// The stock that currently has the units. If it differs from the field `pool`, the units are moved
+    /// from here to `pool` first.
     source: PoolId,
     /// The pool that the line buys from.
     pool: PoolId,
@@ -55,9 +56,9 @@ impl Supply {
         Self { source: PoolId::Product(self.product), ..self }
     }
 
-    /// Returns a copy of this supply that takes its units from another sale of the product, if its
-    /// current source lacks them and such a sale can spare them. Otherwise returns `self`. `promised` is
-    /// the first day of shipping that the buyer was told.
+    /// Returns a copy of `self` that takes the units from another sale of the product, if the current
+    /// `source` cannot provide them and such a sale can. Otherwise returns `self`. `promised` is the
+    /// shipping date that the buyer was told, so a sale that ships later is not used.
     pub(super) fn or_from_other_sale(self, draft: &mut Draft<'_>, promised: Option<Date>) -> Self {
         if require_available(draft, [self], Waitlist::ComesFirst).is_ok() {
             return self;
@@ -88,8 +89,9 @@ impl Supply {
             && ships_from(&product, Some(&sale)) <= latest
     }
 
-    /// Moves the units to the line's pool, unless they are there already. Between two sales, they pass
-    /// through general stock, as they would if staff moved them.
+    /// Moves the units from `self.source` to `self.pool`, the stock that the order line buys from,
+    /// unless the two are the same. Units that move between two sales pass through the product's general
+    /// stock, as they would if staff moved them.
     pub(super) fn allot(self, draft: &mut Draft<'_>, order: OrderId) {
         if self.source == self.pool {
             return;

@@ -14,13 +14,13 @@ use crate::payment::link::Ending;
 use crate::payment::refunds::refundable;
 use crate::stock::row::Reason;
 
-/// Takes units that never left the shop back from an order. `by` says whether the buyer or staff caused
+/// Removes units that never left the shop from an order. `by` says whether the buyer or staff caused
 /// this, and `note` is stored with the refund.
 ///
-/// An unpaid order is canceled entirely, which may have to wait until its payment link in the external
-/// shop is closed. For a paid order, `units` (one count per line) are refunded and restocked, and the
-/// order ends if none are left, unless it is already confirmed. The refund includes the shipping fee if
-/// this empties a parcel that has not shipped yet.
+/// An unpaid order is canceled entirely, which may have to wait until its checkout page in the seller's
+/// external shop is closed. For a paid order, `units` (one count per line) are refunded and restocked,
+/// and the order ends if none are left, unless it is already `Confirmed`. The refund includes the
+/// shipping fee if this empties a parcel that has not shipped yet.
 pub(super) fn take_back(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -44,8 +44,8 @@ pub(super) fn take_back(
         // No units remain, so the order ends and all the remaining money is refunded.
         return refund::end(draft, order, left, Reason::Cancel, note);
     }
-    // Refund the price of the units, plus the shipping fee if nothing is left to ship. Money that
-    // failed refunds still owe cannot be refunded a second time.
+    // Refund the price of the units, plus the shipping fee if nothing is left to ship. Money that is
+    // already owed to the buyer because an earlier refund failed is not available for this refund.
     let free = left.saturating_sub(order.payment.shortfall(0));
     let price = price_of(&order, &units).saturating_add(needless_fee(&order, &units));
     let amount = if is_last { free } else { price.min(free) };

@@ -49,8 +49,9 @@ impl RefundPart {
 }
 
 impl Line {
-    /// Sets the line's tax rate to `rate`, the basis points of the shipping rule for a new address.
-    /// Restores the line's own rate if `rate` is `None`, or the line needs no shipping.
+    /// Sets the order line's tax rate to `rate`, in basis points, which is the rate that the shop has
+    /// configured for the destination country. Restores the line's original rate if `rate` is `None`, or
+    /// the line needs no shipping.
     pub(super) fn follow_shipping_tax(&mut self, rate: Option<u16>) {
         let extra = &mut self.extra;
         let own = extra.own_tax_basis_points.unwrap_or(extra.tax_basis_points);
@@ -182,7 +183,8 @@ impl Order {
         let mut failed = ByRate::new();
         let mut parts = Vec::new();
         for refund in refunds {
-            // A refund that names no units is attributed first to the units whose earlier refund failed.
+            // Find the value, by tax rate, of the units that this refund is for. If the refund names no
+            // units, use the units of earlier refunds that failed.
             let named =
                 extra.refunded_units.iter().find(|it| it.0 == refund.id).map(|it| it.1.clone());
             let named = named.unwrap_or_else(|| mem::take(&mut failed));
@@ -214,8 +216,8 @@ impl Order {
 }
 
 /// Subtracts `less` from `amounts`, and returns the remaining gross amount and tax for each rate in
-/// `amounts`. That tax is the difference of the two rounded taxes, so it can differ from the tax on
-/// the remainder.
+/// `amounts`. The remaining tax is the rounded tax of `amounts` minus the rounded tax of `less`, so it
+/// can differ from the tax computed directly on the remaining amount.
 fn taxed(amounts: &ByRate, less: &ByRate) -> Taxed {
     let of_rate = |(rate, gross): (&u16, &i64)| {
         let less = less.get(rate).copied().unwrap_or(0);
@@ -245,8 +247,9 @@ fn tax_of(amounts: &ByRate) -> i64 {
     amounts.iter().map(|(rate, gross)| included_tax(*gross, *rate)).fold(0, i64::saturating_add)
 }
 
-/// Splits an amount in proportion to weights: by largest remainder, ties to the higher rate. The
-/// parts may not add up to `amount` if it is negative, or if the weights add up to 0.
+/// Splits `amount` across tax rates in proportion to `weights`. Rounds by the largest remainder method,
+/// with ties going to the higher tax rate. The parts may not add up to `amount` if it is negative, or if
+/// the weights add up to 0.
 pub(crate) fn split(amount: i64, weights: &ByRate) -> ByRate {
     let total = i128::from(sum(weights));
     let mut parts = ByRate::new();

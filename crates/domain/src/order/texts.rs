@@ -18,7 +18,8 @@ impl Order {
             || self.extra.staff_note.is_some()
     }
 
-    /// Replaces each text with what `replace` returns for it, and removes it if that is `None`.
+    /// Replaces each free text in the order, such as a note or a bank reference, with what `replace`
+    /// returns for it. Removes the text if `replace` returns `None`.
     pub fn replace_texts(&mut self, replace: impl Fn(&BuyerText) -> Option<BuyerText>) {
         self.payment.replace_references(&replace);
         let extra = &mut self.extra;

@@ -17,7 +17,8 @@ use crate::seeded::orders as seeded;
 use crate::stock::row::PoolId;
 use crate::stock::row::Reason;
 
-/// How long the shipping timer is put off, each time it finds that the order waits for staff.
+/// How long the timer that marks an order as shipped is postponed each time it fires while the order
+/// still needs a decision by staff.
 const REVIEW_WAIT_MS: i64 = 60 * 60 * 1_000;
 
 /// Handles an order whose timer is due: expires it, advances its status, or postpones the timer.
@@ -92,7 +93,9 @@ fn shipping_put_off_until(draft: &mut Draft<'_>, order: &Order) -> Option<Millis
     let parcel = order.lines_left().filter(|line| !(has_lines_apart && line.extra.no_shipping));
     let keeps_own = draft.has(Feature::NextDrop);
     let days = parcel.filter_map(|line| {
-        // A line exchanged into general stock is no longer in its sale, so use the line's own `ships_from`.
+        // After an exchange for a variant from the product's general stock, the order line no longer
+        // refers to its sale, so that sale's shipping date cannot be looked up. Use the `ships_from`
+        // stored in the line.
         let has_left = line.extra.is_from_exchange && matches!(line.pool, PoolId::Product(_));
         let own = if has_left && keeps_own { line.extra.ships_from } else { None };
         current_ships_from(draft, line.pool).max(own)

@@ -17,8 +17,8 @@ use crate::sale::row::Sale;
 use crate::stock::row::PoolId;
 use crate::view::{RowSource, View as _};
 
-/// Returns up to `limit` unpaid orders on `pool` whose payment deadline has passed, oldest first.
-/// Skips orders that this decision has already written.
+/// Returns up to `limit` unpaid orders for the product or sale `pool` whose payment deadline has passed,
+/// oldest first. Skips orders that were already modified while processing the current log entry.
 pub(crate) fn overdue(draft: &Draft<'_>, pool: PoolId, limit: usize) -> Vec<OrderId> {
     let first = (pool, Millis::new(i64::MIN), OrderId::new(0));
     let last = (pool, draft.now(), OrderId::new(u128::MAX));
@@ -72,27 +72,28 @@ pub(crate) fn pools(view: &dyn RowSource) -> Vec<PoolId> {
     std::iter::successors(first, |pool| next(end_of(*pool))).collect()
 }
 
-/// Returns whether timers that are due by `now`, such as those of expiring orders and returns,
-/// might put units back into `pool`. Errs towards `true`, and is always `true` for a product's
-/// pool.
+/// Returns whether timers that are due by `now`, such as those that expire unpaid orders or accept
+/// returns, might put units back into the stock `pool`. May return `true` when they will not, and always
+/// does for a product's general stock.
 pub(crate) fn may_be_refilled(view: &dyn RowSource, pool: PoolId, now: Millis) -> bool {
     if matches!(pool, PoolId::Product(_)) {
-        // A product's pool can always be refilled: it gets the unsold units of a sale that closes, and
-        // those of a closed sale's expiring orders.
+        // Always assume that a product's general stock may be refilled. It receives the unsold units of
+        // any of its sales that closes, and the units of orders that expire after their sale has closed.
         return true;
     }
     let held = (pool, Millis::new(i64::MIN), OrderId::new(0));
     let held = view.scan::<HoldsDue>(held, (pool, now, OrderId::new(u128::MAX)), 1);
-    // An accepted return also frees units. The index has no due time, so assume that any requested
-    // return is due.
+    // A timer can also accept a requested return, which frees units. The index of open orders does not
+    // store when their timers are due, so assume that any requested return is due.
     let status = Status::ReturnRequested;
     let first = (pool, status, REVISIONS.0, OrderId::new(0));
     let last = (pool, status, REVISIONS.1, OrderId::new(u128::MAX));
     !held.is_empty() || !view.scan::<LiveOrdersByPool>(first, last, 1).is_empty()
 }
 
-/// The most open orders of one customer that are scanned. This is more than the timers in one log entry
-/// can end before its command runs, so the scan still finds an open order if one is left.
+/// The most open orders of one customer that are read from the index. The index does not yet reflect
+/// orders that timers have ended earlier in the current log entry. This limit is higher than the number
+/// of orders that those timers can end, so the scan still finds an open order if one is left.
 const OPEN_MAX: usize = 2_000;
 
 /// Returns whether a customer has an open order, about which the shop may still need to contact them.
@@ -126,8 +127,8 @@ fn is_over(draft: &mut Draft<'_>, order: &Order) -> bool {
     })
 }
 
-/// Returns whether the shop owes a customer money, counting the orders that this decision has
-/// already written.
+/// Returns whether the shop owes a customer money, including changes to their orders made earlier in the
+/// current log entry.
 pub(crate) fn is_owed(draft: &Draft<'_>, customer: UserId) -> bool {
     let first = (customer, OrderId::new(0));
     let last = (customer, OrderId::new(u128::MAX));
@@ -146,8 +147,8 @@ pub(crate) fn has_at_least(draft: &mut Draft<'_>, customer: UserId, limit: u32) 
     }
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));
-    // The stored index lacks the orders that this decision has placed so far. That is harmless, because
-    // they all came from a waitlist and do not count here.
+    // The stored index does not yet include orders placed earlier in the current log entry. That is
+    // harmless, because such orders all come from a waitlist, and waitlist orders are not counted here.
     let keys = draft.base().scan::<UnpaidOrders>(first, last, OPEN_MAX);
     let orders = keys.into_iter().filter_map(|(.., id)| draft.get::<Order>(id));
     let counts = |it: &Order| it.status == Status::PaymentPending && it.source != Source::Waitlist;
@@ -172,8 +173,8 @@ fn count(draft: &Draft<'_>, customer: UserId, limit: usize) -> usize {
     base.saturating_sub(ended).saturating_add(begun).min(limit)
 }
 
-/// Returns the orders of a customer that were unpaid before this decision, and those that it has
-/// written, whatever their status. An order can appear twice.
+/// Returns a customer's orders that were unpaid before the current log entry, plus any of their orders
+/// that this log entry has written so far, whatever their status. An order can appear twice.
 pub(crate) fn of_customer(draft: &mut Draft<'_>, customer: UserId) -> Vec<Arc<Order>> {
     let first = (customer, REVISIONS.0, OrderId::new(0));
     let last = (customer, REVISIONS.1, OrderId::new(u128::MAX));

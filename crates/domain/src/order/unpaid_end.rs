@@ -12,9 +12,11 @@ use crate::payment::{closing, state};
 use crate::stock::movements::{Cause, free_units_of, shift};
 use crate::stock::row::Reason;
 
-/// Ends an unpaid order. If its payment link in the external shop may still be paid, this starts to
-/// close the link instead, and the order ends later. In that case, if staff caused the ending and the
-/// order was won in a draw, the draw's report marks it as blocked by staff at once.
+/// Ends an unpaid order. If the buyer could still pay at its payment link (a checkout page in the
+/// seller's external shop), this only starts to close that link, and the order ends later.
+///
+/// If the ending is delayed in this way, staff caused it, and the order was won in a draw, the draw's
+/// report shows at once that staff blocked the winner.
 pub(super) fn begin(draft: &mut Draft<'_>, mut order: Order, ending: Ending) -> Arc<Order> {
     if !closing::begin(draft, &mut order, ending) {
         return end(draft, order, ending);
@@ -38,7 +40,8 @@ pub(crate) fn end(draft: &mut Draft<'_>, mut order: Order, ending: Ending) -> Ar
         order.payment.extra.comparison.get_or_insert_default().was_closed_there = true;
         places::count_closed_elsewhere(draft, &order, 1);
     }
-    // If a provider is capturing the money right now, it is refunded like any late payment.
+    // Do not wait for a payment that a provider is processing right now. If that money arrives, it is
+    // refunded like any late payment.
     release_units(draft, &mut order, Reason::Release);
     state::cancel(draft, &mut order);
     let scraps = matches!(

@@ -57,8 +57,9 @@ impl OrderWithdraw {
         require_lines(&self.lines)
     }
 
-    /// Returns how many units of each line the buyer withdraws from. Refuses if the order does not
-    /// offer withdrawal, or does not have those units.
+    /// Returns how many units of each order line the buyer's legal withdrawal from the purchase covers.
+    /// Refuses if the shop does not offer withdrawal for this order, or the order does not have those
+    /// units.
     pub(super) fn accepted_units(
         &self,
         draft: &mut Draft<'_>,
@@ -223,8 +224,8 @@ fn apply(
         WithdrawalEffect::WithStaff => {
             label::keep_mark(draft, &mut order);
             for (line, units) in order.lines.iter_mut().zip(units) {
-                // Take the maximum, not the sum, because a buyer who is waiting for the decision of
-                // staff may withdraw from the same units again.
+                // Take the maximum, not the sum. While staff have yet to decide on a withdrawal, the
+                // buyer may declare another one for the same units.
                 line.extra.withdrawn_quantity = line.extra.withdrawn_quantity.max(units);
             }
             draft.put(order)

@@ -1,5 +1,6 @@
-//! Withdrawals that arrive without the buyer's login: staff record a letter, or the buyer proves their e-mail
-//! address with a mailed code. The code allows nothing else, so it also works for a blocked account.
+//! Legal withdrawals from a purchase that are declared without logging in: either staff record the
+//! buyer's letter, or the buyer proves their e-mail address with a mailed code. That code authorises
+//! nothing but a withdrawal, so it is accepted even if the account is blocked.
 
 use super::backdating;
 use super::command::{WithdrawalByCode, WithdrawalRecord};
@@ -44,8 +45,9 @@ impl Rule for WithdrawalRecord {
     }
 }
 
-/// Records a withdrawal that is authorised by a mailed code. The code is checked first, so that nobody
-/// learns anything about an order without it. It is used up only if the withdrawal is accepted.
+/// Records a buyer's withdrawal from a purchase, authorised by a code that was mailed to them. The code
+/// is checked first, so that nobody without it learns anything about an order. The code is used up only
+/// if this command succeeds.
 impl Rule for WithdrawalByCode {
     const SINCE: Level = Feature::LegalPeriods.level();
 

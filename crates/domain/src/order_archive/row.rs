@@ -61,11 +61,11 @@ pub struct ArchivedOrder {
     pub customer: UserId,
     /// Number of the file that has it.
     pub file: u64,
-    /// The units that still count towards the customer's limit in each sale, because that sale had not
-    /// closed (invariant S5).
+    /// The order's units that still count towards the customer's purchase limit, by sale. Lists only
+    /// sales that had not closed when the order was archived (invariant S5).
     pub counted: Vec<(SaleId, u32)>,
-    /// The order's number, if it has one: the revision that placed it, and its position in that log
-    /// entry.
+    /// The order's number, if it has one. It consists of the index of the log entry that placed the
+    /// order, and the order's position within that entry.
     pub number: Option<(Revision, u16)>,
 }
 
@@ -76,7 +76,8 @@ indexes! {
     ArchivedByTicket(1107, "archived_by_ticket", IndexKind::Stored): (Revision, u16, OrderId);
 }
 
-/// The stock totals of one pool's archived orders and movements, which stay in the state.
+/// The totals of the archived orders and stock movements of one product or sale. These totals stay in
+/// the replicated state after the rows themselves have moved to archive files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CarryForward {
     /// The pool.

@@ -26,8 +26,9 @@ impl Rule for ArchiveCommit {
         let previous = draft.get::<ArchiveFile>(number.saturating_sub(1));
         let is_free = draft.get::<ArchiveFile>(number).is_none();
         field::require(is_free && (number == 1 || previous.is_some()), "/file", "invalid")?;
-        // Reading the state from before this decision is safe, because the timers that ran before the
-        // command change neither finished orders nor the journal.
+        // It is safe to read the state as it was before the current log entry. The only changes since
+        // then were made by timers, which modify neither finished orders nor the journal of stock
+        // movements.
         let Contents { orders, journal } = removable(draft.base(), self, draft.now())?;
 
         let mut file = ArchiveFile {

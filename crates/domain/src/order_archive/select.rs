@@ -100,8 +100,9 @@ impl Search {
                 self.next = Some(*place);
                 break;
             }
-            // Archive an order only together with the orders that it reinstates or that reinstate it,
-            // because each is checked against the bank transfers of the others.
+            // When staff place an ended order again, the old and the new order are checked against each
+            // other's bank transfers. So archive an order only once all orders linked to it in this way
+            // are finished too.
             if purchase(view, &order).iter().all(|it| is_finished(it, cutoff)) {
                 lines = with_it;
                 found.push(order);
@@ -128,7 +129,9 @@ pub(super) fn old_journal(view: &dyn RowSource, now: Millis) -> Vec<Arc<Journal>
     let Some(retention_ms) = view.settings().ledger_retention_ms else { return Vec::new() };
     let cutoff = cutoff(view, now, retention_ms);
     let marks = view.retention();
-    // A journal row never changes again once retention has removed both its receipt and its events.
+    // A journal row holds one log entry's stock movements, its events, and its result for idempotent
+    // retries (the receipt). The row never changes again once the receipt and the events have expired
+    // and been removed.
     let is_old = |row: &Arc<Journal>| {
         row.stamp.now < cutoff && row.stamp.revision <= marks.receipts.min(marks.events)
     };
@@ -153,8 +156,8 @@ pub(super) fn order_cutoff(view: &dyn RowSource, now: Millis) -> Option<Millis> 
 }
 
 /// Returns the time before which rows may be archived: `now` minus `retention_ms`, rounded down to
-/// `CUTOFF_STEP_MS`. Uses the retention of events or receipts if that is longer, because they refer
-/// to orders and movements.
+/// `CUTOFF_STEP_MS`. If events or the stored results for idempotent retries are kept for longer than
+/// `retention_ms`, that longer time is used, because they refer to orders and stock movements.
 fn cutoff(view: &dyn RowSource, now: Millis, retention_ms: i64) -> Millis {
     let settings = view.settings();
     let age_ms = retention_ms.max(settings.event_retention_ms).max(settings.receipt_retention_ms);

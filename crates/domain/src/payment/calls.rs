@@ -20,8 +20,8 @@ const FIRST_POLL_MS: i64 = 5_000;
 /// of links that have failed.
 const NEW_LINK_MS: i64 = 10_000;
 
-/// Queues, replaces or removes the provider call in the outbox for each order that this decision
-/// wrote, to match the call that its payment needs next.
+/// Updates the outbox for each order that the current log entry wrote. Queues, replaces or removes the
+/// order's pending call to its payment provider, to match what the payment needs next.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     let mut changed = Vec::new();
     for (before, now) in draft.written::<Order>() {
@@ -31,8 +31,9 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         };
         let had = before.and_then(wanted);
         let has = wanted(now);
-        // Also replace the outbox entry when it moves on to a different refund, so that each refund
-        // starts with no failed attempts. Feature level 1 replaces it only if the call changes.
+        // Also replace the outbox entry if the kind of call is the same but it is now for a different
+        // refund, so that each refund starts with a count of zero failed attempts. At feature level 1,
+        // the entry is replaced only if the call itself changes.
         let is_other = had != has || before.and_then(next_to_send) != next_to_send(now);
         let call_of = |wanted: Option<(Call, _)>| wanted.map(|(call, _)| call);
         if call_of(had) != call_of(has) || (is_other && draft.has(Feature::ProviderReports)) {
@@ -57,10 +58,12 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
 }
 
-/// Returns the delay before the order's next call to its payment provider or the external shop. A
-/// poll waits `FIRST_POLL_MS`, a new payment link waits `NEW_LINK_MS` for each failed one, and the
-/// last read of a closed link waits until the grace period ends (negative if it has). Other calls
-/// get 0.
+/// Returns the delay before the order's next call to its payment provider or to the seller's external
+/// shop.
+///
+/// A poll waits `FIRST_POLL_MS`. Creating a payment link (a checkout page in the external shop) waits
+/// `NEW_LINK_MS` for each link that has failed. The final check of a closed link for a late payment
+/// waits until the grace period ends; the delay is negative if it already has. Other calls get 0.
 fn pause_ms(draft: &Draft<'_>, order: &Order) -> i64 {
     let links = order.payment.extra.external.iter().flat_map(|it| &it.links);
     let next = order.payment.next_call();

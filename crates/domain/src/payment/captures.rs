@@ -40,10 +40,10 @@ pub(super) fn add(draft: &mut Draft<'_>, order: &mut Order, capture: Capture) ->
     position
 }
 
-/// Publishes the event for money that has just arrived and must be refunded, such as a late payment.
-/// That is `DuplicateCapture` if `is_duplicate` is set and this is not the payment's first capture, and
-/// otherwise `RefundRequested`. Sets the payment to `RefundPending`, unless an earlier capture keeps it
-/// `Paid`.
+/// Publishes the event for money that has just arrived and must be refunded, such as a late payment. The
+/// event is `DuplicateCapture` if `is_duplicate` is set and the order had already received money, and
+/// otherwise `RefundRequested`. Sets the payment's status to `RefundPending`, unless it is `Paid`
+/// because of money received earlier.
 pub(super) fn announce_unwanted(
     draft: &mut Draft<'_>,
     order: &mut Order,
@@ -77,10 +77,10 @@ pub(super) fn add_from_balance(
     position
 }
 
-/// Records `amount` of the order's bank transfers as a capture that is owed back, requests its refund,
-/// publishes the event, and returns the capture's position. Sets the payment to `RefundPending`, unless
-/// an earlier capture keeps it `Paid`. If `is_duplicate` is set, money after the first capture is
-/// announced as a duplicate, as in [`announce_unwanted`].
+/// Records `amount` of the order's bank transfers as a capture (money received) that must be paid back,
+/// requests its refund, and returns the capture's position. Then publishes the event and updates the
+/// payment's status with [`announce_unwanted`]: the status becomes `RefundPending` unless earlier money
+/// keeps it `Paid`, and with `is_duplicate`, any capture but the first is announced as a duplicate.
 pub(super) fn owe(
     draft: &mut Draft<'_>,
     order: &mut Order,
@@ -103,14 +103,15 @@ pub(crate) fn owe_deposit(draft: &mut Draft<'_>, order: &mut Order) {
 }
 
 impl Payment {
-    /// Removes the references that staff entered for the transfers, also from the captures that are named
-    /// after them.
+    /// Removes the reference texts that staff entered for the bank transfers. Also removes them from the
+    /// captures (records of money received) that use such a text as their name.
     pub(crate) fn forget_references(&mut self) {
         self.replace_references(|_| None);
     }
 
-    /// Replaces each bank reference that staff entered, in the transfers and in the names of captures,
-    /// with what `replace` returns for it. A capture gets its default name if that is `None`.
+    /// Replaces each bank reference that staff entered with what `replace` returns for it, both in the
+    /// transfers and in the captures (records of money received) that use it as their name. If `replace`
+    /// returns `None`, such a capture gets its default name.
     pub(crate) fn replace_references(&mut self, replace: impl Fn(&BuyerText) -> Option<BuyerText>) {
         for transfer in self.extra.balance.iter_mut().flat_map(|it| &mut it.transfers) {
             transfer.reference = transfer.reference.as_ref().and_then(&replace);
@@ -127,8 +128,9 @@ impl Payment {
     }
 }
 
-/// Returns a unique name for a new capture: the reference of the latest unreversed transfer if that
-/// is unused, and otherwise `outside` or `outside N`.
+/// Returns a unique name for a new capture (a record of money received). This is the bank reference of
+/// the latest transfer that was not reversed, unless another capture already has that name. The fallback
+/// is `outside`, or `outside N` with a number.
 fn unused_name(payment: &Payment) -> String {
     let latest = payment.extra.balance.as_ref().and_then(|it| it.unreversed().next_back());
     let first = latest
@@ -139,9 +141,10 @@ fn unused_name(payment: &Payment) -> String {
     names.find(|name| payment.position_of(name).is_none()).unwrap_or_default()
 }
 
-/// Follows up on the payment method that the buyer selected, if the capture `provider_ref` came from
-/// somewhere else. The selected provider may still take money or hold an authorisation, so this
-/// schedules a check of its result and a release of the authorisation, as needed.
+/// Cleans up after the payment method that the buyer selected, if the money with the id `provider_ref`
+/// arrived in some other way. The provider of the selected method may still take money or hold an
+/// authorisation. So this schedules a check of that attempt's result and a release of the authorisation,
+/// as needed.
 fn follow_up_unless_named(draft: &Draft<'_>, order: &mut Order, provider_ref: &str) {
     let payment = &mut order.payment;
     let method = payment.method.as_ref().filter(|method| method.provider != Provider::Sandbox);

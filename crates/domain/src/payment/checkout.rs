@@ -53,9 +53,9 @@ impl Rule for PaymentBegin {
     }
 }
 
-/// Records the buyer's payment method. They may change it until they confirm. A change schedules a
-/// void of the previous method's authorisation. For a checkout in the external shop, this also
-/// requests a payment link.
+/// Records the buyer's payment method, which they may change until they confirm the payment. A change
+/// schedules the release of any authorisation made with the previous method. If the order is paid in the
+/// seller's external shop, this also requests a link to a checkout page there.
 fn select(
     draft: &mut Draft<'_>,
     customer: UserId,
@@ -100,8 +100,9 @@ fn select(
         }
         if old.two_phase && old.reference.is_some() {
             if payment.to_void.is_some() {
-                // Refuse, because only one release of an authorisation (a void) can be pending, and the
-                // provider has yet to void that of the previous payment method.
+                // Switching methods requires releasing the authorisation of the current one, but only
+                // one such release can be pending, and the provider has yet to complete an earlier one.
+                // So refuse for now.
                 return Err(Refusal::PaymentInProgress);
             }
             payment.to_void = Some(Box::new(old));
@@ -139,8 +140,8 @@ fn begin(draft: &mut Draft<'_>, customer: UserId, command: &PaymentBegin) -> Res
         field::require(command.reference.is_some(), "/payment_key", "required")?;
         method.reference.clone_from(&command.reference);
     } else {
-        // Refuse a payment reference sent by the client, so that nobody can pay with the provider's
-        // object for a different payment.
+        // Refuse a payment reference sent by the client. Otherwise a buyer could name the provider's
+        // record of a different payment, and use it to pay for this order.
         field::require(command.reference.is_none(), "/payment_key", "invalid")?;
     }
     if method.reference.is_none() {

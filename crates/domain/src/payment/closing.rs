@@ -1,5 +1,5 @@
-//! Closes an order's payment link in the other shop before the order ends. The order keeps its
-//! units for as long as the link may still be paid.
+//! Closes an order's payment link (a checkout page in the seller's external shop) before the order ends.
+//! The order keeps its units for as long as the buyer could still pay there.
 
 use firstcome_fault::{Bug, armed};
 
@@ -16,20 +16,21 @@ use crate::kernel::feature::Feature;
 use crate::kernel::id::EffectId;
 use crate::order::row::{Order, Status};
 
-/// How far a due order's deadline is postponed, each time, if its payment link was paid for a different
-/// total.
+/// How far an order's expiry is postponed each time it comes due, if the buyer has paid in the seller's
+/// external shop but the amount differs from the order's total.
 const DISPUTE_WAIT_MS: i64 = 24 * 3_600_000;
-/// How far a due order's deadline is postponed, each time, while the first attempt to close its payment
-/// link has yet to be made.
+/// How far an order's expiry is postponed each time it comes due, while the request to close its
+/// checkout page in the seller's external shop is still queued and has never been attempted.
 const BACKLOG_STEP_MS: i64 = 60_000;
 
-/// Starts to close an unpaid order's payment link, if the link may still be paid. Returns `true` in that
-/// case, and the order must wait. Otherwise changes nothing and returns `false`, and the order can end
-/// now.
+/// Starts to close an unpaid order's payment link (a checkout page in the seller's external shop), if
+/// the buyer could still pay there. Returns `true` in that case, and the order must not end yet.
+/// Otherwise changes nothing and returns `false`.
 ///
-/// Starting drops the buyer's request for a new link, and records `ending`, which says how the order
-/// will end. Only `Ending::CalledOff` replaces an ending that was recorded earlier. The first ending
-/// also moves the order's deadline, as a timeout in case the external shop does not respond.
+/// When it returns `true`, it has dropped any request by the buyer for a new link, and stored `ending`,
+/// which says how the order will end. A value stored earlier is replaced only by `Ending::CalledOff`.
+/// The first such call also moves the order's deadline, as a timeout in case the external shop does not
+/// respond.
 pub(crate) fn begin(draft: &mut Draft<'_>, order: &mut Order, ending: Ending) -> bool {
     let is_unpaid = order.status == Status::PaymentPending;
     let external = order.payment.extra.external.as_mut();
@@ -46,8 +47,8 @@ pub(crate) fn begin(draft: &mut Draft<'_>, order: &mut Order, ending: Ending) ->
     external.close();
     order.payment.extra.review.take_if(|it| *it == Review::AwaitingCapture);
     if is_new {
-        // The final read of the link normally ends the order sooner. This timeout applies if the
-        // other shop does not respond.
+        // The order normally ends sooner, once a last check shows that the closed payment link was not
+        // paid. This timeout applies if the seller's external shop does not respond.
         let end = draft.now().plus(close_wait_ms(draft));
         *order = lazy::until(order, end, order.extended);
     }
@@ -59,9 +60,10 @@ fn close_wait_ms(draft: &mut Draft<'_>) -> i64 {
     ANSWER_WAIT_MS.max(draft.settings().confirm_grace_ms.saturating_mul(2))
 }
 
-/// Postpones the end of a due order until the other shop has had its full time to close the payment
-/// link. That time counts from our first attempt, so that a backlog on our side cannot release the units
-/// early. Returns `false` if the order must end now.
+/// Postpones the end of an order whose deadline has come, until the seller's external shop has had the
+/// full timeout to close the order's payment link. The timeout counts from our first attempt to close
+/// the link, so that a backlog in our outbox cannot release the units early. Returns `false` if the
+/// order must end now.
 pub(crate) fn await_close(draft: &mut Draft<'_>, order: &Order) -> bool {
     if !draft.has(Feature::LinkCloseWait) || armed(Bug::BacklogFreesUnits) {
         return false;
@@ -87,9 +89,9 @@ pub(crate) fn await_close(draft: &mut Draft<'_>, order: &Order) -> bool {
     true
 }
 
-/// Postpones the expiry of a due order whose payment link in the external shop is still being
-/// created, was paid for the wrong total, or can still be paid. In the last case, it starts to
-/// close the link. Returns `false` if the order must end now.
+/// Postpones the expiry of an order whose deadline has come, if its payment link (a checkout page in the
+/// seller's external shop) is still being created, was paid with the wrong total, or can still be paid.
+/// In the last case, also starts to close the link. Returns `false` if the order must end now.
 pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
     let Some(external) = order.payment.extra.external.as_ref().filter(|it| it.ending.is_none())
     else {

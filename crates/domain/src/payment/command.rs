@@ -39,8 +39,8 @@ pub struct PaymentBegin {
 /// What became of a payment.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Settlement {
-    /// Staff received the money outside any provider. Counts as a full capture, and is accepted
-    /// only while the order is unpaid.
+    /// Staff received the money directly, not through a payment provider. This counts as payment in
+    /// full, and is accepted only while the order is unpaid.
     PaidOutside {
         /// What staff wrote about it; 1..=200 characters.
         reference: Option<BuyerText>,
@@ -125,7 +125,8 @@ pub struct TransferAdd {
     pub received_at: Option<Millis>,
     /// The bank's reference; 1..=200 characters.
     pub reference: Option<BuyerText>,
-    /// A fresh id, if an order that has ended is to be placed again and paid with this money.
+    /// An unused order id. If it is set and the order has ended, the order is placed again under this id
+    /// and paid with this money.
     pub reinstate_as: Option<OrderId>,
     /// Its optional fields.
     #[serde(skip)]
@@ -233,7 +234,8 @@ pub enum ProviderReport {
         /// Whether a payment attempt is still open at the provider, and may yet take money.
         is_open: bool,
     },
-    /// The provider canceled its object for the payment, so the buyer needs a new one.
+    /// The provider canceled the record that it had created for this payment, so a new one must be
+    /// created before the buyer can pay.
     Canceled {
         /// The provider's id for that object.
         reference: String,
@@ -241,7 +243,8 @@ pub enum ProviderReport {
     /// The buyer has begun to pay, and is on their bank's page or in a wallet app. This variant and
     /// `Outdated` need feature level 6.
     UnderWay,
-    /// The provider's object for the payment has an old delivery address, so the buyer needs a new one.
+    /// The provider's record of this payment has an outdated delivery address, so a new record must be
+    /// created before the buyer can pay.
     Outdated {
         /// The provider's id for that object.
         reference: String,
@@ -296,7 +299,8 @@ pub struct LinkReport {
     pub link: u32,
     /// The request that was sent.
     pub call: LinkCall,
-    /// The response. A link that the other shop refuses or does not have is reported as closed.
+    /// The state of the payment link, as the seller's external shop reported it. If that shop refuses
+    /// the request or does not have the link, the link is reported as closed.
     pub seen: ExternalOrderState,
     /// Where the buyer pays, if the link was just made.
     pub url: Option<Sealed>,

@@ -1,7 +1,9 @@
-//! Updates an order to match a report from the seller's other shop. From feature level 5 on.
+//! Updates an order to match what the seller's external shop reports about the order's payment link (its
+//! checkout page in that shop). From feature level 5 on.
 //!
-//! A report moves its payment link to the phase that fits the states of both shops. [`mismatch`] then
-//! determines whether staff must review the order, regardless of earlier reports.
+//! Each report sets the link's `Phase`, based on the state of the order in both shops. [`mismatch`] then
+//! determines from the current state alone, regardless of earlier reports, whether staff must review the
+//! order.
 
 use std::sync::Arc;
 
@@ -50,7 +52,8 @@ pub(super) fn apply(
         return Ok(put_if_changed(draft, order));
     }
     if let Some(total) = link.url.as_ref().and(link.seen.as_ref()).and_then(|it| it.total) {
-        // Record the total that the link was offered with, unless an earlier report has already done so.
+        // Remember the total that the external shop showed when the payment link was first given to the
+        // buyer. Later reports do not overwrite it.
         let comparison = order.payment.extra.comparison.get_or_insert_default();
         comparison.offered_totals.entry(report.link).or_insert(total);
     }
@@ -81,7 +84,8 @@ pub(super) fn apply(
             // The buyer paid in time, but a different total. Staff decide whether to accept it.
             dispute(&mut order, report.link);
         } else if !before.pays() && (order.status.is_sold() || order.paid_at().is_none()) {
-            // The money came after the link or the order had ended, so it buys nothing.
+            // The money arrived after the payment link was closed or the order had ended, so it does not
+            // pay for the order. Tell the buyer.
             notify_of_change(draft, &order, OrderNotice::PaidLate);
         }
     } else if is_unpaid && state == LinkState::Closed && (before == Phase::Offered || is_disputed) {
@@ -105,9 +109,9 @@ pub(super) fn apply(
     Ok(end_or_continue(draft, order))
 }
 
-/// Mails a buyer whose authorised payment has failed, and allows the `AwaitingCapture` review to open
-/// again if staff had closed it. The order keeps its units and its payment link, so that the buyer can
-/// pay again.
+/// Mails a buyer whose authorised payment has failed. If staff had dismissed the `AwaitingCapture`
+/// review of this order, forgets that, so that the order can be flagged for it again. The order keeps
+/// its units and its payment link, so that the buyer can pay again.
 fn report_failed_authorization(draft: &mut Draft<'_>, order: &mut Order) {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.accepted.retain(|it| it.review != Review::AwaitingCapture);
@@ -115,12 +119,13 @@ fn report_failed_authorization(draft: &mut Draft<'_>, order: &mut Order) {
     notify_of_change(draft, order, OrderNotice::AuthorizationFailed);
 }
 
-/// Handles staff closing an order's review: accepts its mismatch with the external shop, if that is
-/// allowed, and schedules a new read of its payment links.
+/// Handles staff closing the review of an order whose state differs between this shop and the seller's
+/// external shop. Records the difference as accepted, if that is allowed, and schedules fetching the
+/// order's state from the external shop again.
 ///
-/// Accepting a different total pays the order. Accepting a late payment whose goods were shipped writes
-/// off those units. A mismatch that cannot be accepted reopens the review, unless the shops agree by
-/// then.
+/// Accepting a different total marks the order as paid. Accepting a late payment for which the external
+/// shop has shipped the goods writes those units off the stock. A difference that cannot be accepted
+/// reopens the review, unless the shops agree by then.
 pub(super) fn close_review(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     let found = mismatch::open(&order).filter(|it| mismatch::can_be_accepted(&order, *it));
     if let Some(found) = found {
@@ -145,9 +150,9 @@ pub(super) fn close_review(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order
     draft.put(order)
 }
 
-/// Scraps as many available units as the order's lines name, or as many as are left. The external
-/// shop has shipped them although they were not sold here, so they must not be sold again. If a
-/// line's sale has closed, the units come from the product's general stock.
+/// Writes the quantities of the order's lines off the available stock, or as much as is available. The
+/// seller's external shop has shipped these units although they were not sold here, so they must not be
+/// sold again. If a line's sale has closed, the units come from the product's general stock.
 fn write_off(draft: &mut Draft<'_>, order: &Order) {
     for line in &order.lines {
         let pool = free_units_of(draft, line.pool);
@@ -158,9 +163,9 @@ fn write_off(draft: &mut Draft<'_>, order: &Order) {
     }
 }
 
-/// Checks whether the response to an outdated request must still be applied. Responses can arrive
-/// out of order. A stale one counts only if it reveals a new link or a payment, and the link is not
-/// already known to have taken money.
+/// Checks whether the external shop's response to an outdated request must still be applied. Responses
+/// can arrive out of order. A stale one counts only if it reports a newly created payment link or a
+/// payment, and no payment is known for that link yet.
 fn applies_when_stale(link: &PaymentLink, report: &LinkReport) -> bool {
     let has_taken_money =
         link.phase.pays() || link.phase.is_flagged() || link.phase == Phase::Moved;
@@ -168,9 +173,9 @@ fn applies_when_stale(link: &PaymentLink, report: &LinkReport) -> bool {
     !has_taken_money && (report.seen.state.is_paid() || is_new_link)
 }
 
-/// Merges a new report about the external shop's order with the previous one. The first known host
-/// is kept, and so is the previous number if the new report has none. A deleted order changes only
-/// its state.
+/// Merges a new report about an order in the seller's external shop with the previous report. Keeps the
+/// shop's host name from the first report that had one, and the previous order number if the new report
+/// has none. If the order was deleted there, only the state is updated.
 fn merged(known: Option<ExternalOrderState>, new: &ExternalOrderState) -> ExternalOrderState {
     let Some(known) = known else { return new.clone() };
     let shop = known.shop.clone().or_else(|| new.shop.clone());
@@ -201,11 +206,12 @@ fn next_phase(
     let stays_open = attempt.is_some_and(|it| grace::stays_open(order, number, it));
     match (link.phase, state) {
         (Phase::Moved, _) => Phase::Moved,
-        // A link that paid for a sold order stays `Paid`. If the other shop no longer shows it as paid,
-        // staff decide in a review.
+        // A payment link that has paid for the order stays `Paid` as long as the order counts as sold.
+        // If the external shop no longer shows the payment, the order is flagged for review by staff.
         (phase, _) if phase.pays() && order.status.is_sold() => Phase::Paid,
-        // The payment at this link, which we had put on hold, was refunded. If the link shows as paid
-        // again, it will be put on hold again.
+        // We had put the order on hold in the external shop, because its payment could not be accepted
+        // here, and that payment has now been refunded. If the order shows as paid there again, it will
+        // be put on hold again.
         (Phase::Flagging | Phase::Flagged, LinkState::Closed) => Phase::Over,
         // Staff have corrected the total in the other shop, or the rest of the money has arrived.
         (_, LinkState::Paid | LinkState::Fulfilled | LinkState::OnHold)
@@ -213,14 +219,15 @@ fn next_phase(
         {
             Phase::Releasing
         }
-        // We had put this link on hold in the other shop, because its payment bought no units. Somebody
-        // has lifted that hold, so request it again.
+        // We had put the order on hold in the external shop, because it was paid late or with a wrong
+        // total and must not be shipped. Somebody has lifted that hold, so request it again.
         (Phase::Flagged, LinkState::Paid) if link.state() == Some(LinkState::OnHold) => {
             Phase::Flagging
         }
         (Phase::Flagging | Phase::Flagged, _) => Phase::Flagged,
         (_, LinkState::Paid | LinkState::Fulfilled) if is_in_time && is_right => Phase::Paid,
-        // This payment bought no units here, so the other shop must not ship any.
+        // The payment came too late or has the wrong total, so it does not pay for the order here. Put
+        // the order on hold in the external shop, so that it is not shipped.
         (_, LinkState::Paid | LinkState::Fulfilled) => Phase::Flagging,
         (Phase::Opening, LinkState::Open | LinkState::OnHold)
             if is_right && report.url.is_some() =>
@@ -237,7 +244,8 @@ fn next_phase(
         (_, LinkState::OnHold) if stays_open_for_transfer => Phase::Offered,
         // The link is still payable but should not be, for example because its total was edited. Close it.
         (_, LinkState::Open | LinkState::OnHold) => Phase::Closing,
-        // A payment that was under way may still come, so the link is read once more after a grace period.
+        // A payment that was in progress when the link closed may still arrive, so record the time. The
+        // link's state is read once more after a grace period.
         (Phase::Offered | Phase::Closing, LinkState::Closed) if link.url.is_some() => {
             Phase::Closed(draft.now())
         }
@@ -266,9 +274,9 @@ fn store_link(order: &mut Order, number: u32, link: PaymentLink, before: Phase) 
     }
 }
 
-/// Marks the order as paid through its payment link, clears any dispute about the total, and
-/// updates its review. Sells the held units, starts to close the other links, and may confirm the
-/// order if the external shop has shipped it already.
+/// Marks the order as paid through its payment link, forgets any earlier mismatch of that link's total,
+/// and recomputes whether staff must review the order. Sells the reserved units, starts to close the
+/// order's other links, and may confirm the order if the external shop has shipped it already.
 fn sell(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;
@@ -277,8 +285,9 @@ fn sell(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     pay(draft, order)
 }
 
-/// Marks link `number` as paid in time but for a different total. The order then keeps its units
-/// until staff decide, unless it was canceled here. Also drops the buyer's request for a new link.
+/// Records that payment link `number` was paid in time, but for a total that differs from the order's.
+/// The order then keeps its reserved units until staff decide, unless it was canceled in this shop. Also
+/// drops the buyer's request for a new link.
 fn dispute(order: &mut Order, number: u32) {
     order.payment.extra.comparison.get_or_insert_default().disputed_link = Some(number);
     if let Some(external) = &mut order.payment.extra.external {
@@ -288,8 +297,8 @@ fn dispute(order: &mut Order, number: u32) {
 }
 
 /// Schedules the cancellation of an order whose payment link was closed in the external shop, and
-/// drops any dispute about its total. The order ends once no link may still be paid. An ending that
-/// was already scheduled is kept.
+/// forgets any mismatch between their totals. The order ends once none of its links can be paid any
+/// more. If the order was already scheduled to end, the earlier reason is kept.
 fn end_as_closed_there(draft: &mut Draft<'_>, order: &mut Order) {
     if let Some(comparison) = &mut order.payment.extra.comparison {
         comparison.disputed_link = None;

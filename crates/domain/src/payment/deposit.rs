@@ -18,8 +18,9 @@ use crate::order::lifecycle::{self, note_binding};
 use crate::order::row::{Order, Status};
 use crate::order::short_hold;
 
-/// How often address changes may move an order's partial payments to another tax country. Each move
-/// books two corrections per bank transfer, so a buyer must not be able to repeat it without limit.
+/// How often address changes may move an order's partial payments to another country for tax purposes.
+/// Each move adds two accounting corrections per bank transfer, so a buyer must not be able to repeat it
+/// without limit.
 const DEPOSIT_MOVES_MAX: u8 = 3;
 
 /// The API route through which staff record money. It determines which events are published, because the
@@ -35,8 +36,8 @@ pub(super) enum Route {
 }
 
 impl Route {
-    /// Returns which route's events to publish for a request to `settlements`: those of `Transfers` at
-    /// feature level 5, and its own from then on.
+    /// Returns the route whose events are published for a request to the `settlements` route:
+    /// `Transfers` at feature level 5, and `Settlements` at later levels.
     pub(super) fn of_settlements(draft: &Draft<'_>) -> Self {
         if draft.has(Feature::CheckedTransfers) { Self::Settlements } else { Self::Transfers }
     }
@@ -53,10 +54,10 @@ pub(super) fn arrived(
     Transfer { amount, received_at, reference, status: TransferStatus::Received }
 }
 
-/// Records a bank transfer for an order in any status. The money counts towards an unpaid order,
-/// which becomes paid once its total is final and covered. For any other order, it first pays what
-/// staff had waived, and the rest is owed back. The buyer is notified, unless all of it went to a
-/// waived amount.
+/// Records a bank transfer for an order in any status. If the order is unpaid, the money counts towards
+/// its total, and the order becomes paid once that total is final and covered. Otherwise the money first
+/// covers any part of the total that staff had waived, and the rest must be refunded. Notifies the
+/// buyer, unless all the money went to the waived part.
 pub(super) fn receive(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -68,10 +69,11 @@ pub(super) fn receive(
     allocate(draft, order, amount, route)
 }
 
-/// Applies `amount` of an already recorded transfer to the order. An unpaid order adds it to its
-/// deposit, and is paid once that covers the total, unless it still lacks an address. For any other
-/// order, the money first pays what staff had waived, and the rest must be refunded. Stores the
-/// order and notifies the buyer, unless all the money went to a waived amount.
+/// Applies `amount` of an already recorded bank transfer to the order. If the order is unpaid, the money
+/// is added to its partial payments, and the order becomes paid once they cover its total and it does
+/// not lack an address. Otherwise the money first covers any part of the total that staff had waived,
+/// and the rest must be refunded. Stores the order and notifies the buyer, unless all the money went to
+/// the waived part.
 pub(super) fn allocate(
     draft: &mut Draft<'_>,
     mut order: Order,
@@ -92,8 +94,8 @@ pub(super) fn allocate(
         notify_of_change(draft, &order, OrderNotice::BalanceChanged);
         return draft.put(order);
     }
-    // The order is already paid or has ended. The shop keeps the money only up to the amount that staff
-    // had waived, and owes the rest.
+    // The order is already paid or has ended. If staff had waived part of its total, the shop keeps up
+    // to that much of this money. The rest must be refunded.
     let kept = pay_waived_part(&mut order, amount);
     if kept < amount {
         // The rest pays for nothing, so it is owed to the buyer.
@@ -109,8 +111,8 @@ pub(super) fn allocate(
     draft.put(order)
 }
 
-/// Credits a reinstated order with the bank transfers that were taken out of the ended order that it
-/// replaces. Publishes the carry-over event, and events for the ended order's changed refunds.
+/// Credits `order` with the bank transfers that were taken out of `ended`, the order that it replaces.
+/// Publishes `Event::CarriedOver`, and an event for each refund of `ended` that has changed.
 pub(crate) fn credit_from(
     draft: &mut Draft<'_>,
     ended: &Order,
@@ -137,8 +139,8 @@ pub(crate) fn pay_in_full(draft: &mut Draft<'_>, order: Order) -> Arc<Order> {
     pay_when_covered(draft, order, Route::Transfers)
 }
 
-/// Marks an order as paid whose transfers cover its total, as [`pay_in_full`] describes, and publishes
-/// the events of `route`.
+/// Marks an order as paid after its bank transfers have covered its total, as [`pay_in_full`] describes.
+/// `route`, the API route that recorded the money, determines which events are published.
 fn pay_when_covered(draft: &mut Draft<'_>, mut order: Order, route: Route) -> Arc<Order> {
     let paid_at = order.payment.balance_mut().reached_at(order.total);
     pay(draft, order, paid_at.unwrap_or(draft.now()), route)
@@ -165,9 +167,9 @@ pub(crate) fn pay_if_covered(draft: &mut Draft<'_>, order: Arc<Order>) -> Arc<Or
     }
 }
 
-/// Counts a move of an unpaid order's transfers to the tax country `new`, if that differs from its
-/// current one. After [`DEPOSIT_MOVES_MAX`] moves, the transfers stay in their country until the order
-/// is paid or ends.
+/// Counts an address change that moves an unpaid order's partial payments to the country `new` for tax
+/// purposes. Does nothing if the country stays the same. After [`DEPOSIT_MOVES_MAX`] moves, the payments
+/// stay in their current country until the order is paid or ends.
 pub(crate) fn note_new_country(draft: &Draft<'_>, order: &mut Order, new: Option<CountryCode>) {
     let moves = order.payment.deposit() > 0 && order.extra.tax_country != new;
     if !moves || !draft.has(Feature::CheckedTransfers) {
@@ -180,8 +182,8 @@ pub(crate) fn note_new_country(draft: &Draft<'_>, order: &mut Order, new: Option
     }
 }
 
-/// Returns the waived amount that a later transfer can still pay. It is 0 unless the order is sold
-/// and the shop keeps its payment.
+/// Returns the part of the order's total that staff waived, and that a later bank transfer can still
+/// pay. Returns 0 unless the order counts as sold and its payment is not being refunded in full.
 pub(super) fn open_waiver(order: &Order) -> i64 {
     let is_kept = order.payment.capture(0).is_some_and(|it| it.refund == RefundState::None);
     if order.status.is_sold() && is_kept { order.payment.waived() } else { 0 }
@@ -194,9 +196,9 @@ fn is_covered(order: &Order) -> bool {
     order.payment.deposit() > 0 && order.amount_missing() == 0 && !order.lacks_address()
 }
 
-/// Marks the order as paid at `paid_at`, and moves the amount due from its partial payments (the
-/// deposit) into a capture. Any surplus is then owed to the buyer. Sells the held units, publishes the
-/// events and notifies the buyer.
+/// Marks the order as paid at `paid_at`. The amount due moves from the order's partial payments into a
+/// `Capture`, the record of a received payment, and any surplus must be refunded. Sells the reserved
+/// units, publishes the events and notifies the buyer.
 fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis, route: Route) -> Arc<Order> {
     let amount = order.amount_due();
     let balance = order.payment.balance_mut();
@@ -216,9 +218,9 @@ fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis, route: Route) -
     lifecycle::pay(draft, order)
 }
 
-/// Uses up to `amount` to pay what staff had waived, and returns how much it used. That part is
-/// added to the order's first capture. Uses nothing unless the order is sold and the shop keeps its
-/// payment.
+/// Uses up to `amount` to pay the part of the order's total that staff had waived, and returns how much
+/// it used. The money used is added to the order's first `Capture`. Uses nothing unless the order counts
+/// as sold and its payment is not being refunded in full.
 fn pay_waived_part(order: &mut Order, amount: i64) -> i64 {
     let waived = open_waiver(order);
     let payment = &mut order.payment;

@@ -1,5 +1,5 @@
-//! Records the disputes that a provider reports. A decided one never reopens, so a report that shows it as
-//! open is stale.
+//! Records the payment disputes that a provider reports. A dispute that has been decided never reopens,
+//! so a report that still shows it as open is stale.
 
 use super::events::publish;
 use super::facts::{Dispute, DisputeCase, DisputeStatus, Review};
@@ -39,7 +39,8 @@ pub(super) fn record_all(
     for case in cases {
         record(draft, order, capture, case);
     }
-    // Drop the placeholder, stored under the charge's id while the shop's API key could not read disputes.
+    // While the shop's API key lacked permission to read disputes, a placeholder dispute was stored
+    // under the charge's id. Drop it once a real dispute is reported.
     if cases.iter().any(|case| case.dispute.provider_ref != charge) {
         let extra = &mut order.payment.extra;
         extra.dispute_cases.retain(|(_, case)| case.dispute.provider_ref != charge);

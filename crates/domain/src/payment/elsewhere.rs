@@ -11,9 +11,9 @@ use crate::outcome::Refusal;
 use crate::permission::{may, user};
 use crate::rule::Touch;
 
-/// Refuses with `HandledElsewhere` a user's command that only the external shop can carry out:
-/// anything that moves the money of an order whose checkout is there, and most changes once it is
-/// paid.
+/// Refuses with `HandledElsewhere` a user's command that only the external shop can carry out. For an
+/// order whose checkout is in that shop, this applies to any command that moves money, and to most
+/// changes once the order is paid.
 pub(crate) fn refuse(
     draft: &mut Draft<'_>,
     actor: Actor,

@@ -1,9 +1,10 @@
 //! Publishes the events about an order's money.
 //!
 //! A program that does accounting from events needs each movement of money exactly once. So from feature
-//! level 5 on, the events about refunds and about money that pays no order are derived, not chosen by
-//! each rule. The order is compared with what events have reported so far: its state before this
-//! decision, plus the events that the decision has already published.
+//! level 5 on, individual commands do not choose the events about refunds, or about received money that
+//! does not complete an order's payment. These events are derived by comparing the order with what has
+//! been reported so far: its state before the current command, plus the events that this command has
+//! already published.
 
 use std::collections::BTreeMap;
 
@@ -28,10 +29,11 @@ pub(crate) fn publish(
     draft.publish(Event::Payment { payment, what, amount, code });
 }
 
-/// Publishes an event for each refund of the order that has changed, and for received money that no
-/// event has announced yet. If `what` is `DuplicateCapture`, the latest refund gets that event.
-/// Below feature level 5, publishes only the event `what`, which may stand for several refunds.
-/// `amount` and the failure `code` are used only for that event.
+/// Publishes an event for each changed refund of the order, and for received money that no event has
+/// reported yet. If `what` is `DuplicateCapture`, that event is published for the latest refund.
+///
+/// Below feature level 5, publishes just one event, `what`, which may stand for several refunds.
+/// `amount` and the failure `code` are used only in that case.
 pub(super) fn publish_refund(
     draft: &mut Draft<'_>,
     order: &Order,
@@ -70,7 +72,8 @@ pub(super) fn publish_difference(draft: &mut Draft<'_>, order: &Order) {
             draft.publish(event_of(order, refund, what));
         }
     }
-    // The remaining announced refunds no longer exist, for example because their transfer was reversed.
+    // What is left in `announced` are refunds that earlier events reported, but that the order no longer
+    // has, for example because staff reversed the bank transfer that was to be refunded.
     for (refund, _) in announced.into_iter().filter(|(_, (amount, _))| *amount > 0) {
         let payment = order.payment_id();
         let what = PaymentEvent::RefundChanged;
@@ -78,8 +81,8 @@ pub(super) fn publish_difference(draft: &mut Draft<'_>, order: &Order) {
     }
 }
 
-/// Publishes any missing payment and refund events for each order whose money this decision has changed.
-/// This covers a rule that moves money without publishing an event itself.
+/// Publishes any missing payment and refund events for each order whose money the current command has
+/// changed. This is a safety net for commands that move money without publishing an event themselves.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     let has_moved = |before: Option<&Order>, now: &Order| {
         before.map_or(0, |it| it.payment.captured()) != now.payment.captured()

@@ -49,8 +49,8 @@ impl RefundEntry {
     }
 }
 
-/// The status of a refund. It only moves forward, in this order: a refund that succeeded may still
-/// fail.
+/// The status of a refund. It only moves forward, in the order of these variants. Even a refund that has
+/// succeeded may fail later.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum RefundStatus {
     /// Neither the provider nor staff have confirmed the refund yet.
@@ -166,13 +166,13 @@ pub enum Review {
     RefundedAtProvider,
     /// A dispute was opened, or lost.
     Disputed,
-    /// The order was paid in the other shop after its payment link, or the order itself, had ended in
-    /// this shop. This variant and `ClosedElsewhere` need feature level 4.
+    /// The buyer paid in the external shop after this shop had ended the payment link or the order. This
+    /// variant and `ClosedElsewhere` need feature level 4.
     PaidLate,
     /// The other shop has closed its order, which was paid.
     ClosedElsewhere,
-    /// The order was paid in the other shop through a link that was created before its address changed
-    /// in this shop. This and the following reviews are from feature level 5 on.
+    /// The buyer paid in the external shop, through a payment link that was created before the order's
+    /// address changed in this shop. This variant and the following ones need feature level 5 or later.
     AddressDiffers,
     /// The order was paid in the other shop, but for a different total.
     TotalDiffers,

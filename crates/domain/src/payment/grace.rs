@@ -18,10 +18,10 @@ use crate::order::row::{Order, Status};
 /// usually holds the money for an authorised card.
 const CAPTURE_WAIT_MS: i64 = 7 * 24 * 3_600_000;
 
-/// Returns whether payment link `number`, which is being closed, should stay open if its buyer turns out
-/// to have made this payment `attempt`. It must be the newest link of an unpaid order, and have been
-/// offered to the buyer. An expiring order waits once for each kind of attempt, but a cancellation never
-/// waits.
+/// Returns whether payment link `number`, which is being closed, should stay open if the external shop
+/// reports this payment `attempt` for it. The link must be the newest of an unpaid order, and have been
+/// offered to the buyer. An order's expiry is postponed once for each kind of attempt, but a
+/// cancellation is never postponed.
 pub fn stays_open(order: &Order, number: u32, attempt: LinkAttempt) -> bool {
     let Some(external) = &order.payment.extra.external else { return false };
     let grace = order.payment.extra.grace.as_deref();
@@ -48,9 +48,10 @@ pub(super) fn give_at_link(draft: &mut Draft<'_>, order: &mut Order) {
     }
 }
 
-/// Extends an order's deadline by the grace period, if the last lookup before its expiry has found a
-/// payment in progress. The payment is looked up once more when that period ends. Does nothing at any
-/// other time, or if the order has had its grace period.
+/// Extends an order's deadline by the grace period, if the final status request to the provider, made
+/// just before the order expires, has found a payment in progress. The status is requested once more
+/// when that period ends. Does nothing at any other time, or if the order has already had its grace
+/// period.
 pub(super) fn give_at_final_lookup(draft: &mut Draft<'_>, order: &mut Order) {
     if is_at_final_lookup(order)
         && order.payment.extra.grace.as_ref().is_none_or(|it| !it.was_given)
@@ -72,8 +73,9 @@ pub fn may_wait_for_lookup(order: &Order) -> bool {
         && order.payment.extra.grace.as_ref().is_none_or(|it| !it.was_held_for_lookup)
 }
 
-/// Extends an order's deadline by `ANSWER_WAIT_MS` if the last lookup before its expiry has failed. The
-/// order still expires as soon as that lookup finds no payment.
+/// Extends an order's deadline by `ANSWER_WAIT_MS` if the final status request to the provider, made
+/// just before the order expires, has failed. The order expires without waiting that long if a retry
+/// finds no payment.
 pub(super) fn wait_for_final_lookup(draft: &Draft<'_>, order: &mut Order) {
     if may_wait_for_lookup(order) {
         order.payment.extra.grace.get_or_insert_default().was_held_for_lookup = true;
@@ -96,8 +98,8 @@ pub(super) fn hold_for_capture(draft: &mut Draft<'_>, order: &mut Order) {
     if std::mem::replace(&mut extra.grace.get_or_insert_default().was_held_for_capture, true) {
         return;
     }
-    // Mark the extension for a bank transfer as used too, so that this deadline is not extended a second
-    // time.
+    // Also use up the order's one-time deadline extension for bank transfers, so that the deadline is
+    // not extended a second time.
     extra.comparison.get_or_insert_default().was_held_for_transfer = true;
     extra.external.iter_mut().for_each(|it| it.ending = None);
     let pay_by = draft.now().plus(CAPTURE_WAIT_MS);

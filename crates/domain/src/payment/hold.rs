@@ -25,9 +25,9 @@ pub fn answer_by(order: &Order) -> Option<Millis> {
     order.pay_by.max(order.extra.confirmed_at.map(|at| at.plus(ANSWER_WAIT_MS)))
 }
 
-/// Briefly postpones the expiry of an unpaid order that is due: while a payment attempt awaits the
-/// provider's answer, or once to schedule a final lookup of a two-phase payment. Returns whether it
-/// did.
+/// Briefly postpones the expiry of an unpaid order that has reached its deadline, and returns whether it
+/// did. This happens while a payment attempt awaits the provider's answer. It also happens once for a
+/// two-phase payment, to ask the provider for its status one last time.
 pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
     let step = draft.now().plus(STEP_MS);
     if order.payment.status == PaymentStatus::Confirming {

@@ -1,7 +1,8 @@
 //! Incidents at payment providers.
 //!
-//! When one node sees a rejected key or an unreadable event, it records that here, so that every
-//! node raises the alarm, even after a restart. No rule reads it.
+//! When a provider rejects the shop's key or sends an unreadable event, the node that sees it records an
+//! incident in the replicated state. Every node then raises the alarm, even after a restart. Incidents
+//! do not affect orders or payments.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,5 +1,5 @@
-//! How feature level 4 handles a report from the seller's other shop. This rule must never change, and
-//! follows only the transitions that it expects.
+//! How feature level 4 handles a report about a payment link from the seller's external shop. This logic
+//! must never change. It acts only on the changes of the link's state that it expects.
 
 use super::command::LinkReport;
 use super::facts::Review;
@@ -60,8 +60,10 @@ enum Effect {
 }
 
 /// Updates a payment link from the external shop's report, and returns what must happen to the order.
-/// Refuses an unknown link. Ignores the response to an outdated request, unless it reveals a new link or
-/// a payment and the link is not already known to have taken money.
+/// Refuses an unknown link.
+///
+/// The response to an outdated request counts only if it reveals a newly created link or a payment. Even
+/// then, it is ignored if the link is already known to be paid.
 fn follow(
     draft: &Draft<'_>,
     order: &Order,

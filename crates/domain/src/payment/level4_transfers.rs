@@ -32,8 +32,8 @@ pub(super) fn record(
     let name = name(command, &order)?;
     let pays = order.status == Status::PaymentPending;
     if pays {
-        // Staff accept this amount as full payment. A shortfall counts towards their refund
-        // limit.
+        // Staff accept this amount as full payment. If it is less than the total, the missing part
+        // counts towards their refund limit.
         require_within_limit(draft, actor, &order, order.total.saturating_sub(amount))?;
         order.payment.extra.difference = amount.saturating_sub(order.total);
     }

@@ -56,7 +56,8 @@ pub enum LinkAttempt {
     /// The order is on hold in the other shop, and has a transaction at its payment gateway, such as an
     /// authorised card or a direct debit.
     Authorized,
-    /// The link is on hold for a payment that is not a bank transfer, such as a cheque or a voucher.
+    /// The order is on hold in the external shop, awaiting an offline payment other than a bank
+    /// transfer, such as a cheque or a voucher.
     Offline,
     /// We closed the link while its payment was under way.
     Interrupted,
@@ -82,10 +83,10 @@ pub enum Phase {
     Flagging,
     /// The other shop was told to put the link's order on hold, so that it is not shipped.
     Flagged,
-    /// The link's payment was moved to the new order that reinstated this link's order.
+    /// This link's order has ended, and the payment was moved to the new order that replaces it.
     Moved,
-    /// The link was put on hold in the other shop, but now pays for the order, so that shop must release
-    /// it for shipping. From feature level 5 on.
+    /// The external shop was told not to ship this link's order, but the link's payment has since been
+    /// accepted. That shop must now be told to allow shipping. From feature level 5 on.
     Releasing,
 }
 
@@ -153,8 +154,8 @@ pub struct PaymentLink {
 }
 
 impl PaymentLink {
-    /// Checks whether a payment may still arrive at this link: it was offered to the buyer, and is
-    /// open, closing, or in its grace period.
+    /// Checks whether a payment may still arrive at this link: it was offered to the buyer, and is open,
+    /// being closed, or in the grace period that follows its closing.
     pub const fn may_be_paid(&self) -> bool {
         self.url.is_some()
             && matches!(self.phase, Phase::Offered | Phase::Closing | Phase::Closed(_))
@@ -246,12 +247,13 @@ pub struct External {
     pub asked_at: Option<Millis>,
     /// Whether the buyer has requested a payment link and is still waiting for it.
     pub is_asked: bool,
-    /// How the order will end once its payment link is closed, unless the link turns out to be paid.
+    /// Set while the order waits for its payment link to close: how the order will then end, unless the
+    /// link turns out to be paid.
     pub ending: Option<Ending>,
     /// The order has reached a final status.
     pub is_final: bool,
-    /// If this order took over the payment links of an order that it reinstates: the original order, by
-    /// whose id the other shop knows those links.
+    /// The id of the original order, if this order replaces an ended one and took over its payment
+    /// links. The external shop still knows those links by that id.
     pub origin: Option<OrderId>,
 }
 
@@ -283,9 +285,9 @@ impl External {
         self.links.last().filter(|it| it.phase == Phase::Offered)
     }
 
-    /// Returns the external shop's order to show to the buyer and staff: one that was paid, or else
-    /// the latest that was reported. One that pays for this order is preferred. Returns `None` if
-    /// none was reported.
+    /// Returns which of this order's counterparts in the external shop to show to the buyer and staff.
+    /// Prefers the one whose payment was accepted for this order, then any other that was paid, then the
+    /// newest. Returns `None` if that shop has reported none.
     pub fn main(&self) -> Option<&ExternalOrderState> {
         let is_paid = |it: &PaymentLink| it.phase.is_flagged() || it.phase == Phase::Moved;
         let seen = self.links.iter().filter(|it| it.seen.is_some());

@@ -1,5 +1,5 @@
-//! The commands that report the state of a link in the seller's other shop. [`compare`] decides what
-//! follows from it, or [`level4_links`] at feature level 4.
+//! The commands that report the state of a payment link in the seller's external shop. The [`compare`]
+//! module applies such a report to the order. At feature level 4, [`level4_links`] does so instead.
 
 use super::command::{LinkAttemptReport, LinkReport};
 use super::link::{ExternalOrderState, LinkAttempt, LinkCall, LinkState};

@@ -37,10 +37,10 @@ pub(super) fn has_right_total(order: &Order, number: u32, theirs: Option<i64>) -
         || seeded::ignores_total_elsewhere()
 }
 
-/// Checks whether payment link `number`, which is being closed, should stay open if its buyer turns
-/// out to have chosen a bank transfer. It must be the newest link of an unpaid order, and have been
-/// offered. An order that is expiring waits only once, and only if `transfer_ms`, the time that the
-/// shop allows for a transfer, is set. A cancellation never waits.
+/// Checks whether payment link `number`, which is being closed, should stay open if its buyer turns out
+/// to have chosen a bank transfer. The link must be the newest of an unpaid order, and have been offered
+/// to the buyer. An order's expiry is postponed only once for this reason, and only if `transfer_ms`,
+/// the time that the shop allows for a transfer, is set. A cancellation is never postponed.
 pub fn stays_open_for_transfer(order: &Order, number: u32, transfer_ms: Option<i64>) -> bool {
     let Some(external) = &order.payment.extra.external else { return false };
     let was_held =
@@ -71,8 +71,8 @@ fn all(order: &Order) -> impl Iterator<Item = (Mismatch, &PaymentLink)> {
             }
             _ if order.payment.disputed_link() == Some(number) => Review::TotalDiffers,
             (phase, _) if phase.is_flagged() => Review::PaidLate,
-            // Keep an order with an authorised payment under review, because its units stay held even if
-            // the authorisation fails.
+            // The payment is authorised but not captured yet. Staff must watch such an order, because
+            // its units stay reserved even if the authorisation fails.
             (Phase::Offered, _) if attempt.is_some() && order.payment.was_authorized() => {
                 Review::AwaitingCapture
             }
@@ -120,9 +120,10 @@ pub fn allows_cancellation(order: &Order) -> bool {
     order.status == Status::Paid && all(order).any(|(_, link)| link.phase.pays())
 }
 
-/// Returns whether staff may accept this mismatch with the external shop for good, by closing its
-/// review. A late payment can be accepted only once its goods have shipped, a link that was closed there
-/// only if the order is confirmed, and all other mismatches always.
+/// Returns whether staff may permanently accept this mismatch between an order and the external shop, by
+/// closing its review. A late payment can be accepted only after that shop has shipped the goods. A paid
+/// order that was closed in that shop can be accepted only if it is confirmed in this one. Other
+/// mismatches can always be accepted.
 ///
 /// A mismatch that cannot be accepted reopens the review for as long as the shops differ, because the
 /// units would stay unsold or could be shipped twice.

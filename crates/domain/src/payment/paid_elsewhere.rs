@@ -13,11 +13,11 @@ use crate::kernel::feature::Feature;
 use crate::order::lifecycle;
 use crate::order::row::{Order, Status};
 
-/// Moves a late payment in the external shop from the ended order `late` to `order`, which replaces it.
-/// Marks `order` as paid, gives it the paid link, and updates the staff reviews of both.
+/// Moves a late payment in the external shop from the ended order `late` to its replacement, `order`.
+/// Marks `order` as paid, gives it the paid link, and recomputes whether staff must review either order.
 ///
-/// If `order` awaits no payment, or `late` had no external checkout, only clears the review of `late`
-/// and stores `order` unchanged.
+/// If `order` is not awaiting payment, or `late` had no external checkout, only clears the staff review
+/// of `late` and stores `order` unchanged.
 pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Order) -> Arc<Order> {
     let compares = draft.has(Feature::ComparedStates);
     late.payment.extra.review = None;
@@ -27,8 +27,8 @@ pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Orde
     let Some(old) = late.payment.extra.external.as_mut() else {
         return draft.put(order);
     };
-    // The other shop identifies a link by its number, so give the new order
-    // as many links, in the same positions.
+    // The external shop identifies a payment link by its position in this list. So give the new order a
+    // list of the same length, in which the paid link keeps its position.
     let mut links =
         vec![PaymentLink { phase: Phase::Moved, ..PaymentLink::default() }; old.links.len()];
     let mut pairs = old.links.iter_mut().zip(&mut links);
@@ -63,10 +63,11 @@ pub(crate) fn take_over(draft: &mut Draft<'_>, mut order: Order, late: &mut Orde
     pay(draft, order)
 }
 
-/// Marks an order as paid in the external shop, and starts to close its other links. Confirms it if
-/// that shop has already shipped it, unless a different total awaits review. If its sale was called
-/// off meanwhile, the order stands and is listed for staff. Records no capture, because the
-/// external shop has the money. Publishes the payment event, and stores and returns the order.
+/// Marks an order as paid with money that the external shop has taken, and starts to close the order's
+/// other payment links. Confirms the order if that shop has already shipped it, unless staff must first
+/// review a difference between the two shops' totals. If the sale was canceled meanwhile, the order
+/// stays valid and is listed for staff. Records no `Capture`, because the external shop has the money.
+/// Publishes the payment event, and stores and returns the order.
 pub(super) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
     let mut is_fulfilled = false;
     if let Some(external) = &mut order.payment.extra.external {
@@ -74,10 +75,11 @@ pub(super) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
         external.close();
         is_fulfilled = external.main().is_some_and(|it| it.state == LinkState::Fulfilled);
     }
-    // A confirmed order cannot be canceled, so do not confirm one whose total differs until it is reviewed.
+    // If the two shops' totals differ, do not confirm the order until staff have reviewed it, because a
+    // confirmed order cannot be canceled.
     is_fulfilled &= order.payment.extra.review != Some(Review::TotalDiffers);
-    // The order's sale may have been called off while its payment link was closing. The paid order then
-    // stands, and is listed for staff.
+    // Staff may have canceled the whole sale while this order's payment link was closing. The order has
+    // now been paid, so it stays valid, and is listed for staff.
     for line in order.lines.iter_mut().filter(|it| it.extra.is_called_off) {
         (line.extra.is_called_off, line.extra.outlasts_call_off) = (false, true);
         order.extra.is_listed_by_call_off = true;

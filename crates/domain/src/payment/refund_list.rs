@@ -1,4 +1,5 @@
-//! Lists the refunds of an order, including those of level 1, which stores only the state of each capture.
+//! Lists the refunds of an order. This includes refunds made at feature level 1, which have no entries
+//! of their own: that level stores only a refund state on each captured payment.
 
 use std::borrow::Cow;
 

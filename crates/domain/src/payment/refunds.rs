@@ -1,8 +1,9 @@
-//! The refunds of a payment, from feature level 2 on. The state of each capture and the status of the
-//! payment are derived from this list.
+//! The list of a payment's refunds, from feature level 2 on. The status of the payment, and the refund
+//! state of each capture (a sum of money received), are derived from this list.
 //!
-//! Invariant: the refunds of a capture that have not failed add up to no more than the capture. Level 1
-//! stores only the state of each capture; [`listed`] shows that as a list too.
+//! Invariant: a capture's refunds, not counting failed ones, add up to no more than its amount. Level 1
+//! has no list, and stores only each capture's refund state; [`listed`] presents those states as a list
+//! too.
 
 use super::events::publish_refund;
 use super::facts::{Charge, ChargeRefund, RefundEntry, RefundReason, RefundStatus, Review};
@@ -30,7 +31,8 @@ pub fn refunded(order: &Order) -> i64 {
     refunds.map(|refund| refund.amount).fold(0, i64::saturating_add)
 }
 
-/// Returns the refund of a capture that its provider has not been asked for yet.
+/// Returns a refund of the capture at position `capture` that has not been sent to the payment provider
+/// yet, if there is one.
 pub fn unsent(order: &Order, capture: u32) -> Option<RefundEntry> {
     listed(order).iter().find(|refund| refund.capture == capture && refund.is_unsent()).cloned()
 }
@@ -136,8 +138,9 @@ pub(crate) fn refuse(draft: &mut Draft<'_>, order: &mut Order, id: RefundId, cod
 pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, charge: &Charge) {
     let before = order.payment.extra.refunds.clone();
     let is_kept = order.payment.capture(capture).is_some_and(|it| it.refund == RefundState::None);
-    // Match the refunds that carry our id first. Match failed ones last, so that they do not claim a
-    // stored entry that belongs to a different refund.
+    // Sort the provider's refunds for matching with our stored entries: those that carry our id come
+    // first. Within each group, failed refunds come last, so that they are not matched to an entry that
+    // belongs to a different refund.
     let mut reported: Vec<&ChargeRefund> = charge.refunds.iter().collect();
     reported.sort_by_key(|refund| (refund.id.is_none(), refund.status == RefundStatus::Failed));
     for theirs in reported {
@@ -177,8 +180,8 @@ pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, char
     trim(payment, capture);
     if payment.extra.granted > 0 {
         // Count refunds made directly at the provider towards `granted`, the part of the payment that is
-        // to be refunded. They make up for a refund that has already failed, but not for one that is
-        // pending or fails later.
+        // to be refunded. Such a refund replaces one of ours that has already failed. It does not
+        // replace one that is still pending, even if that one fails later.
         payment.extra.granted = payment.extra.granted.max(payment.refunded_or_pending(0));
     }
     announce(draft, order, &before);
@@ -186,9 +189,10 @@ pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, char
 
 /// Returns the index in `refunds` of our entry for the provider's refund `theirs`, if any.
 ///
-/// Matches by id, or else by amount among entries without a provider id: those recorded by staff or at
-/// feature level 1, or made at the provider before we sent ours. If the shop keeps part of the capture
-/// (`is_kept`), unsent entries do not match by amount, because two partial refunds may be equal.
+/// Matches by id first. Otherwise matches by amount, among the entries that have no provider id. That
+/// covers refunds recorded by staff or at feature level 1, and refunds that somebody made at the
+/// provider before we sent ours. If the shop keeps part of the money (`is_kept`), an entry that we have
+/// not sent yet never matches by amount, because two different partial refunds may have the same amount.
 fn position_of(
     refunds: &[RefundEntry],
     capture: u32,
@@ -295,9 +299,10 @@ pub(super) fn update(order: &mut Order) {
     derive_states(payment, is_sold);
 }
 
-/// Derives the refund state of each capture, and the status of the payment, from the list of refunds. If
-/// the order is sold, or staff refunded only a part, the shop keeps the first capture unless refunds
-/// cover it. All other money must be refunded.
+/// Derives the status of the payment, and the refund state of each capture (a sum of money received),
+/// from the list of refunds. If the order is sold, or staff granted only a partial refund, the shop
+/// keeps the first capture, unless its refunds add up to its full amount. All other money must be
+/// refunded.
 pub(crate) fn derive_states(payment: &mut Payment, is_sold: bool) {
     let is_kept = is_sold || payment.extra.granted > 0;
     let state_of = |position: u32, capture: &Capture| {

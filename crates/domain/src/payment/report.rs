@@ -218,9 +218,9 @@ fn record_all(
     Ok(order)
 }
 
-/// Removes the pending provider check that log entry `news` requested, and returns whether there
-/// was one. A check requested later stays pending. `is_open` records whether an attempt at the
-/// provider may still take money.
+/// Removes the pending status check at `provider` that the log entry `news` requested, and returns
+/// whether there was one. A check that a later entry requested stays pending. Also records `is_open`:
+/// whether a payment attempt at that provider may still take money.
 fn end_check(order: &mut Order, provider: Provider, news: Option<Revision>, is_open: bool) -> bool {
     let payment = &mut order.payment;
     if payment.method.as_ref().is_some_and(|method| method.provider == provider) {

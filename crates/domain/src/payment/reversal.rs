@@ -56,7 +56,8 @@ impl Rule for TransferReverse {
             rest > 0 && !take_from_payment(draft, actor, &mut order, rest, is_correction)?;
         publish(draft, &order, PaymentEvent::TransferReversed, lost.max(0), None);
         if cancels {
-            // The remaining money does not pay for the order, and is owed to the buyer.
+            // What is left of the payment no longer covers the order, so cancel the order and refund
+            // that money.
             return Ok(done(cancel_as_unpaid(draft, order)));
         }
         update_paid_at(&mut order, &wrong);
@@ -95,9 +96,9 @@ impl TransferReverse {
     }
 }
 
-/// Credits the order with `amount`, by which a corrected bank transfer exceeds the one it replaces. If
-/// that money must be refunded, the buyer's mail calls it a correction, because they made no further
-/// transfer.
+/// Credits the order with `amount`, the extra money when staff correct a bank transfer upwards. If that
+/// money must be refunded, the mail to the buyer describes a correction and not a new payment, because
+/// the buyer made no further transfer.
 fn add_difference(draft: &mut Draft<'_>, order: Order, amount: i64) -> Arc<Order> {
     if order.status == Status::PaymentPending || !draft.has(Feature::MailFacts) {
         return deposit::allocate(draft, order, amount, Route::Transfers);
@@ -110,8 +111,9 @@ fn add_difference(draft: &mut Draft<'_>, order: Order, amount: i64) -> Arc<Order
     order
 }
 
-/// Recomputes when the order was paid from its remaining transfers, if the reversed transfer had
-/// helped to pay it. Keeps the old time if they do not cover the total less what staff waived.
+/// Recomputes the order's time of payment from its remaining bank transfers, if the reversed transfer
+/// had helped to pay for the order. Keeps the old time if the remaining transfers do not cover the
+/// total, less any amount that staff waived.
 fn update_paid_at(order: &mut Order, reversed: &Transfer) {
     let Some(balance) = &order.payment.extra.balance else { return };
     if order.payment.is_from_balance(0) && order.paid_at() >= Some(reversed.received_at) {
@@ -149,10 +151,10 @@ pub(crate) fn carry_over(ended: &mut Order) -> Option<Transfer> {
     Some(Transfer { amount, received_at, reference: None, status: TransferStatus::CarriedOver })
 }
 
-/// Removes up to `most` minor units of bank transfers that pay for nothing, and returns the amount
-/// removed. Takes them first from the order's partial payments, then from captures that await a refund,
-/// whose refunds shrink too. Only captures at the end of the list can be removed, because refunds refer
-/// to captures by position.
+/// Removes up to `most` minor units of bank transfer money that is not being used to pay for the order,
+/// and returns the amount removed. Takes it first from an unpaid order's partial payments, then from
+/// captures that await a refund, and lowers those refunds too. Only captures at the end of the list can
+/// be removed, because refunds refer to captures by position.
 fn take_unspent(order: &mut Order, most: i64) -> i64 {
     let mut taken = order.payment.deposit().min(most);
     if taken > 0 {
@@ -201,7 +203,8 @@ fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
         payment.balance_mut().captures.retain(|it| *it != position);
     }
     if position == 0 {
-        // If this money had paid for a canceled order, the order counts as never paid.
+        // The first capture may have paid for the order before the order was canceled. That money did
+        // not arrive as recorded, so the order now counts as never paid.
         (order.extra.paid_at, payment.extra.difference) = (None, 0);
         payment.extra.refunded_units.clear();
         let has_failed = order.status == Status::PaymentFailed;
@@ -244,8 +247,8 @@ fn take_from_payment(
         payment.extra.difference = payment.extra.difference.saturating_sub(amount);
         payment.balance_mut().waived = waived.max(payment.waived());
     } else {
-        // The money that really arrived becomes a partial payment (the deposit) again, which canceling
-        // the order then refunds.
+        // Turn the money that really arrived back into a partial payment (`deposit`). The caller then
+        // cancels the order, which refunds that money.
         payment.captures.clear();
         (payment.status, payment.extra.difference) = (PaymentStatus::Canceled, 0);
         let balance = payment.balance_mut();

@@ -122,10 +122,11 @@ impl Provider {
 pub struct Method {
     /// Who takes the money.
     pub provider: Provider,
-    /// Whether the provider creates an object for the payment before the buyer confirms. If that
-    /// object is abandoned, its authorisation must be released.
+    /// Whether the payment is first created at the provider, before the buyer confirms it. If such a
+    /// payment is abandoned, its authorisation must be released.
     pub two_phase: bool,
-    /// The provider's id for the payment, once it is known. For the sandbox, its token.
+    /// The provider's id for the payment, once it is known. For the sandbox provider, this is the
+    /// payment token.
     pub reference: Option<String>,
     /// What the buyer's browser needs to talk to the provider.
     pub client_secret: Option<Sealed>,
@@ -145,8 +146,8 @@ pub enum RefundState {
 /// Money that was taken for a payment.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Capture {
-    /// The provider that took it; `None` if it was paid outside any provider, so staff must refund
-    /// it themselves.
+    /// The provider that took the money. `None` if the money was paid without a provider, in which case
+    /// staff must make any refund themselves.
     pub provider: Option<Provider>,
     /// The payment provider's id for the capture; 1..=200 characters.
     pub provider_ref: String,
@@ -167,7 +168,8 @@ pub struct Payment {
     pub attempt: u32,
     /// The result of the current attempt is unknown.
     pub is_unknown: bool,
-    /// A callback or a member of staff has requested a lookup at the provider.
+    /// Whether the payment's status must be fetched from the provider, because a provider callback or a
+    /// member of staff has asked for that.
     pub has_news: bool,
     /// An abandoned payment method whose authorisation must be released.
     pub to_void: Option<Box<Method>>,
@@ -217,9 +219,9 @@ optional_fields! {
         pub comparison: Option<Box<Comparison>>,
         /// The bank transfers that staff have recorded. From level 5 on.
         pub balance: Option<Box<Balance>>,
-        /// The position of the capture that holds an overpayment recorded through the `settlements`
-        /// route. Cleared when staff request a refund of that amount, so that the amount is not owed
-        /// twice. From feature level 6 on.
+        /// The position in `captures` of an overpayment that was recorded through the `settlements` API
+        /// route, and that must be refunded. Cleared when staff request a refund of the same amount, so
+        /// that the buyer is not refunded twice. From feature level 6 on.
         pub surplus: Option<u32>,
         /// The extra time that the buyer has been given. From level 6 on.
         pub grace: Option<Box<Grace>>,
@@ -229,8 +231,8 @@ optional_fields! {
         /// How many attempts ended before the buyer had authorised anything. They do not count towards
         /// the limit on attempts.
         pub unused_attempts: u32,
-        /// Whether the field `surplus` is reliable. It is not for transfers that were recorded at
-        /// feature level 5, which did not set it.
+        /// Whether the field `surplus` is reliable. This is `false` for bank transfers that were
+        /// recorded at feature level 5, because that level did not set `surplus`.
         pub is_surplus_known: bool,
     }
 }
@@ -346,8 +348,8 @@ impl Call {
 }
 
 impl Payment {
-    /// Returns the next call to make to a provider. It is derived from the payment alone, so
-    /// nothing that is owed can be forgotten.
+    /// Returns the next call to make to a payment provider. The call is derived from the payment's
+    /// stored state alone, so a required call cannot be lost.
     pub fn next_call(&self) -> Option<Call> {
         if let Some(external) = &self.extra.external {
             return external.next_call().map(|(link, call)| Call::Link { link, call });
@@ -472,8 +474,8 @@ impl Payment {
         self.extra.balance.get_or_insert_default()
     }
 
-    /// Returns the money that must be refunded and is not yet confirmed as refunded. What a lost
-    /// dispute took is not owed.
+    /// Returns the amount that must be refunded and is not yet confirmed as refunded. This excludes
+    /// money that the buyer already got back by winning a dispute.
     pub fn owed(&self) -> i64 {
         let owed = (0u32..).zip(&self.captures).map(|(position, _)| self.owed_of(position));
         owed.fold(0, i64::saturating_add)

@@ -1,5 +1,5 @@
-//! Records captures, declines and refunds, whether staff or providers report them. All reports go
-//! through the same code, and the first one wins.
+//! Records captures, declines and refunds, whether staff or payment providers report them. All reports
+//! go through the same code. If two of them conflict, the first one wins.
 
 use std::sync::Arc;
 
@@ -105,9 +105,9 @@ impl Rule for PaymentLook {
     }
 }
 
-/// Follows the chain of reinstatements from the order `next`, and schedules a new status request
-/// for the payment links of each order that took its links over from an earlier one. The external
-/// shop knows a link only by the original order, so its notification may concern any of these.
+/// Schedules a new status request for payment links that have moved to a replacement order, starting
+/// with the order `next` and following the chain of replacements. The external shop knows a link only by
+/// the original order's id, so its notification about that order may concern any order in the chain.
 fn read_reinstated_again(draft: &mut Draft<'_>, mut next: Option<OrderId>) {
     while let Some(order) = next.and_then(|id| draft.get::<Order>(id)) {
         let mut order = Arc::unwrap_or_clone(order);
@@ -185,14 +185,15 @@ fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusa
         }
         Settlement::Created { reference, client_secret } => {
             let method = order.payment.method.as_mut().filter(|method| method.two_phase);
-            // The first reference is kept, because the buyer may already be paying with it.
+            // If the provider has already returned an id for this payment, keep that first id, because
+            // the buyer may already be paying with it.
             if let Some(method) = method.filter(|method| method.reference.is_none()) {
                 method.reference = Some(reference.clone());
                 method.client_secret.clone_from(client_secret);
             }
             if order.status.is_terminal() {
-                // The order ended while the provider was creating its object for the payment, so void
-                // that object.
+                // The order ended while the payment was being created at the provider, so void the
+                // payment there.
                 release(&mut order.payment);
             }
         }
@@ -272,8 +273,8 @@ pub(super) fn capture(
 ) -> Done {
     let is_known = order.payment.captures.iter().any(|known| known.provider_ref == provider_ref);
     if is_known && !seeded::settles_twice() {
-        // End the pending lookup only if it found a capture that was already known. After a new capture,
-        // there may be yet another.
+        // This capture is already recorded, so the pending status lookup is finished. A new capture
+        // leaves the lookup pending, because the provider may have yet another one.
         order.payment.has_news = false;
         return order::done(put_if_changed(draft, order));
     }
@@ -370,8 +371,9 @@ fn resolve(draft: &mut Draft<'_>, command: &PaymentResolve) -> Result<Done, Refu
             field::text("/provider_ref", provider_ref, PROVIDER_REF_CHARS_MAX)?;
             field::check().amount(Some(*amount)).refuse()?;
             let provider = order.payment.method.as_ref().map(|method| method.provider);
-            // Require the kind of id that the provider uses for captures. Otherwise its own report of
-            // this money would count as a second payment.
+            // Staff must enter the same kind of id that the provider uses for captures. Otherwise the
+            // provider's own report of this money would not match it, and would count as a second
+            // payment.
             let is_name = provider.is_none_or(|provider| provider.may_name(provider_ref));
             field::require(is_name, "/provider_ref", "invalid")?;
             require_address(&order)?;

@@ -38,9 +38,9 @@ pub(crate) fn release(payment: &mut Payment) {
     }
 }
 
-/// Discards the payment method because the total has changed: the buyer selects again, and the
-/// provider voids its object for the old total. Refuses while the provider is creating or voiding
-/// an object.
+/// Discards the payment method because the order's total has changed. The buyer must select a method
+/// again, and any payment that was created at the provider for the old total is voided. Refuses while
+/// the provider is still creating or voiding a payment.
 pub(crate) fn discard_method(payment: &mut Payment) -> Result<(), Refusal> {
     let method = payment.method.as_ref().filter(|method| method.two_phase);
     if method.is_some_and(|method| method.reference.is_none() || payment.to_void.is_some()) {
@@ -82,9 +82,10 @@ pub(crate) fn refund(
     }
 }
 
-/// Requests the partial refund `new` of an order's payment, and publishes its event. A refund for units
-/// (`is_for_units`) is in addition to any money that is still owed because refunds failed. Any other
-/// refund counts towards that debt, because staff are trying again.
+/// Requests the partial refund `new` of an order's payment, and publishes its event. Money may still be
+/// owed to the buyer because earlier refunds failed. If `new` refunds the price of specific units
+/// (`is_for_units`), it comes on top of that debt. Otherwise it is treated as a retry by staff, and
+/// counts towards the debt.
 pub(crate) fn grant(draft: &mut Draft<'_>, order: &mut Order, new: NewRefund, is_for_units: bool) {
     let amount = new.amount;
     if amount == 0 {
@@ -93,8 +94,8 @@ pub(crate) fn grant(draft: &mut Draft<'_>, order: &mut Order, new: NewRefund, is
     adopt(order);
     let payment = &mut order.payment;
     let shortfall = payment.shortfall(0);
-    // `shortfall` is the money still owed because refunds failed. A refund for units is in addition to
-    // it, and any other refund counts towards it.
+    // `shortfall` is the money still owed because earlier refunds failed. A refund of the price of
+    // specific units comes on top of it. Any other refund is treated as a retry, and counts towards it.
     let more = if is_for_units { shortfall.saturating_add(amount) } else { shortfall.max(amount) };
     let kept = payment.uncovered(0).saturating_sub(more).max(0);
     payment.extra.granted = payment.amount_of(0).saturating_sub(kept);

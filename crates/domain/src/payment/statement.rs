@@ -1,9 +1,9 @@
-//! Records the lines of bank statements, each at most once.
+//! Records the lines of bank statements as bank transfers, each line at most once.
 //!
 //! Statements overlap, and staff also enter transfers by hand, so two checks prevent money from being
-//! recorded twice. The digest of each recorded line is stored in a [`StatementLine`]. A line with a new
-//! digest needs a decision by staff if the purchase already has a transfer of the same amount, or if a
-//! similar line was recorded.
+//! recorded twice. First, the hash of each recorded line is stored in a [`StatementLine`]. Second, staff
+//! must confirm a line with a new hash if a similar line was recorded, or if its order already has a
+//! transfer of the same amount. An ended order and its replacement count as one order here.
 
 use std::sync::Arc;
 
@@ -34,8 +34,8 @@ use crate::view::{RowSource, View as _};
 pub struct StatementRecord {
     /// See [`StatementLine::digest`].
     pub line: Digest,
-    /// A digest of the statement line's day, its amount, and the order that it names or else its payer.
-    /// It stays the same if the bank formats the rest of the line differently.
+    /// A hash of the statement line's date, its amount, and the order that it names (or its payer, if it
+    /// names no order). The hash stays the same if the bank formats the rest of the line differently.
     pub gist: Option<Digest>,
     /// The order that the money is for.
     pub order: OrderId,
@@ -78,10 +78,11 @@ pub enum Purpose {
 pub enum Obstacle {
     /// The order is in another currency.
     OtherCurrency,
-    /// The order, or one linked to it by reinstatement, already has a bank transfer of this amount.
+    /// A bank transfer of this amount is already recorded for the order, or for an order that it
+    /// replaces or is replaced by.
     SameAmount,
-    /// A statement line with the same day, amount, and order or payer was already recorded, but for
-    /// another order, or its transfer was reversed.
+    /// A statement line with the same date, amount, and order or payer was already recorded. That line
+    /// was credited to another order, or its transfer has since been reversed.
     SimilarLine,
     /// The order was paid already.
     Paid,
@@ -182,8 +183,8 @@ impl Rule for StatementRecord {
         if let Some(obstacle) = self.obstacle(&draft.after(), &order) {
             return Err(field::invalid("/line", obstacle.as_str()));
         }
-        // A buyer may use the same bank reference twice, so only the statement line's digest must be
-        // unique.
+        // Do not require a unique bank reference, because a buyer may use the same one twice. Only the
+        // hash of the statement line must be unique.
         let order = self.transfer().record(draft, actor, None)?;
         draft.put(StatementLine { digest: self.line, order: order.id });
         if let Some(digest) = self.gist {
@@ -203,9 +204,9 @@ pub fn latest_order(rows: &dyn RowSource, id: OrderId) -> Option<Arc<Order>> {
     Some(order)
 }
 
-/// Checks whether staff have recorded this amount for the order, or for an order linked to it by
-/// reinstatement. Captures without a provider count too, because that is how an order that was marked as
-/// paid stores its money.
+/// Checks whether staff have recorded a payment of this amount for the order, or for an order that it
+/// replaces or is replaced by. Besides bank transfers, this looks at captures without a provider,
+/// because marking an order as paid stores the money that way.
 fn has_transfer_of(rows: &dyn RowSource, order: &Order, amount: i64) -> bool {
     purchase(rows, order).iter().any(|order| {
         let payment = &order.payment;

@@ -11,8 +11,9 @@ use crate::kernel::version::Versioned;
 /// archived.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StatementLine {
-    /// A keyed hash of the line's day, amount and text, and of its position among identical lines. Most
-    /// lines also have a second row, whose hash covers only the day, the amount, and the order or payer.
+    /// A keyed hash of the statement line's date, amount and text, and of its position among identical
+    /// lines. Most lines are also stored under a second hash, which covers only the date, the amount,
+    /// and the order or payer.
     pub digest: Digest,
     /// The order that got the money.
     pub order: OrderId,

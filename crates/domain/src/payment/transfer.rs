@@ -10,12 +10,12 @@ use crate::order::row::{Order, Status};
 /// The time allowed for a bank transfer to arrive, which takes a working day. If buyers have less time
 /// than this to pay, staff are warned. If they have more, they get a payment reminder.
 pub const TRANSFER_MS: i64 = 24 * 60 * 60 * 1_000;
-/// Schedules a payment reminder for each order that this decision wrote, if it has over a day left for
-/// its bank transfer. The reminder is due halfway to the deadline. Deletes the reminders of orders that
-/// are no longer unpaid.
+/// Schedules a payment reminder for each order that the current command changed, if more than a day is
+/// left to pay it by bank transfer. The reminder is due halfway to the deadline. Deletes the reminders
+/// of orders that no longer await payment.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
-    // Include reservations that a transfer has paid in part: the buyer is asked for the rest, even if
-    // they have not committed to the order.
+    // Also include a non-binding order (a reservation) that a bank transfer has paid in part. Its buyer
+    // is asked for the rest, even if they have not committed to the purchase.
     let asked = draft.written::<Order>().filter(|(_, order)| {
         order.extra.is_transfer_asked
             || (order.extra.is_reservation && order.payment.extra.balance.is_some())
@@ -41,7 +41,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
 /// Clears the timer of an order's bank transfer reminder, and queues the reminder mail if the order
 /// is still unpaid.
 pub(crate) fn remind(draft: &mut Draft<'_>, id: OrderId) {
-    // If the order has ended in this log entry, `follow` deletes this reminder row afterwards.
+    // Write the reminder even if the current command has ended the order. In that case, `follow` deletes
+    // the reminder afterwards.
     draft.put(Reminder { order: id, due_at: None });
     if let Some(order) = draft.get::<Order>(id).filter(|it| it.status == Status::PaymentPending) {
         notify_of_change(draft, &order, OrderNotice::Reminder);

@@ -21,7 +21,7 @@ const AGE_MAX_MS: i64 = 366 * TRANSFER_MS;
 const SKEW_MAX_MS: i64 = 60 * 1_000;
 
 /// Refuses money for a free order, because nobody was asked to pay for it. Does nothing below feature
-/// level 6, where only some commands make this check, in their own code.
+/// level 6: at those levels, only some commands make this check, and they do so themselves.
 pub(super) fn require_price(draft: &Draft<'_>, order: &Order) -> Result<(), Refusal> {
     if order.total == 0 && draft.has(Feature::CheckedTransfers) {
         return Err(Refusal::OrderNotPayable { status: order.status });
@@ -56,8 +56,8 @@ pub(super) fn require_room(
     reference.map_or(Ok(()), |reference| require_new_reference(&draft.after(), order, reference))
 }
 
-/// Refuses a bank reference that is already recorded for the order. Orders linked to it by reinstatement
-/// are the same purchase, so their references count too.
+/// Refuses a bank reference that is already recorded for the order. An ended order and the order that
+/// replaces it are the same purchase, so the references of both count.
 pub fn require_new_reference(
     rows: &dyn RowSource,
     order: &Order,
@@ -83,9 +83,9 @@ pub(crate) fn purchase(rows: &dyn RowSource, order: &Order) -> Vec<Arc<Order>> {
     orders
 }
 
-/// Returns whether the order has a capture or an unreversed bank transfer with this bank reference.
-/// Captures that consist of recorded transfers are ignored, so that the reference of a reversed transfer
-/// can be used again.
+/// Returns whether the order has a payment with this bank reference: a bank transfer that was not
+/// reversed, or a `Capture`. Ignores captures that were derived from recorded transfers, so that the
+/// reference of a reversed transfer can be used again.
 fn has_reference(order: &Order, reference: &BuyerText) -> bool {
     let payment = &order.payment;
     let mut transfers = payment.extra.balance.iter().flat_map(|it| it.unreversed());

@@ -141,10 +141,10 @@ impl TransferRecord {
         field::check().buyer_text("/reference", self.reference.as_ref()).amount(self.amount)
     }
 
-    /// Records a bank transfer of `amount` for the order. An unpaid order always becomes paid: any
-    /// missing amount is waived, within the actor's refund limit. Refuses if that limit is exceeded, the
-    /// amount is too large, the bank reference is already recorded, or the order has too many transfers
-    /// or refunds.
+    /// Records a bank transfer of `amount` for the order. An unpaid order always becomes paid, and any
+    /// missing amount is waived. Refuses if that missing amount exceeds the staff member's refund limit,
+    /// `amount` is too large, the bank reference is already recorded, or the order has too many
+    /// transfers or refunds.
     fn write_balance(
         &self,
         draft: &mut Draft<'_>,

@@ -1,4 +1,5 @@
-//! Counts a sale's units and draw entries per person (by mailbox or token claim), across their accounts.
+//! Counts a sale's purchased units and draw entries per person, across all their accounts. A person is
+//! recognised by their e-mail address, or by a claim in their access token.
 
 use std::sync::Arc;
 
@@ -25,9 +26,9 @@ pub(crate) struct Buyer {
     pub(crate) claim: Option<Digest>,
 }
 
-/// Returns how many units of the sale count against each of the buyer's identities (mailbox or
-/// token claim), for the purchase limit across accounts. Empty if the sale is closed or, like most,
-/// limits by account only.
+/// Returns how many units of the sale already count against each of the buyer's identities, for the
+/// purchase limit across accounts. An identity is a hash of the buyer's e-mail address, or of a claim in
+/// their access token. Empty if the sale is closed or, like most, limits by account only.
 pub(crate) fn usages(draft: &mut Draft<'_>, sale: &Sale, buyer: Buyer) -> Vec<PersonUsage> {
     let by = limit_by(draft, sale);
     if by == LimitBy::default() || sale.closed {
@@ -48,8 +49,8 @@ fn limit_by(draft: &mut Draft<'_>, sale: &Sale) -> LimitBy {
     sale.extra.admission.limit_by.unwrap_or_else(|| draft.settings().limit_by)
 }
 
-/// Returns whether the sale's purchase limit is per mailbox, and staff have blocked an account that
-/// shares the customer's mailbox.
+/// Returns whether the sale limits purchases per mailbox, and staff have blocked an account with the
+/// same mailbox as the customer. A mailbox covers all spellings of one e-mail address.
 pub(crate) fn has_blocked_mailbox(draft: &mut Draft<'_>, sale: &Sale, customer: UserId) -> bool {
     if !limit_by(draft, sale).mailbox || !draft.has(Feature::BlockedMailboxes) {
         return false;
@@ -81,9 +82,9 @@ pub(crate) fn keep_claim(draft: &mut Draft<'_>, buyer: Buyer) {
     }
 }
 
-/// Adds `quantity` to the sale's purchase count of each of the customer's identities (mailbox or
-/// token claim), for the limit across accounts. Records those identities for `order`, so that this
-/// can be undone.
+/// Adds `quantity` to the customer's purchase counts in this sale, for the limit across accounts. There
+/// is one count for each identity: the customer's e-mail address, or a claim in their access token.
+/// Records which identities `order` was counted for, so that this can be undone.
 pub(crate) fn charge(
     draft: &mut Draft<'_>,
     sale: &Sale,
@@ -101,8 +102,9 @@ pub(crate) fn charge(
     }
 }
 
-/// Subtracts released units from the purchase counts of the identities (mailbox or token claim) that the
-/// order was counted for, even if the customer's identities have changed since.
+/// Subtracts an order's released units from its buyer's cross-account purchase counts. Uses the
+/// identities (e-mail address or access token claim) that the order was originally counted for, even if
+/// the buyer's have changed since.
 pub(crate) fn give_back(draft: &mut Draft<'_>, sale: SaleId, order: OrderId, units: u64) {
     let Some(charge) = draft.get::<PersonCharge>((sale, order)) else { return };
     for identity in &charge.identities {

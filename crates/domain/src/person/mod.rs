@@ -1,8 +1,8 @@
-//! Applies a sale's purchase limit and its draw per person, not only per account.
+//! Applies a sale's purchase limit, and entry into its draw, per person and not only per account.
 //!
-//! A person is recognised by an identity, which is a keyed hash in the user's row: of their mailbox, or
-//! of a claim in their token. The count of purchased units stays with the identity when the user changes
-//! their e-mail address or is erased, and is deleted when the sale closes.
+//! A person is recognised by an identity: a keyed hash of their e-mail address or of a claim in their
+//! access token, stored in the user's row. The count of purchased units stays with the identity when the
+//! user changes their e-mail address or is erased. The count is deleted when the sale closes.
 
 pub mod command;
 pub(crate) mod limit;

@@ -21,7 +21,8 @@ pub struct PersonUsage {
     pub entrant: Option<UserId>,
 }
 
-/// The identities that an order's units were counted for, and are subtracted from on release.
+/// Records whose per-person purchase counts include an order's units, so that the same counts can be
+/// lowered when the units are released.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PersonCharge {
     /// The sale. For a sale with variants, this is the parent sale.

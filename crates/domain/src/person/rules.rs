@@ -19,8 +19,8 @@ impl Rule for MailboxesFill {
         Needs::Node
     }
 
-    /// Stores the mailbox hashes of existing accounts. Skips users who were erased in the meantime,
-    /// or whose new address already has its hash.
+    /// Stores the e-mail address hashes of existing accounts. Skips a user who has been erased in the
+    /// meantime, or who has changed their address and so already has a hash.
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         field::require(self.users.len() <= Self::ROWS_MAX, "/users", "too_long")?;
         for (id, mailbox) in &self.users {

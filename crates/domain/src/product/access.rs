@@ -1,4 +1,4 @@
-//! Reads and writes of product rows that the rules of products and of variants share.
+//! Helpers that read and write product rows, shared by the product commands and the variant commands.
 
 use std::sync::Arc;
 

@@ -93,8 +93,8 @@ pub(super) fn images(
     Ok(())
 }
 
-/// Refuses with `sku_taken` if a product other than `owner` has this SKU. Reads the state from
-/// before this decision, which is current because timers never change SKUs.
+/// Refuses with `sku_taken` if a product other than `owner` has this SKU. Reads the state from before
+/// the current log entry. That is safe because only timers have run since, and they never change SKUs.
 pub(super) fn sku(
     draft: &Draft<'_>,
     sku: Option<&String>,

@@ -45,7 +45,8 @@ optional_fields! {
     pub struct ProductExtra {
         /// Buyers cannot return it.
         pub is_final_sale: bool,
-        /// For a pre-order: the first day on which a timer may mark its orders as shipped.
+        /// For a pre-order product: the first day on which its orders may be marked as shipped
+        /// automatically.
         pub ships_from: Option<Date>,
         /// Its stock keeping unit, unique among all products.
         pub sku: Option<String>,
@@ -95,8 +96,9 @@ impl Product {
         !self.extra.variants.is_empty()
     }
 
-    /// Returns whether the product is offered from `pool`: it is neither discontinued nor a draft
-    /// and, if it is sale-only, the pool is a sale's. Stock is not checked.
+    /// Returns whether the product may be sold from `pool`, which is either general stock or a sale's
+    /// stock. The product must be neither discontinued nor a draft, and a sale-only product may be sold
+    /// only from a sale's stock. Does not check whether any units are left.
     pub const fn is_offered_in(&self, pool: PoolId) -> bool {
         self.is_offered() && (matches!(pool, PoolId::Sale(_)) || !self.extra.is_sale_only)
     }

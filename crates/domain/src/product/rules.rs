@@ -94,8 +94,8 @@ fn create(draft: &mut Draft<'_>, command: &ProductCreate) -> Result<Done, Refusa
         waitlist: command.waitlist,
         due_at: None,
         row: RowStamp::default(), // The draft sets it.
-        // Ignore the command's values for the fields that link parents and variants. Only the rules set
-        // those.
+        // Ignore the command's values for the fields that link parents and variants. Those fields are
+        // maintained internally.
         extra: ProductExtra {
             variants: Vec::new(),
             parent: None,

@@ -1,7 +1,7 @@
 //! Creating and changing variants: products with a parent, such as the sizes of a shoe.
 //!
-//! A variant's row has copies of what it inherits, and a change of the parent rewrites them. So an
-//! order reads one product, whether that is a variant or not.
+//! A variant's row holds copies of the fields that it inherits, and a change to the parent updates those
+//! copies. So placing an order reads only one product row, even for a variant.
 
 use super::access::{insert, load, publish, variant_rows};
 use super::command::{ProductChanges, ProductUpdate, VariantCreate};
@@ -61,8 +61,8 @@ impl Rule for VariantCreate {
     }
 }
 
-/// Refuses unless the product can get another variant. It must have no units or sales of its own,
-/// because those could never be sold.
+/// Refuses unless `parent` can get another variant. The parent must have no stock or sales of its own,
+/// because a product with variants cannot be sold itself.
 fn require_room(draft: &mut Draft<'_>, parent: &Product) -> Result<(), Refusal> {
     field::require(parent.extra.parent.is_none(), "/parent_id", "is_variant")?;
     field::require(parent.extra.variants.len() < VARIANTS_MAX, "/parent_id", "too_many_variants")?;

@@ -49,9 +49,9 @@ pub enum Service {
 }
 
 impl Service {
-    /// Returns how `sale` handles buyers' requests to be told of its product's next sale, at `now`.
-    /// Returns `None` while the requests must wait: the sale has no units yet, is paused, or its product
-    /// is not offered.
+    /// Returns what to do at `now` with buyers' requests to be told of a product's next sale, given that
+    /// `sale` is that sale. Returns `None` while the requests must wait: the sale has no units yet, is
+    /// paused, or its product is not offered.
     pub fn of(view: &dyn RowSource, sale: &Sale, now: Millis) -> Option<Self> {
         if sale.is_over(now) {
             return Some(if sale.opened { Self::Drop } else { Self::Keep });
@@ -78,8 +78,8 @@ impl Service {
 }
 
 impl NextDropList {
-    /// Returns the request list of each product that has a new public sale which the waiting buyers have
-    /// yet to be told of.
+    /// Returns the list of next-sale notification requests of each product that has a newly public sale,
+    /// if the buyers on that list have yet to be told of it.
     pub fn announced(view: &dyn RowSource) -> Vec<Arc<Self>> {
         let first = ProductId::new(0);
         let last = ProductId::new(u128::MAX);
@@ -87,9 +87,9 @@ impl NextDropList {
         products.into_iter().filter_map(|product| view.get::<Self>(product)).collect()
     }
 
-    /// Returns the first newly public sale in this list that the waiting buyers' requests can be
-    /// processed for at `now`. Also returns the revision at which it became public, and what to do with
-    /// the requests.
+    /// Returns the first newly public sale in this list for which buyers' notification requests can be
+    /// processed at `now`. Also returns the log index at which the sale became public, and what to do
+    /// with the requests.
     pub fn next(
         &self,
         view: &dyn RowSource,
@@ -109,8 +109,9 @@ const fn is_public(sale: &Sale) -> bool {
     sale.extra.parent.is_none() && !sale.extra.is_draft && !sale.extra.admission.needs_code
 }
 
-/// Adds each sale that this decision has made public to its product's request list, if buyers have asked
-/// to be told of the product's next sale.
+/// Records each sale that the current command has made public in its product's `NextDropList`, so that
+/// the buyers who asked to be told of the product's next sale are notified. Skips a product for which
+/// nobody has asked.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     let mut published = Vec::new();
     for (before, sale) in draft.written::<Sale>() {
@@ -128,8 +129,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
 }
 
-/// Processes the next batch of requests to be told of a product's next sale. A duplicated command is
-/// harmless: it processes the batch after that.
+/// Processes the next batch of requests to be told of a product's next sale. If this command is applied
+/// twice, the second run just processes the following batch.
 impl Rule for NextDropStep {
     const SINCE: Level = Feature::NextDropRequests.level();
 
@@ -178,7 +179,8 @@ impl Rule for NextDropStep {
     }
 }
 
-/// Returns the sale of the variant `chosen` within `sale`, if it has been given units of that variant.
+/// Returns the child sale of `sale` that sells the product variant `chosen`, if there is one and it has
+/// been given units.
 pub fn sale_of_variant(view: &dyn RowSource, sale: &Sale, chosen: ProductId) -> Option<SaleId> {
     let mut parts = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id));
     let own = parts.find(|part| part.product == chosen)?;

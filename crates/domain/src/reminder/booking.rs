@@ -1,5 +1,5 @@
-//! Who gets a reminder's mail. Pages show the same result that the leader acts on, so a buyer is never
-//! promised a mail that the rules would not send.
+//! Decides which buyers get a reminder mail about a sale. The web pages and the leader, which queues the
+//! mails, both use this result, so a buyer is never promised a mail that would not be sent.
 
 use std::sync::Arc;
 

@@ -25,17 +25,16 @@ pub struct NextDropRequest {
     pub asked: Stamp,
 }
 
-/// The number of buyers' requests to be told of a product's next sale, and the sales that they are yet
-/// to be told of. The row exists only while there are requests.
+/// For one product: how many buyers have asked to be told of its next sale, and which new sales they
+/// have yet to be told of. The row exists only while there are such requests.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NextDropList {
     /// The product.
     pub product: ProductId,
     /// The number of its requests.
     pub requests: u32,
-    /// The public sales that the waiting buyers have yet to be told of, oldest first, each with the
-    /// revision at which it became public. A sale applies only to the requests made before that
-    /// revision.
+    /// The public sales that the waiting buyers have yet to be told of, oldest first, each with the log
+    /// index at which it became public. Only buyers who asked before that index are told of the sale.
     pub announced: Vec<(SaleId, Revision)>,
 }
 
@@ -43,7 +42,7 @@ indexes! {
     /// The requests for a product, by the log entry that made them.
     RequestsByProduct(1140, "requests_by_product", IndexKind::Stored):
         (ProductId, Revision, UserId);
-    /// Products with a public sale that the buyers who asked for it are yet to be told of.
+    /// Products that have a new public sale, and buyers who are still waiting to be told of it.
     AnnouncedProducts(1141, "announced_products", IndexKind::Stored): ProductId;
 }
 
@@ -85,7 +84,8 @@ impl NextDropRequest {
     pub const PER_BUYER_MAX: usize = 100;
 }
 
-/// Returns the product under which the requests for this product or variant are kept.
+/// Returns the id under which next-sale notification requests for `product` are stored: its parent's id
+/// if it is a variant, and otherwise its own.
 pub fn whole_product(product: &Product) -> ProductId {
     product.extra.parent.unwrap_or(product.id)
 }

@@ -20,10 +20,12 @@ pub struct SaleReminder {
     pub customer: UserId,
     /// The sale of the variant that the buyer had chosen. The mail shows it and links to it.
     pub variant: Option<SaleId>,
-    /// The log entry that booked the reminder, or `None` if it was canceled. A canceled reminder keeps
-    /// its row, so that booking again does not reset `mailed_for`, the record of mails already queued.
+    /// The log entry in which the buyer asked for the reminder, or `None` if they have canceled it. A
+    /// canceled reminder keeps its row, so that asking again does not reset `mailed_for`, the record of
+    /// mails already queued.
     pub booked: Option<Stamp>,
-    /// The login sessions that booked the reminder. They are kept open until after the sale's opening.
+    /// The login sessions from which the buyer asked for the reminder. They are kept from expiring
+    /// through inactivity until after the sale opens.
     pub sessions: Vec<SessionId>,
     /// The opening times for which a mail was queued.
     pub mailed_for: Vec<Millis>,
@@ -41,14 +43,15 @@ pub struct ReminderList {
     pub mail_until: Millis,
     /// Reminders that are booked and not canceled. The number stays after their rows are deleted.
     pub booked: u32,
-    /// The number of booked reminders that have not been considered for a mail yet, because the
-    /// `next_mail` cursor has not reached them.
+    /// The number of active reminders that the mailing job has not reached yet. The job's position is
+    /// `next_mail`.
     pub pending: u32,
-    /// The progress of extending buyers' login sessions after the sale was postponed: the revision at
-    /// which the next reminder to process was booked.
+    /// The cursor of the job that extends buyers' login sessions after the sale was postponed. The job
+    /// visits reminders in the order of the log index at which they were requested, and continues at
+    /// this index.
     pub next_sessions: Option<Revision>,
-    /// The cursor for mailing: reminders booked at this revision or later have not been considered for a
-    /// mail yet.
+    /// The cursor of the job that mails the reminders. It has not yet reached those that were requested
+    /// at this log index or later.
     pub next_mail: Revision,
     /// The number of reminders whose mail was due, but had not been queued by `mail_until`.
     pub missed: u32,

@@ -24,7 +24,8 @@ use crate::session::row::{Session, SessionKind};
 use crate::user::row::User;
 use crate::view::{RowSource, View as _};
 
-/// How long after the opening a session that booked a reminder stays open without a visit: one day.
+/// If a buyer asked for a sale reminder, their login session survives without activity until this long
+/// after the sale opens: one day.
 const SESSION_GRACE_MS: i64 = 24 * 60 * 60 * 1_000;
 
 /// Books a reminder of a sale. Booking again keeps the reminder's position in the list, and records the
@@ -54,7 +55,8 @@ impl Rule for ReminderBook {
         let mut reminder =
             Arc::unwrap_or_clone(book(draft, &sale, customer, variant, draft.stamp()));
         reminder.sessions.extend(self.session.filter(|id| !reminder.sessions.contains(id)));
-        // Dropping closed sessions keeps the list within the number of logins that a user can have.
+        // Keep only the buyer's login sessions that still exist. That bounds this list, because a user
+        // can have only a limited number of them.
         let is_own_login = |it: Arc<Session>| it.user == customer && it.kind == SessionKind::Login;
         reminder.sessions.retain(|id| draft.get::<Session>(*id).is_some_and(is_own_login));
         extend_sessions(draft, &reminder, sale.opens_at);
@@ -64,9 +66,9 @@ impl Rule for ReminderBook {
     }
 }
 
-/// Books a reminder of a sale, unless the buyer has one already, and returns it. `sale` is never a
-/// variant's sale. `booked` sets the reminder's position in the sale's list, and `variant`, if given,
-/// replaces the chosen variant.
+/// Creates a buyer's reminder of a sale, unless they have one already, and returns it. If the sale has
+/// variants, `sale` must be the parent sale. `booked` determines the reminder's position among the
+/// sale's reminders. `variant`, if given, replaces the variant that the buyer chose earlier.
 pub(super) fn book(
     draft: &mut Draft<'_>,
     sale: &Sale,
@@ -92,8 +94,8 @@ pub(super) fn book(
         list.booked = list.booked.saturating_add(1);
         list.pending = list.pending.saturating_add(1);
         if booked.revision < list.next_mail {
-            // The mail cursor is already past this booking, so restart it.
-            // Buyers who were already mailed are skipped.
+            // The mailing job's cursor has already passed this reminder's position, so restart the job
+            // from the beginning. It skips buyers who were already mailed.
             list.next_mail = Revision::new(0);
             list.pending = list.booked;
         }
@@ -151,8 +153,9 @@ fn whole_sale(draft: &mut Draft<'_>, id: SaleId) -> Result<Arc<Sale>, Refusal> {
     named.and_then(|sale| draft.get::<Sale>(sale.whole())).ok_or(Refusal::NotFound(Kind::Sale))
 }
 
-/// Keeps the open sessions that booked a reminder from idling out until `SESSION_GRACE_MS` after
-/// `opens_at`. Their absolute limit still applies, and sessions of staff are not extended.
+/// Extends the idle timeout of the open sessions from which a buyer asked for this reminder, until
+/// `SESSION_GRACE_MS` after `opens_at`. The sessions' maximum lifetime still applies, and sessions of
+/// staff are not extended.
 pub(super) fn extend_sessions(draft: &mut Draft<'_>, reminder: &SaleReminder, opens_at: Millis) {
     let user = draft.get::<User>(reminder.customer).filter(|user| user.role == Role::Customer);
     let (Some(user), now) = (user, draft.now()) else { return };

@@ -1,5 +1,6 @@
-//! The steps through a sale's reminders: extend their sessions after a postponement, queue their mails, and
-//! delete them once the sale has opened or closed.
+//! Background jobs that process a sale's reminders in batches. They extend the buyers' login sessions
+//! after the sale is postponed, queue the reminder mails, and delete the reminders once the sale has
+//! opened or closed.
 
 use std::sync::Arc;
 
@@ -60,8 +61,8 @@ impl ReminderList {
             return None;
         }
         if sale.is_over(now) || self.mail_until <= now {
-            // If a mail is still going out to say that the sale will never open, keep the reminders:
-            // that mail needs them to find its recipients.
+            // Keep the reminders while buyers are still being mailed that the sale will never open,
+            // because the reminders identify the recipients of that mail.
             let notice =
                 if sale.opened { None } else { view.get::<Mailing>(Content::plan_id(sale.id)) };
             return if notice.is_none_or(|it| !it.is_sending()) {
@@ -77,8 +78,8 @@ impl ReminderList {
     }
 }
 
-/// Processes the next batch of a sale's reminders. A duplicated command is harmless: it processes the
-/// batch after that.
+/// Processes the next batch of a sale's reminders. If this command is applied twice, the second run just
+/// processes the following batch.
 impl Rule for ReminderStep {
     const SINCE: Level = Feature::Reminders.level();
 
@@ -101,8 +102,9 @@ impl Rule for ReminderStep {
     }
 }
 
-/// Reschedules the reminder mails of each sale whose opening time this decision has changed, so
-/// that all are pending again. After a postponement, also starts to extend the buyers' sessions.
+/// Restarts the mailing of reminders for each sale whose opening time the current command has changed.
+/// If the sale was postponed, also starts to extend the login sessions of the buyers who asked for a
+/// reminder.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     let moved = draft.written::<Sale>().filter(|(before, sale)| {
         sale.extra.parent.is_none() && before.is_some_and(|it| it.opens_at != sale.opens_at)
@@ -118,8 +120,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         if opens_at > old.opens_at {
             extend_next_sessions(draft, &mut list, REVISIONS.0);
         } else if opens_at < now.plus(LEAD_MS) && !is_draw {
-            // Staff have moved the opening forward at short notice, so keep mailing reminders after it.
-            // A mail that says that the sale is open is better than none.
+            // Staff have brought the opening forward at short notice, so keep mailing reminders for a
+            // while after the sale opens. A mail that says that the sale is open is better than none.
             list.mail_until = opens_at.max(now).plus(LEAD_MS);
         } else if old.next_sessions.is_some() {
             list.next_sessions = Some(REVISIONS.0);
@@ -128,8 +130,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
 }
 
-/// Returns the booking revisions and buyers of up to `BATCH_MAX` of a sale's reminders, in booking
-/// order, starting at revision `from`.
+/// Returns up to `BATCH_MAX` of a sale's reminders, each as the log index at which it was requested and
+/// its buyer. They are sorted by that index, starting at `from`.
 fn batch(view: &dyn RowSource, sale: SaleId, from: Revision) -> Vec<(Revision, UserId)> {
     let first = (sale, from, UserId::new(0));
     let last = (sale, REVISIONS.1, UserId::new(u128::MAX));
@@ -142,9 +144,9 @@ const fn after(revision: Revision) -> Revision {
     Revision::new(revision.get().saturating_add(1))
 }
 
-/// Extends the sessions of the next batch of reminders, starting at booking revision `from`, until
-/// after the sale's opening. Stops early if `draft` is full. Advances the list's cursor, and clears
-/// it after the last batch.
+/// Extends the login sessions of the next batch of buyers with a reminder, so that they last until after
+/// the sale opens. Starts with the reminder requested at log index `from`, and stops early if the write
+/// buffer `draft` is full. Advances the cursor `list.next_sessions`, and clears it after the last batch.
 fn extend_next_sessions(draft: &mut Draft<'_>, list: &mut ReminderList, from: Revision) {
     let batch = batch(draft.base(), list.sale, from);
     list.next_sessions = Some(from);
@@ -202,7 +204,8 @@ fn queue_mails(draft: &mut Draft<'_>, list: &mut ReminderList, per_day: Option<u
 /// Deletes the next batch of a sale's reminders, and marks `list` as finished after the last batch.
 /// If the sale has opened, adds those that were still waiting for their mail to `list.missed`.
 fn delete(draft: &mut Draft<'_>, list: &mut ReminderList) {
-    // Nobody is owed a mail about a sale that was closed or called off before it opened.
+    // Count a reminder as missed only if the sale has opened. If the sale was closed or canceled before
+    // that, no reminder mail was due.
     let has_opened = draft.get::<Sale>(list.sale).is_some_and(|sale| sale.opened);
     let mut reminders = draft.rows_before::<SaleReminder>((list.sale, UserId::new(0)), BATCH_MAX);
     reminders.retain(|it| it.sale == list.sale);

@@ -33,12 +33,13 @@ pub struct EffectsRelease {
     pub is_forced: bool,
 }
 
-/// Removes the invitations for new hosts and the ACME account from restored data, so that a copy cannot
-/// act as the live shop. If a copy used that account, the live shop would answer its ACME challenges.
+/// Removes the invitation tokens for new hosts and the ACME account from restored data, so that a copy
+/// cannot act as the live shop. If a copy ordered a TLS certificate with that account, the live shop
+/// would answer the ACME challenges for it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CredentialsDrop {
-    /// Whether the restored data is the live shop from now on. If not, it also loses its connections to
-    /// external services, and orders no TLS certificate.
+    /// Whether the restored data becomes the live shop. If not, the command also removes the settings
+    /// for external services, and stops the shop from ordering TLS certificates.
     pub keeps_connections: bool,
 }
 
@@ -56,10 +57,10 @@ pub struct RestorePointSet(pub RestorePoint);
 /// Closes the shop, because the leader has found newer data for it in the backup bucket.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StaleDataReport {
-    /// A description of the later state found in the bucket, shown in the alarm.
+    /// A description of the newer data that was found in the backup bucket. The alarm shows it.
     pub reason: String,
-    /// If the shop's data was rolled back, the last revision that it has in common with the backup
-    /// bucket.
+    /// If the shop's data was rolled back to an earlier state: the index of the last log entry that it
+    /// has in common with the backup bucket.
     pub shared_until: Option<Revision>,
 }
 
@@ -103,7 +104,8 @@ pub enum ReopeningStep {
     Begin,
     /// The attempt is still running, and renews its lease.
     Renew,
-    /// The attempt has claimed the backup bucket, and compared the shop's data with it.
+    /// The attempt to reopen the shop has taken over the backup bucket, which fences off the old hosts.
+    /// It has also compared the shop's data with the bucket's.
     Compare,
     /// The attempt has ended without opening the shop.
     Abort,

@@ -1,8 +1,8 @@
-//! Which revisions a restore has lost.
+//! Finds out which log entries a restore has lost.
 //!
-//! A restore or a recovery continues at a revision far above any that the old cluster reached, and its
-//! first command leaves an entry in the audit log. Every release has done that, so this works at every
-//! feature level, and for restores that an earlier release made.
+//! After a restore or a recovery, the log continues at an index (revision) far above any that the old
+//! cluster reached, and the first command leaves an entry in the audit log. Every release has behaved
+//! that way, so this module works at every feature level, and for restores that an earlier release made.
 
 use std::sync::Arc;
 
@@ -11,18 +11,18 @@ use crate::journal::row::Journal;
 use crate::kernel::value::{Millis, Revision, Stamp};
 use crate::view::{RowSource, View as _};
 
-/// Returns the first restore or recovery after a revision: the revision at which the shop
-/// continued, and the log time that it went back to.
+/// Returns the first restore or recovery after the log index `revision`, as the index at which the log
+/// continued and the time that the data was restored to.
 pub fn restore_after(view: &dyn RowSource, revision: Revision) -> Option<Stamp> {
     entry_after(view, revision).map(|entry| entry.stamp)
 }
 
-/// Returns the log time that the shop went back to if a restore from backup has discarded `revision`,
-/// and otherwise `None`.
+/// Returns the time that the data was restored to, if a restore from backup has discarded the log entry
+/// `revision`, and otherwise `None`.
 ///
-/// A revision is known to have survived if the journal or the audit log has an entry from it, or from a
-/// later revision before the restore. The last few revisions before a backup may have no such entry.
-/// They count as lost, which only makes a reader reload the state unnecessarily.
+/// A log entry is known to have survived if the event journal or the audit log has a record of it, or of
+/// a later entry from before the restore. The last few entries before a backup may have no such record.
+/// They count as lost, which at worst makes a client reload the state unnecessarily.
 pub fn lost_by_restore(view: &dyn RowSource, revision: Revision) -> Option<Millis> {
     let restore = entry_after(view, revision)?;
     let traces = [

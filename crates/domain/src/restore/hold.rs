@@ -40,8 +40,9 @@ impl ShopMode {
         }
     }
 
-    /// Returns the shop's mode (open, restored or stale), including the writes that this decision has
-    /// made so far. As in every rule, the feature level is the one from before the decision.
+    /// Returns the shop's mode (open, restored or stale), taking into account what the current command
+    /// has written so far. As for any command, the feature level is the one from before the command
+    /// began.
     pub(crate) fn after(draft: &Draft<'_>) -> Self {
         match Self::of(&draft.after()) {
             Self::Restored(_) => Self::Restored(draft.level()),
@@ -77,12 +78,13 @@ pub fn next_timer(view: &dyn RowSource) -> Option<Millis> {
     if ShopMode::of(view).runs_timers() { Some(due) } else { None }
 }
 
-/// Returns whether a restore is replaying a command that was decided after the backup was made. Rules
-/// then skip the command's preconditions, which were met at the time, although the restored rows do not
-/// show it.
+/// Returns whether a restore is replaying a command that originally ran after the backup was made. The
+/// command's handler then skips its preconditions: they were met at the time, although the restored data
+/// does not show it.
 ///
-/// No token can name the actor that such commands use. They are applied offline and appear in no log, so
-/// this does not change the rules of feature level 1.
+/// Replayed commands use a special actor that no access token can have. They are applied offline and
+/// never enter the Raft log, so this exception does not change how log entries are applied at feature
+/// level 1.
 pub(crate) fn is_repeat(draft: &mut Draft<'_>, actor: Actor) -> bool {
     actor == Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin }
         && draft.get::<Restored>(()).is_some()

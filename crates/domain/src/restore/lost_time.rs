@@ -1,5 +1,5 @@
-//! What may have happened in the period that a restore has lost, and which sales and products the
-//! restore has stopped.
+//! What may have happened in the period whose changes a restore has lost, and which sales and products
+//! the restore has paused or discontinued.
 
 use std::collections::BTreeSet;
 use std::str::FromStr;
@@ -36,8 +36,8 @@ pub fn may_change_orders(action: &Action) -> bool {
 }
 
 /// Returns whether a sale's draw must wait until staff resume the sale. That applies if the draw was due
-/// in the period that the latest restore has lost, because it may have been held then, and buyers may
-/// have seen different winners.
+/// in the period whose changes the latest restore has lost. The draw may already have taken place then,
+/// and repeating it could pick different winners from those that buyers saw.
 pub fn is_draw_held(view: &dyn RowSource, sale: &Sale) -> bool {
     sale.paused && view.get::<RestorePoint>(()).is_some_and(|it| sale.opens_at <= it.lost_until)
 }
@@ -53,8 +53,9 @@ pub struct Stopped {
 }
 
 impl Stopped {
-    /// Reads the sales and products that a restore has stopped from the audit log, where every release
-    /// records the commands of a restore. Both sets are empty unless the shop is on hold.
+    /// Reads from the audit log which sales a restore has paused and which products it has discontinued.
+    /// Every release records a restore's commands there. Both sets are empty unless the shop is still on
+    /// hold after the restore.
     pub fn read(view: &dyn RowSource) -> Self {
         let mut stopped = Self::default();
         for entry in audit_since_restore(view) {

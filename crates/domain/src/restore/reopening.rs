@@ -57,8 +57,8 @@ impl Rule for ReopeningReport {
             }
             _ => return Err(OUT_OF_TURN),
         };
-        // Write the row even if the stage is unchanged: the leader watches its version to see that the
-        // lease is renewed.
+        // Write the row even if the stage is unchanged. Each write raises the row's version, which is
+        // how the leader sees that this attempt to reopen the shop has renewed its lease.
         draft.put(Reopening { stage, ..(*row).clone() });
         Ok(Done::Accepted)
     }
@@ -76,8 +76,9 @@ fn begin(draft: &mut Draft<'_>, attempt: u64) -> Result<Done, Refusal> {
     Ok(Done::Accepted)
 }
 
-/// Updates the reopening's progress when the shop opens. Deletes it if the shop was compared with its
-/// backup bucket, and otherwise records that the leader must still do that.
+/// Updates the `Reopening` row when a restored shop opens again. Deletes the row if the shop's data has
+/// been compared with its backup bucket. Otherwise records in it that the leader must still make that
+/// comparison.
 pub(super) fn open(draft: &mut Draft<'_>, restored_to: Millis) {
     if !draft.has(Feature::ReopeningProgress) {
         return;

@@ -38,8 +38,8 @@ pub enum RestorePurpose {
     RealShop,
     /// The data is a copy for a rehearsal, and must not call any external service.
     Rehearsal,
-    /// The operator stated no purpose. The data behaves as a copy, and becomes the real shop when it is
-    /// reopened.
+    /// The operator stated no purpose. The restored shop is treated as a copy until it is reopened, and
+    /// then becomes the real shop.
     Unstated,
 }
 
@@ -57,11 +57,12 @@ impl Row for RestorePurpose {
 /// row stays after the shop reopens.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct RestorePoint {
-    /// The number of the cluster history (incarnation) that the data came from, and the last revision of
-    /// that history in the data. `None` if the restore ran below feature level 6.
+    /// Where the restored data came from: the cluster's incarnation number, which changes with each
+    /// restore or recovery, and the last log index that the data includes. `None` if the restore ran
+    /// below feature level 6.
     pub base: Option<(u32, Revision)>,
-    /// The end of the lost period: the latest time at which the shop may have changed something before
-    /// the restore.
+    /// The end of the period whose changes the restore may have lost: the latest time at which the shop
+    /// may have changed anything before the restore.
     pub lost_until: Millis,
     /// If the operator chose to restore to an earlier point in time: the end of the period whose changes
     /// they deliberately discarded.
@@ -92,12 +93,12 @@ impl Row for RestorePoint {
 /// recovery deletes the row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StaleData {
-    /// A description of the later state found in the bucket, shown in the alarm.
+    /// A description of the newer data that was found in the backup bucket. The alarm shows it.
     pub reason: String,
     /// The log time at which the shop closed.
     pub since: Millis,
-    /// If the shop's data was rolled back, the last revision that it has in common with the backup
-    /// bucket.
+    /// If the shop's data was rolled back to an earlier state: the index of the last log entry that it
+    /// has in common with the backup bucket.
     pub shared_until: Option<Revision>,
 }
 
@@ -112,8 +113,8 @@ impl Row for StaleData {
     fn key(&self) {}
 }
 
-/// The progress of reopening the shop after a restore. While the shop is on hold, this row is also a
-/// lease: only the attempt that it names may continue.
+/// The progress of an attempt to reopen the shop after a restore. While the shop is on hold, this row
+/// also acts as a lease: only the attempt whose id it holds may continue.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Reopening {
     /// A random number that identifies one run of the reopening.
@@ -131,7 +132,8 @@ pub struct Reopening {
 pub enum ReopeningStage {
     /// The attempt is running, and may have written to the bucket.
     Begun,
-    /// The attempt has claimed the backup bucket, and then compared the shop's data with it.
+    /// The attempt to reopen the shop has taken over the backup bucket, which fences off the old hosts.
+    /// It has then compared the shop's data with the bucket's.
     Compared,
     /// The attempt was refused or abandoned, so what it has written to the backup bucket must be
     /// deleted.
@@ -163,8 +165,9 @@ impl Row for Reopening {
     stamped!(row);
 }
 
-/// A payment without an order that an operator has decided to give back. The row exists until the
-/// provider has answered, so an interruption cannot lose the mail to the buyer.
+/// A payment whose order is missing from the restored data, and that an operator has decided to refund.
+/// The row exists until the provider has answered the refund request, so that the buyer is still mailed
+/// if the process is interrupted.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LostPayment {
     /// The payment provider that holds the money.
@@ -176,7 +179,8 @@ pub struct LostPayment {
 }
 
 impl LostPayment {
-    /// Returns the key of a payment's row. Keys have a fixed width, so it is a digest.
+    /// Returns the key of a payment's row: a hash of the provider and its id for the payment, because
+    /// keys must have a fixed width.
     pub fn key_of(provider: Provider, provider_ref: &str) -> u128 {
         let digest = Sha256::new().chain_update([provider.number()]).chain_update(provider_ref);
         let bytes: [u8; 32] = digest.finalize().into();

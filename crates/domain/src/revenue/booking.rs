@@ -16,9 +16,9 @@ pub struct Booking {
 }
 
 impl Booking {
-    /// Splits a transaction's amount and tax across the tax rates of its order, if it is the
-    /// payment that paid the order or belongs to one of its refunds. For other transactions, or if
-    /// `order` is `None`, the booking has no breakdown by rate.
+    /// Splits a transaction's amount and tax across the tax rates of its order. This applies only to the
+    /// payment that paid for the order, and to the order's refunds. For other transactions, or if
+    /// `order` is `None`, the result has no breakdown by rate.
     pub fn of(transaction: Transaction, order: Option<&Order>) -> Self {
         let weights = order.map(|order| match transaction.refund {
             Some(refund) => order.refund_by_rate(refund),
@@ -49,13 +49,15 @@ impl Booking {
         rated.chain([(None, gross, tax)]).filter(|it| (it.1, it.2) != (0, 0))
     }
 
-    /// Returns the bookings for the money that moved when an order changed from `before` (`None` if
-    /// it is new) to `order`. They add up to the change in its revenue. They include corrections
-    /// that move the tax to a new date of payment, or transfers to a new tax country.
+    /// Returns the transactions, each broken down by tax rate, for the money that moved when an order
+    /// changed from `before` (`None` if it is new) to `order`. They add up to the change in the order's
+    /// revenue. They include corrections that move its tax to a new date of payment, or its bank
+    /// transfers to a new tax country.
     pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
         let others = Transaction::between(before, order, now).into_iter();
-        // If the order was already paid, a new payment is a duplicate and buys nothing. Its timestamp
-        // cannot show that, because it may equal that of the first payment.
+        // If the order was already paid, a new payment is a duplicate, so it must get no breakdown by
+        // tax rate. `Self::of` cannot tell that from the payment's timestamp, which may equal that of
+        // the first payment.
         let was_paid = before.is_some_and(|it| it.paid_at().is_some());
         let booked = |it: Transaction| match it.kind {
             TransactionKind::Payment if was_paid => Self::of(it, None),
@@ -87,8 +89,9 @@ impl Booking {
                 }
             }
         }
-        // Book any change in the order's tax that is still unbooked on the bank transfer, for example
-        // when the buyer pays a waived amount after all.
+        // If the entries so far do not account for the whole change in the order's tax, add the
+        // remainder to the first bank transfer entry. This happens, for example, when the buyer later
+        // pays an amount that staff had waived.
         let booked: Vec<_> = all.iter().chain(&others).map(|it| it.taxed.clone()).collect();
         if let Some(transfer) = all.first_mut() {
             transfer.add(&order.kept_by_rate(), 1);
@@ -133,14 +136,15 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
             TransferStatus::Received => {
                 Transaction { kind: TransactionKind::Payment, ..of(it.amount) }
             }
-            // The money came from the order that this one reinstates, so it is not a new payment.
+            // The money was moved here from the ended order that this one replaces, so it is not a new
+            // payment.
             TransferStatus::CarriedOver => of(it.amount),
             // Staff recorded the transfer by mistake, so its whole amount is taken off again.
             TransferStatus::Reversed => of(it.amount.saturating_neg()),
         }
     });
-    // Money that was carried over to the order that reinstates this one is subtracted from this order,
-    // and added to that one.
+    // When money moves from this order to the new order that replaces it, subtract it here. It is added
+    // for the new order.
     let moved = earlier.carried_over.saturating_sub(balance.carried_over);
     let mut all: Vec<_> = changed.collect();
     if moved != 0 {
@@ -149,10 +153,10 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
     all
 }
 
-/// Returns the corrections that move an unpaid order's transfers to another country, if a new address
-/// has changed its tax country. This is needed because a later sale, refund or reversal is booked in the
-/// new country. Each pair of corrections has the date of its transfer, as a reversal does, so that they
-/// cancel out in every month.
+/// Returns the corrections that move an unpaid order's bank transfers to another tax country after a
+/// change of address. For each transfer, one subtracts it in the old country and one adds it in the new,
+/// where any later sale, refund or reversal is booked. Both have the date of the transfer, as a reversal
+/// does, so that the entries cancel out within each month.
 fn tax_country_corrections(before: &Order, order: &Order) -> Vec<Transaction> {
     if before.booked_country() == order.booked_country() {
         return Vec::new();

@@ -1,8 +1,8 @@
-//! Revenue: the money that came in and went back, summed by the quarter of an hour.
+//! Revenue: the money received and refunded, summed in 15-minute intervals.
 //!
-//! In every time zone, days begin on a quarter of an hour, so reading a day's revenue costs the
-//! same however many orders it had. The sums are derived from the orders that a decision has
-//! written, whichever rule wrote them.
+//! In every time zone, midnight falls on an interval boundary. So a day's revenue is a sum of whole
+//! intervals, and reading it costs the same however many orders the day had. The sums are updated after
+//! every command, from the orders that it changed.
 
 mod booking;
 mod movements;

@@ -78,7 +78,8 @@ impl Transaction {
         // `rest` is the change in the money that leaves the shop. Each step below books a part of
         // it.
         let mut rest = outgoing_total(order).saturating_sub(before.map_or(0, outgoing_total));
-        // A transfer was reversed or carried over, so its refund is no longer owed.
+        // Undo the booking of any refund that is no longer owed, because the bank transfer that it was
+        // to return was reversed or moved to another order.
         for reversal in before.map_or_default(|it| Self::refund_reversals(it, order)) {
             rest = rest.saturating_add(reversal.amount);
             all.push(reversal);
@@ -88,9 +89,9 @@ impl Transaction {
         let earlier = before.map_or_default(refunds::listed);
         for refund in refunds::listed(order).iter() {
             let was = earlier.iter().find(|it| it.id == refund.id).map_or(0, booked_amount);
-            // Book the change in this refund, but no more than `rest`, the unbooked change in outgoing
-            // money. A failed refund is still owed and does not change that amount, so neither the
-            // failure nor its retry is booked.
+            // Book the change in this refund, but no more than `rest`, the change in outgoing money that
+            // is not booked yet. Money that is owed already counts as outgoing, and a failed refund is
+            // still owed. So neither a failure nor its retry changes `rest`, and neither is booked.
             let part = booked_amount(refund).saturating_sub(was).clamp(rest.min(0), rest.max(0));
             if part != 0 {
                 all.push(Self::refund(order, refund, now, part));
@@ -137,15 +138,15 @@ impl Transaction {
         refunds.filter_map(reversal).collect()
     }
 
-    /// Reconstructs an order's transactions before `until` from its current row. This covers the
-    /// time before transactions were stored. Leaves out incoming bank transfers with a recorded
-    /// time of arrival, whose transactions are stored.
+    /// Reconstructs an order's transactions before `until` from its current row, for the period in which
+    /// the shop did not store transactions yet. Leaves out incoming bank transfers that have a recorded
+    /// time of arrival, because their transactions are already stored.
     pub fn rebuilt(order: &Order, until: Millis) -> Vec<Self> {
         let refunds = refunds::listed(order);
         let mut all = Vec::new();
         for (capture, _) in (0u32..).zip(&order.payment.captures) {
-            // A capture that did not pay for the order was refunded on arrival, so use the refund's time
-            // as the time of the capture.
+            // A captured payment that did not pay for the order was refunded as soon as it arrived. So
+            // the refund's time can stand in for the time of the capture.
             let refunded_at =
                 refunds.iter().find(|it| it.capture == capture).map(|it| it.created_at);
             // Only the first capture has paid the order.
@@ -165,8 +166,8 @@ impl Transaction {
                 // and no money moved.
                 continue;
             }
-            // A failed refund is booked once, and stays owed. So book only the part of a later refund
-            // that exceeds the amount still owed.
+            // A refund that failed has been booked already, and its money is still owed. A later refund
+            // is a retry up to that amount, so book only the part that exceeds it.
             let owed = to_retry.entry(refund.capture).or_default();
             let part = refund.amount.saturating_sub(*owed).max(0);
             *owed = if has_failed {

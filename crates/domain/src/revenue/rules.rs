@@ -15,8 +15,8 @@ use crate::order::row::{Order, Status};
 /// A currency, and whether the sums are from sandbox payments.
 type Account = (Currency, bool);
 
-/// Updates the revenue records with the payments and refunds of the orders that this decision
-/// wrote.
+/// Updates the revenue records with the payments and refunds of the orders that the current command has
+/// changed.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     let may_have_money =
         |it: &Order| it.status != Status::PaymentPending || it.payment.extra.balance.is_some();
@@ -71,8 +71,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
 }
 
-/// Updates, with `apply`, the revenue sums of `account` for the quarter of an hour that contains
-/// `at`. Creates them if needed.
+/// Calls `apply` to update the revenue sums for the 15-minute interval that contains `at`, creating them
+/// if needed. `account` selects the currency, and either sandbox or real payments.
 fn change(draft: &mut Draft<'_>, at: Millis, account: Account, apply: impl FnOnce(&mut Sums)) {
     let from = quarter_of(at);
     let mut sums = draft.get::<Revenue>(from).map_or_default(|row| row.sums.clone());

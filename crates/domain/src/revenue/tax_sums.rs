@@ -13,8 +13,8 @@ use crate::kernel::version::Versioned;
 pub struct TaxSums {
     /// The start of the quarter of an hour.
     pub from: Millis,
-    /// The first log entry whose transactions these sums include. Earlier transactions were recorded
-    /// below feature level 5.
+    /// The first log entry whose transactions these sums include. Earlier transactions are missing
+    /// because they were recorded below feature level 5, which kept no such sums.
     pub since: Revision,
     /// One entry for each group that had a transaction.
     pub lines: Vec<TaxLine>,

@@ -51,9 +51,9 @@ pub enum TransactionKind {
     Chargeback,
     /// Money that was booked as refunded or lost in a dispute stays with the shop after all.
     Reversal,
-    /// A correction of earlier transactions, from feature level 5 on. Either a bank transfer was
-    /// reversed, or moved to a reinstated order or another tax country, or an order's tax moved to the
-    /// day on which it counts as paid.
+    /// A correction of earlier transactions, from feature level 5 on. It is made when a bank transfer is
+    /// reversed, or moved to a replacement order or to another tax country. It is also made to move an
+    /// order's tax to the day on which the order counts as paid.
     Correction,
 }
 

@@ -10,8 +10,8 @@ use crate::kernel::identity::LimitBy;
 /// The allowed range for a sale's admission rate, in waitlist entries per second.
 pub const ADMIT_PER_SECOND: RangeInclusive<u32> = 1..=100_000;
 
-/// How a sale admits buyers. The default is first come, first served, for anybody; everything else
-/// needs level 2.
+/// How a sale admits buyers. The default is first come, first served, and open to everybody. Any other
+/// setting needs feature level 2.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Admission {
     /// The draw among those who enter before the opening.

@@ -58,7 +58,7 @@ pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
     let pay_within_ms = sale.pay_within_ms.unwrap_or_else(|| view.settings().pay_within_ms);
     let takes_transfers = view.shop().profile.payment_instructions.is_some()
         && parts.iter().any(|it| it.price.amount > 0);
-    // Accept a first day of shipping up to one day before the sale's creation, because the shop's time
+    // Accept a shipping start date up to one day before the sale was created, because the shop's time
     // zone may be behind UTC.
     let yesterday = Date::of(created_at.plus(-TRANSFER_MS));
     [
@@ -76,8 +76,9 @@ pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
     .collect()
 }
 
-/// Returns whether a new sale has no first day of shipping, although its product's previous sale has one
-/// that is still in the future. `view` must not contain the new sale yet.
+/// Returns whether staff may have forgotten to make a new sale a pre-order: it has no shipping start
+/// date, although the product's previous sale has one that is still in the future. `view` must not
+/// contain the new sale yet.
 pub(super) fn forgets_pre_order(view: &dyn RowSource, sale: &Sale) -> bool {
     if sale.extra.ships_from.is_some() {
         return false;
@@ -96,8 +97,9 @@ fn balances(view: &dyn RowSource, pool: PoolId) -> Balances {
     view.get::<Pool>(pool).map_or_default(|it| it.balances)
 }
 
-/// Returns whether buyers can get the product or one of its variants from general stock, once the product
-/// and the sale are published. `parts` are the sales that hold the sale's units.
+/// Returns whether buyers could bypass a sale by ordering the product or one of its variants from
+/// general stock, once the product and the sale are published. `parts` are the sales of the variants, or
+/// the sale itself if it has none.
 fn has_general_stock(view: &dyn RowSource, product: &Product, parts: &[Arc<Sale>]) -> bool {
     let has_units = |id: &ProductId| {
         let taken = parts.iter().find(|it| it.product == *id).map(|it| it.extra.units_to_take);

@@ -27,8 +27,8 @@ use crate::stock::movements::{pool_of, require_units};
 use crate::stock::row::{PoolId, UnitState};
 use crate::view::View as _;
 
-/// Applies the product prices that this decision changed to the sales that follow them and have not
-/// opened.
+/// Copies each product price that the current command has changed to the product's unopened sales, if
+/// they are set to follow the product's price.
 pub(crate) fn follow_prices(draft: &mut Draft<'_>) {
     let products = draft.written::<Product>();
     let repriced = products.filter(|(before, now)| before.is_some_and(|it| it.price != now.price));
@@ -46,8 +46,8 @@ pub(crate) fn follow_prices(draft: &mut Draft<'_>) {
     }
 }
 
-/// Reorders the variants of each of the product's sales that is not closed, to match the sequence
-/// of the product's own variants. Stores and publishes each sale.
+/// Sorts the variants in each of the product's sales into the same order as the product's own variants.
+/// Skips closed sales. Stores each sorted sale, and publishes an update event for it.
 pub(crate) fn follow_order(draft: &mut Draft<'_>, product: &Product) {
     let first = (product.id, false, REVISIONS.0, SaleId::new(0));
     let last = (product.id, false, REVISIONS.1, SaleId::new(u128::MAX));
@@ -99,7 +99,8 @@ impl Rule for SaleVariantAdd {
         if product.discontinued {
             return Err(Refusal::ProductDiscontinued { product: product.id });
         }
-        // An open sale keeps the price that it opened with, so a new variant gets that price by default.
+        // Once a sale has opened, it no longer follows the product's price. So a new variant defaults to
+        // the sale's price, which may differ from the product's.
         let has_its_price = sale.takes_new_price(draft.now())
             || (sale.extra.follows_product && product.extra.has_own_price);
         let price = if has_its_price { self.price } else { self.price.or(Some(sale.price)) };
@@ -126,8 +127,8 @@ impl SaleCallOff {
     }
 }
 
-/// Cancels a sale: closes it if needed, and starts the background pass (a mailing) that undoes its
-/// orders.
+/// Cancels a sale: closes it if needed, and starts the background job (a `Mailing`) that goes through
+/// its orders and undoes them.
 impl Rule for SaleCallOff {
     const SINCE: Level = Feature::Mailings.level();
 

@@ -13,7 +13,8 @@ pub(crate) fn product_of(draft: &mut Draft<'_>, sale: &Sale) -> Arc<Product> {
     draft.get::<Product>(sale.product).expect("a sale is created on a product, and products stay")
 }
 
-/// Returns the first day of shipping that the orders from a pool should now have, if they are pre-orders.
+/// Returns the current shipping start date for orders from `pool`, the stock of a product or of a sale.
+/// Returns `None` unless they are pre-orders.
 pub(crate) fn current_ships_from(draft: &mut Draft<'_>, pool: PoolId) -> Option<Date> {
     let (product, sale) = match pool {
         PoolId::Product(id) => (id, None),

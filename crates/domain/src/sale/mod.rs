@@ -1,4 +1,5 @@
-//! Sales: a limited offer on one product, with its own units, window and limit.
+//! Sales: a limited offer on one product, with its own stock, opening and closing times, and purchase
+//! limit.
 
 pub mod admission;
 pub mod advice;

@@ -1,4 +1,5 @@
-//! A sale: a limited offer on one product, with its own units, window and limit.
+//! A sale: a limited offer on one product, with its own stock, opening and closing times, and purchase
+//! limit.
 
 use serde::{Deserialize, Serialize};
 
@@ -85,14 +86,15 @@ optional_fields! {
     pub struct SaleExtra {
         /// For a parent sale: the sale of each variant, in the order in which staff named them.
         pub variants: Vec<SaleId>,
-        /// For a variant's sale: the parent sale, whose window, pause and limit it copies.
+        /// For the sale of a single variant: the parent sale, from which it copies its opening and
+        /// closing times, paused state and purchase limit.
         pub parent: Option<SaleId>,
         /// How it admits buyers.
         pub admission: Admission,
         /// Until it opens, its price follows its product's. From level 3 on.
         pub follows_product: bool,
-        /// The sale's earlier opening times, oldest first. Only those are listed that were postponed
-        /// after somebody had entered the draw.
+        /// The sale's earlier opening times, oldest first. An opening time is listed only if it was
+        /// postponed after somebody had entered the sale's draw.
         pub earlier_openings: Vec<Millis>,
         /// When staff called it off.
         pub called_off_at: Option<Millis>,
@@ -101,16 +103,17 @@ optional_fields! {
         pub ships_from: Option<Date>,
         /// Whether only staff see it.
         pub is_draft: bool,
-        /// For a draft sale: the number of units to take from general stock when it is published. Until
-        /// then, they stay on public sale.
+        /// For a draft sale: the number of units to take from the product's general stock when the sale
+        /// is published. Until then, buyers can still order those units outside the sale.
         pub units_to_take: u64,
-        /// For a draft: the new units that were added for it. They are removed if it is never published.
+        /// For a draft sale: the number of units that were newly added to stock for it. They are removed
+        /// again if the sale is never published.
         pub units_added: u64,
-        /// The warnings about the sale at its creation. They are stored so that a retry of that request
-        /// gets the same response.
+        /// The warnings that were returned when the sale was created. They are stored so that a retry of
+        /// the create request gets the same response.
         pub first_warnings: Vec<Warning>,
-        /// Where and when its buyers get an item that is not shipped, in place of the shop's
-        /// instructions. From level 7 on.
+        /// Where and when the sale's buyers collect an item that is not shipped. Overrides the shop's
+        /// pickup instructions. From feature level 7 on.
         pub pickup_instructions: Option<String>,
     }
 }

@@ -45,8 +45,8 @@ const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * DAY;
 /// How often a draw with entries can be postponed.
 const POSTPONEMENTS_MAX: usize = 100;
 
-/// Once a log entry has this many changes, deleting a closed sale's per-person rows is left to the next
-/// entry.
+/// Once a log entry has made this many changes, it stops deleting a closed sale's per-person records,
+/// such as purchase counts. A later entry continues the work.
 const FORGET_CHANGES_MAX: usize = 1_000;
 
 const DAY: i64 = 24 * 60 * 60 * 1000;
@@ -378,8 +378,8 @@ fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> 
 
 /// Moves units between a sale and its product's general stock, or brings new ones in.
 fn allot(draft: &mut Draft<'_>, command: &SaleAllot) -> Result<Done, Refusal> {
-    // A refusal may be stored for retries, so name the fields as the command does, not as the API
-    // request does.
+    // Validation errors must use the command's field names here, not those of the API request, because a
+    // refusal may be stored and replayed when the client retries.
     command.check_as("/quantity", "/note").refuse()?;
     let sale = load(draft, command.id)?;
     if sale.is_parent() {
@@ -461,9 +461,9 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: SaleId) {
     }
 }
 
-/// Stores the sale with its timer set to `due_at`, or cleared if `None`. A sale with a draw or an
-/// admission rate keeps its version, because serving its waitlist can take minutes, and staff must
-/// still be able to edit it.
+/// Stores the sale with its timer set to `due_at`, or cleared if `None`. If the sale has a draw or an
+/// admission rate, this does not raise its version. Such a sale's timer may fire repeatedly for minutes
+/// while the waitlist is served, and a changing version would make edits by staff fail as stale.
 pub(crate) fn set_timer(draft: &mut Draft<'_>, sale: Sale, due_at: Option<Millis>) {
     let sale = Sale { due_at, ..sale };
     if sale.extra.admission.is_managed() {
@@ -509,8 +509,9 @@ fn store_whole(
     done(draft, &sale)
 }
 
-/// Stores a closed sale with a new first day of shipping, and copies that day to its variants' sales. They
-/// keep their timers, which may still be ending their waitlists.
+/// Stores a closed sale with a new shipping start date, and copies that date to the sales of its
+/// variants. Leaves the timers of all these sales unchanged, because they may still be needed to finish
+/// closing the waitlists.
 fn store_closed(draft: &mut Draft<'_>, sale: Sale) -> Done {
     for own in variant::rows(draft, &sale) {
         let mut own = Arc::unwrap_or_clone(own);
@@ -523,9 +524,9 @@ fn store_closed(draft: &mut Draft<'_>, sale: Sale) -> Done {
     done(draft, &sale)
 }
 
-/// Stores a sale that staff created or changed, updates its timer and its draw, and publishes the
-/// event `what`. If its opening time has passed, it is opened at once, so that no timer changes the
-/// version right after the edit.
+/// Stores a sale that staff created or changed, updates its timer and its draw, and publishes the event
+/// `what`. If the opening time has passed, opens the sale at once. Otherwise its timer would do so right
+/// after the edit, and make the returned version stale.
 pub(super) fn store_and_publish(
     draft: &mut Draft<'_>,
     mut sale: Sale,

@@ -1,8 +1,8 @@
 //! Where a new sale gets its units: from its product's general stock, or as newly added ones.
 //!
-//! A draft sale must change nothing that the public sees. So units that are on public sale stay in
-//! general stock until the draft is published. If the draft is discarded, the units that were added for
-//! it are removed again.
+//! A draft sale must change nothing that the public sees. So units that buyers can already order from
+//! general stock stay there until the sale is published. If the draft is discarded, the units that were
+//! added for it are removed again.
 
 use super::command::SaleCreateExtra;
 use super::row::Sale;
@@ -25,9 +25,9 @@ pub(super) fn require(
     require_units(&pool_of(draft, PoolId::Product(product)), UnitState::Available, needed)
 }
 
-/// Creates the stock pool of a new sale, and moves `units` into it from general stock, adding new units
-/// if there are too few. For a draft sale, units that are on public sale stay in general stock, and are
-/// only counted in `sale`. The caller stores the sale.
+/// Creates the stock of a new sale, and moves `units` into it from the product's general stock, adding
+/// new units if there are too few. For a draft sale, units that buyers can already order from general
+/// stock stay there for now, and their number is noted in `sale`. The caller stores the sale.
 pub(super) fn stock(draft: &mut Draft<'_>, sale: &mut Sale, units: u64) {
     let general = PoolId::Product(sale.product);
     open_pool(draft, PoolId::Sale(sale.id));

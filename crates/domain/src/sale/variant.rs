@@ -1,8 +1,9 @@
-//! A sale over variants: one parent sale, and a sale with its own pool and waitlist for each
-//! variant.
+//! A sale of a product with variants: one parent sale, and for each variant a child sale with its own
+//! stock and waitlist.
 //!
-//! The variants' rows have copies of the parent's window, pause and limit, and timers of their own, so
-//! an order reads no more rows than on a plain sale. Usage is kept under the parent's id.
+//! Each child sale has its own timer, and a copy of the parent's opening and closing times, paused state
+//! and purchase limit. So placing an order reads no more rows than in a sale without variants. A
+//! customer's purchases are counted under the parent's id, so the limit covers all variants together.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -33,7 +34,8 @@ pub fn all_of(view: &dyn RowSource, parent: &Sale) -> Vec<Variant> {
     parent.extra.variants.iter().filter_map(variant).collect()
 }
 
-/// Returns the pool of a sale, with the balances and waitlist counts of its variants added.
+/// Returns the stock of a whole sale: its own record `own`, plus the unit counts and waitlist counts of
+/// its `variants`.
 pub fn total(own: &Pool, variants: &[Variant]) -> Pool {
     variants.iter().fold(*own, |sum, variant| add(sum, &variant.pool))
 }

@@ -1,6 +1,8 @@
-//! Commands about second factors. The node that took the request has checked password and code.
+//! Commands about second factors. The node that received the request has already checked the password
+//! and the code.
 //!
-//! Each command names its user, because a restore replays them without their actors.
+//! Each command holds its user's id, because a restore replays these commands without their original
+//! sender.
 
 use serde::{Deserialize, Serialize};
 
@@ -64,7 +66,8 @@ pub struct SecondFactorReset {
     pub user: UserId,
 }
 
-/// `firstcome backup restore`: reapplies changes made to a second factor after the restored point.
+/// Reapplies the changes made to a user's second factor after the point in time that the data was
+/// restored to. Used by `firstcome backup restore`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SecondFactorRestore {
     /// The user whose second factor is restored.

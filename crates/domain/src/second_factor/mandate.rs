@@ -8,9 +8,9 @@ use crate::session::row::{Session, SessionKind};
 use crate::settings::row::Settings;
 use crate::user::row::User;
 
-/// Returns whether a member of staff must set up a second factor before this session may use their
-/// staff role. `settings` is called only for staff without a factor, so that purchases do not pay
-/// for the read.
+/// Returns whether a member of staff must set up a second factor before this session may use their staff
+/// role. `settings` is called only for staff without a second factor, so that customers' requests avoid
+/// the cost of reading the settings.
 pub fn must_set_up(
     session: Option<&Session>,
     user: Option<&User>,

@@ -1,8 +1,9 @@
-//! The second factor of staff: an authenticator app (TOTP), and recovery codes in its place.
+//! The second factor of staff: an authenticator app (TOTP), with recovery codes as a fallback.
 //!
-//! The node that receives a request compares the code with the sealed secret. Reuse of a code is
-//! detected, and wrong codes are counted, in the log, so both hold across nodes. The count is per
-//! user: no device token bypasses it, and only a correct code clears it.
+//! The node that receives a request checks the code against the encrypted secret. Used codes and the
+//! count of wrong codes are recorded through the Raft log, so replay protection and throttling work
+//! across nodes. The count is per user: logging in from a known device does not bypass it, and only a
+//! correct code resets it.
 
 pub mod command;
 mod mandate;

@@ -121,8 +121,8 @@ impl Rule for SecondFactorReset {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        // Admins cannot reset their own factor:
-        // removing it needs the password and a code, so that a stolen session is not enough.
+        // Admins cannot reset their own second factor here. They must remove it with their password and
+        // a code, so that a stolen session is not enough to disable it.
         if actor.user() == Some(self.user) {
             return Err(Refusal::PermissionDenied);
         }

@@ -4,8 +4,8 @@ use firstcome_fault::{Bug, armed};
 
 use crate::user::row::User;
 
-/// Returns whether the deliberate bug [`Bug::EmailCheckedOutsideLog`] is armed, which makes sign-up
-/// rely on the node's earlier check of the e-mail address.
+/// Returns whether the deliberate bug [`Bug::EmailCheckedOutsideLog`] is armed. Sign-up then relies on
+/// the check of the e-mail address that the node made before it proposed the command.
 pub(crate) fn trusts_the_node() -> bool {
     armed(Bug::EmailCheckedOutsideLog)
 }

@@ -1,4 +1,5 @@
-//! Seeded bugs of draws. Each leaves the rows consistent, so that nodes keep running.
+//! Deliberate bugs in draws, which tests can switch on. Each leaves the stored data consistent, so that
+//! nodes keep running.
 
 use std::sync::Arc;
 
@@ -13,9 +14,9 @@ use crate::kernel::id::{SaleId, WaitlistEntryId};
 use crate::view::View as _;
 use crate::waitlist::row::WaitlistEntry;
 
-/// Returns `draw`, whose list of entries is about to be frozen, unchanged. If the deliberate bug
-/// [`Bug::DrawDropsEntry`] is armed, first removes its last entry, which is then served after the draw's
-/// entries.
+/// Returns `draw` unchanged, just before its list of entrants becomes final. If the deliberate bug
+/// [`Bug::DrawDropsEntry`] is armed, first removes the last entrant from the list. That entrant is then
+/// served only after everybody in the draw.
 pub(crate) fn to_freeze(draft: &mut Draft<'_>, mut draw: Draw) -> Draw {
     let Some(last) = draw.entries.checked_sub(1) else {
         return draw;

@@ -1,7 +1,7 @@
-//! The seeded bugs of this crate. None of it runs unless a test arms its bug.
+//! Deliberate bugs in this crate, which tests can switch on ("arm").
 //!
-//! Each function is called from the correct code, and has no effect unless its bug is armed. They
-//! are in several files, because a single one would make an import cycle.
+//! The correct code calls each of these functions, which has no effect unless its bug is armed. The
+//! functions are split over several files, because a single file would create an import cycle.
 
 pub(crate) mod accounts;
 pub(crate) mod draws;

@@ -68,8 +68,9 @@ pub(crate) fn partial_amount(asked: i64, left: i64) -> i64 {
     if asked < left && armed(Bug::PartialRefundSendsRest) { left } else { asked }
 }
 
-/// Returns whether `quantity` refunded units wrongly stay sold: the deliberate bug
-/// [`Bug::RefundedUnitsStaySold`] is armed, and they are not the last of their line.
+/// Returns whether `quantity` refunded units should wrongly stay counted as sold. That is so if the
+/// deliberate bug [`Bug::RefundedUnitsStaySold`] is armed, and the refund covers only part of the units
+/// left in the order line.
 pub(crate) fn leaves_sold(line: &Line, quantity: u64) -> bool {
     quantity < u64::from(line.units_left()) && armed(Bug::RefundedUnitsStaySold)
 }

@@ -43,8 +43,9 @@ pub(super) fn end(draft: &mut Draft<'_>, id: SessionId, user: UserId) {
     draft.publish(Event::Session { session: id, user, what: SessionEvent::Closed });
 }
 
-/// Returns the ids of a user's sessions of one kind, oldest first. Reads the state from before this
-/// decision, which is current because timers never change sessions.
+/// Returns the ids of a user's sessions of one kind, oldest first. Reads the state from before the
+/// current log entry, so it does not see that entry's writes. Timers that run ahead of the command
+/// cannot make the result stale, because they never change sessions.
 pub(crate) fn open_of(draft: &Draft<'_>, user: UserId, kind: SessionKind) -> Vec<SessionId> {
     let first = (user, REVISIONS.0, SessionId::new(0));
     let last = (user, REVISIONS.1, SessionId::new(u128::MAX));

@@ -1,7 +1,8 @@
-//! Sessions: one login each, renewed by rotation, and refused on every node as soon as the close is applied.
+//! Sessions. Each is one login, and is renewed by rotating its refresh token. Every node refuses a
+//! session as soon as it has applied the log entry that closes it.
 //!
-//! A session that is closed has no row. A refresh token is derived from the session and its
-//! generation, so nothing secret is stored.
+//! A closed session has no row. A refresh token is derived from the session and the number of times it
+//! has been renewed, so nothing secret is stored.
 
 pub(crate) mod closing;
 pub mod command;

@@ -11,16 +11,16 @@ use crate::user::row::User;
 /// The longest lifetime of a session that the seller's own server opens for a customer.
 pub(crate) const ISSUED_LIFE_MAX_MS: i64 = 60 * 60 * 1000;
 
-/// Returns how long the previous refresh token still yields the same successor, counted from its
-/// first use. A phone that lost the response may take minutes to be online again.
+/// Returns how long a refresh token may be presented again after its first use, yielding the same new
+/// token. A phone that lost the first response may take minutes to be online again.
 pub const fn rotation_grace_ms(level: Level) -> i64 {
     if level.0 >= Level::SECOND.0 { 5 * 60 * 1000 } else { 30 * 1000 }
 }
 
 /// Logins that one user may have open.
 const LOGINS_MAX: usize = 10;
-/// The most open sessions that the seller's own server may have for one customer. Each page that asks
-/// for a token uses one, until that token expires.
+/// The most open sessions that the seller's own server may have for one customer. Each access token that
+/// the server requests for a page takes up one session until the token expires.
 const ISSUED_MAX: usize = 100;
 
 /// How a session was opened.
@@ -75,8 +75,8 @@ impl Session {
         self.idle_until.min(self.expires_at)
     }
 
-    /// Checks whether the session is neither expired nor revoked by a new token epoch. `user` is
-    /// `None` for a user without a row.
+    /// Checks whether the session has neither expired nor been revoked by an increment of the user's
+    /// `token_epoch`. `user` is `None` if the user has no stored row.
     pub fn is_open(&self, user: Option<&User>, now: Millis) -> bool {
         self.epoch == user.map_or(0, |user| user.token_epoch) && now < self.ends_at()
     }

@@ -78,9 +78,9 @@ impl Rule for SessionIssue {
     }
 }
 
-/// Resolves a command's actor to its current permissions. A session becomes its user with their current
-/// role, but no higher than the role in the command. An API key is likewise limited to its current role
-/// and scopes. Blocked users are refused.
+/// Returns a command's sender, `actor`, with the permissions that it has now. A session is replaced by
+/// its user, with the lower of their current role and the role in the command. An API key is likewise
+/// limited to its current role and scopes. Refuses blocked users.
 pub(crate) fn resolve(draft: &mut Draft<'_>, actor: Actor) -> Result<Actor, Refusal> {
     match actor {
         Actor::Node | Actor::Anyone => Ok(actor),
@@ -127,8 +127,8 @@ fn require_active(user: Option<&User>) -> Result<(), Refusal> {
     if user.is_none_or(User::is_active) { Ok(()) } else { Err(Refusal::UserBlocked) }
 }
 
-/// Completes a password login: checks throttling and the second factor, and opens a session.
-/// Refuses if the password changed or the user was blocked since the node verified it.
+/// Completes a password login: checks throttling and the second factor, and opens a session. Refuses if,
+/// since the node verified the password, it has changed or the user has been blocked.
 fn open(
     draft: &mut Draft<'_>,
     command: &SessionOpen,
@@ -152,8 +152,9 @@ fn open(
     Ok(Done::Session(log_in(draft, &user, command.id, command.refresh_key)))
 }
 
-/// Opens a login session for an authenticated user, and closes their oldest ones if they would have
-/// too many. `refresh_key` is the number of the cluster key for its refresh tokens.
+/// Opens a login session for an authenticated user, and closes their oldest sessions if they would have
+/// too many. `refresh_key` says which of the cluster's secret keys the session's refresh tokens are made
+/// with.
 pub(crate) fn log_in(
     draft: &mut Draft<'_>,
     user: &User,
@@ -210,8 +211,8 @@ fn rotate(draft: &mut Draft<'_>, command: SessionRotate) -> Result<Done, Refusal
     Err(Refusal::SessionReuse)
 }
 
-/// Closes a session. Logging out twice is fine. Another user's session is not found, unless the
-/// actor may manage users.
+/// Closes a session. Logging out twice is fine. Closing another user's session fails as "not found",
+/// unless `actor` may manage users.
 fn close(draft: &mut Draft<'_>, actor: Actor, command: SessionClose) -> Result<Done, Refusal> {
     let session = draft.get::<Session>(command.id).filter(|session| session.user == command.user);
     if let Actor::User { id, .. } = actor

@@ -16,9 +16,9 @@ pub(super) const MINUTE: i64 = 60 * SECOND;
 pub(super) const HOUR: i64 = 60 * MINUTE;
 pub(super) const DAY: i64 = 24 * HOUR;
 
-/// The single settings row. Durations are in milliseconds. A changed duration applies to an order from
-/// its next change of status, so running timers keep their due times. From feature level 2 on, a timer
-/// that is switched off stops at once.
+/// The single settings row. Durations are in milliseconds. A changed duration applies to an order only
+/// from that order's next change of status, so running timers keep their due times. From feature level 2
+/// on, switching a timer off also stops the ones that are running.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Settings {
     /// How long an order may stay unpaid: 1 min..=14 days.
@@ -65,8 +65,9 @@ pub struct Settings {
     pub ledger_retention_ms: Option<i64>,
     /// Whether staff need a second factor. From level 2 on.
     pub require_second_factor: bool,
-    /// The revision at which `require_second_factor` was last switched. Logins from before it keep their
-    /// roles. The update rule sets this, and ignores the value in the command.
+    /// The log index at which `require_second_factor` was last turned on or off. Sessions opened before
+    /// then keep their role without a second factor. It is set automatically when the settings are
+    /// updated; a value sent with the update is ignored.
     pub second_factor_since: Revision,
     /// What counts as one person for the purchase limit, in sales without their own `limit_by`. From
     /// feature level 2 on.
@@ -160,8 +161,8 @@ impl Row for Settings {
 }
 
 optional_fields! {
-    /// The settings that came with level 3, in a row of their own. They share the version of
-    /// [`Settings`].
+    /// The settings that were added in feature level 3 or later. They are stored in a separate row, but
+    /// share the version number of [`Settings`].
     pub struct SettingsExtra {
         /// Whether customers on a waitlist get a mail when they enter a draw, and when all units
         /// are sold.
@@ -183,14 +184,15 @@ optional_fields! {
         /// [`BUYER_MAILS_DEFAULT`].
         #[since(MailCap)]
         pub buyer_mails_per_day: Option<u32>,
-        /// How long an order keeps its units after its buyer has chosen a bank transfer in the seller's
-        /// other shop. With `None`, it gets no extra time.
+        /// How long an unpaid order keeps its stock after the buyer has chosen to pay by bank transfer
+        /// in the seller's external shop, which handles checkout. With `None`, the order gets no extra
+        /// time.
         #[since(ComparedStates)]
         pub external_transfer_ms: Option<i64>,
         /// Whether admins have turned off the daily mail that tells them what needs their attention.
         #[since(DailyMail)]
         pub is_daily_mail_off: bool,
-        /// How long a reservation from the storefront lasts unless its buyer commits to it; `None` for
+        /// How long a buyer has to make a storefront reservation binding before it expires; `None` for
         /// [`COMMIT_WITHIN_DEFAULT_MS`].
         #[since(ShortHolds)]
         pub commit_within_ms: Option<i64>,

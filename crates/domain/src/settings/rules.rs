@@ -51,8 +51,8 @@ impl Rule for SettingsExtraUpdate {
     }
 }
 
-/// Validates and replaces all settings. An order follows the new ones from its next change of
-/// status. If `extra` is `None`, the additional settings stay as they are.
+/// Validates and replaces all settings. An existing order uses the new settings from its next change of
+/// status. If `extra` is `None`, the `SettingsExtra` row stays as it is.
 fn update(
     draft: &mut Draft<'_>,
     command: &SettingsUpdate,
@@ -72,8 +72,9 @@ fn update(
     })
 }
 
-/// Returns the revision at which `require_second_factor` was last switched, which is the current
-/// one if `next` switches it. Refuses a switch by an API key, because keys never manage access.
+/// Returns the log index at which `require_second_factor` was last turned on or off: that of this
+/// command if the new settings `next` change it. Refuses such a change from an API key, because API keys
+/// may never manage access.
 fn second_factor_since(
     draft: &mut Draft<'_>,
     next: &Settings,

@@ -19,9 +19,9 @@ pub struct Agreed {
 }
 
 impl Agreed {
-    /// Returns the legal texts and the delivery time that applied at `revision`. Below feature level 6,
-    /// a replaced returns policy or delivery time was not kept, so the next known version is returned in
-    /// its place.
+    /// Returns the legal texts and the delivery time that applied at log index `revision`. Before
+    /// feature level 6, old returns policies and delivery times were not saved; for those, the earliest
+    /// later version that is known is returned.
     pub fn at(view: &dyn RowSource, revision: Revision) -> Self {
         let shop = view.shop();
         let former = view.rows::<FormerPromises>(revision, 1).pop();
@@ -34,8 +34,8 @@ impl Agreed {
     }
 }
 
-/// Saves the returns policy and delivery time of the old profile `before`, and whether it had terms, if
-/// the new profile `now` changes any of these.
+/// Saves the old returns policy, the old delivery time and whether the shop had terms, if any of these
+/// differs between the old profile `before` and the new profile `now`.
 pub(super) fn keep_former(draft: &mut Draft<'_>, before: &Profile, now: &Profile) {
     let until = draft.stamp().revision;
     let former = promises(before, until);

@@ -1,8 +1,8 @@
-//! Where and when buyers get the items that are not shipped.
+//! Pick-up instructions: where and when buyers collect items that are not shipped.
 //!
-//! An order keeps the instructions that its buyer saw. A sale's own instructions are copied to the order's
-//! line. The shop's are looked up as they were when the order was placed, which also covers the orders from
-//! before feature level 7.
+//! An order always shows the instructions that its buyer saw. If a sale has its own, they are copied
+//! into the order. Otherwise the shop-wide instructions are looked up as they were when the order was
+//! placed, which also works for orders from before feature level 7.
 
 use super::former_pick_up::FormerPickUp;
 use super::row::Profile;
@@ -25,7 +25,8 @@ pub fn of_line(view: &dyn RowSource, order: &Order, line: &Line) -> Option<Strin
     }
 }
 
-/// Stores the instructions of the profile `before`, if the new profile `now` changes them.
+/// Saves the pick-up instructions of the old shop profile `before`, if those of the new profile `now`
+/// differ.
 pub(super) fn keep_former(draft: &mut Draft<'_>, before: &Profile, now: &Profile) {
     if draft.has(Feature::KeptPickUps) && before.pickup_instructions != now.pickup_instructions {
         let instructions = before.pickup_instructions.clone();

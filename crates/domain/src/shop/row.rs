@@ -77,7 +77,8 @@ optional_fields! {
         /// contract.
         #[since(Withdrawals)]
         pub withdrawal: bool,
-        /// The shop's language tags, with its main language first. No rule reads this field.
+        /// The shop's language tags, with its main language first. They do not affect the outcome of any
+        /// command.
         #[since(Storefront)]
         pub languages: Vec<String>,
         /// How its pages look.
@@ -210,7 +211,8 @@ impl Row for Shop {
 pub struct FormerSeller {
     /// The last instant at which these details applied.
     pub until: Millis,
-    /// The details. If the profile had no legal name, the shop's name is stored in its place.
+    /// The seller's details. If the shop's profile had no legal name, the shop's name is stored in its
+    /// place.
     pub seller: Seller,
 }
 

@@ -1,5 +1,6 @@
-//! The UTC offsets of the shop's time zone. Rules never read a time zone database, because it differs between
-//! releases. The leader reads its own, and stores the offsets in this row.
+//! The UTC offsets of the shop's time zone. Applying a command never reads a time zone database, because
+//! that differs between releases. Instead, the leader looks the offsets up in its own database and
+//! stores them in this row.
 
 use serde::{Deserialize, Serialize};
 

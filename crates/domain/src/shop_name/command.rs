@@ -1,4 +1,4 @@
-//! An operator's changes to the shop's list of domain names, and what nodes report about it.
+//! The commands for the shop's list of domain names: changes by an operator, and reports from nodes.
 
 use serde::{Deserialize, Serialize};
 
@@ -18,7 +18,8 @@ pub struct NameChange {
     pub default_url: Option<String>,
 }
 
-/// A node's report about the list of names, a certificate order or a probe.
+/// A node's report about the shop's list of domain names, about a TLS certificate order, or about
+/// whether the domains' IP addresses answer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum NameReport {
     /// Creates the list of domain names, unless it exists, and moves the shop's existing certificate

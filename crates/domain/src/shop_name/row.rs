@@ -1,4 +1,5 @@
-//! The one row with the names, their certificates, and what the probes of their addresses have found.
+//! The single row that stores the shop's domain names, their TLS certificates, and whether their IP
+//! addresses have answered the nodes' probes.
 
 use serde::{Deserialize, Serialize};
 
@@ -10,8 +11,8 @@ use crate::kernel::version::Versioned;
 /// The most names that a shop can have.
 pub const NAMES_MAX: usize = 10;
 
-/// The shop's list of names. This single row exists from feature level 5 on, in a shop that orders its own
-/// certificates.
+/// The shop's list of domain names. This single row exists from feature level 5 on, in a shop that
+/// orders its own TLS certificates.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ShopNames {
     /// The domain names; never empty. The first is the shop's main domain.
@@ -38,20 +39,20 @@ pub struct ListedName {
     /// How many of the failed certificate orders may count against the certificate authority's rate
     /// limits.
     pub refusals: u32,
-    /// The number of certificate orders that were begun since the last reported result. Such an order
-    /// has no result if the leader died during it.
+    /// The number of certificate orders begun since a success or failure was last reported. An order's
+    /// result is never reported if the leader dies while it is in progress.
     pub unfinished: u32,
     /// Why the last certificate order failed, or what the next one waits for.
     pub problem: Option<String>,
     /// Whether the last certificate order failed while one of the domain's IP addresses did not answer.
-    /// If so, it is worth retrying once all of them do.
+    /// If so, the order is worth retrying once all the addresses answer.
     pub awaits_addresses: bool,
 }
 
-/// An address that has answered a node's probe as this shop.
+/// An IP address at which a node's probe has reached this shop.
 ///
-/// It is recorded for each node, because a host may be unable to reach its own public address although
-/// the other hosts can.
+/// It is recorded separately for each probing node, because a host may be unable to reach its own public
+/// address although the other hosts can.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReachedAddress {
     /// The id of the node that sent the probe.
@@ -65,8 +66,8 @@ pub struct ReachedAddress {
 pub struct NameFault {
     /// Which addresses fail, and how.
     pub problem: String,
-    /// Whether the leader has seen the fault repeatedly while all members were serving. Otherwise a restart
-    /// may be the cause.
+    /// Whether the leader has seen the fault repeatedly while all cluster members were serving. If not,
+    /// the fault may only be due to a node's restart.
     pub is_confirmed: bool,
 }
 
@@ -124,8 +125,8 @@ impl ShopNames {
         let Some(other) = acme.certificate.as_ref().filter(|it| it.name != configured) else {
             return Self { all: vec![first], ..Self::default() };
         };
-        // The stored time of the next certificate order is the renewal time of the old name's
-        // certificate. So the new name is due at once, unless an order for it was already tried.
+        // `acme.next_at` is the renewal time of the existing certificate, which is for another name. The
+        // configured name has none, so order one at once, unless that was already tried.
         let is_untried = acme.failures == 0 && acme.unfinished == 0;
         let first = ListedName {
             next_at: if is_untried { Millis::default() } else { first.next_at },

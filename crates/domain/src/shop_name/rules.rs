@@ -68,8 +68,8 @@ impl Rule for NameChange {
             row.changes.push(RecordedChange { number, kind: *kind, name: name.clone() });
             keep_newest(&mut row.changes, CHANGES_MAX);
             if *kind == ChangeKind::Remove {
-                // The recorded fault may concern the removed name. If it does not, the next probe records
-                // it again.
+                // The recorded reachability problem may concern the removed domain name, so clear it. If
+                // the problem persists, the next probe records it again.
                 row.fault = None;
             }
             draft.put(row);
@@ -85,11 +85,11 @@ impl Rule for NameChange {
 }
 
 impl NameChange {
-    /// Returns the new `url` for the shop's profile after this change, so that links in mails lead to
-    /// the main domain. Returns `None` if the URL stays as it is, as when it points to another front
-    /// end.
+    /// Returns the `url` that the shop's profile should have after this change of its domain names, so
+    /// that links in mails lead to the main domain. Returns `None` to keep the current URL, for example
+    /// one that points to a separate front end.
     ///
-    /// The URL changes only if a name becomes the main domain, or the URL's own host is removed. A
+    /// The URL changes only if a name becomes the main domain, or the domain in the URL is removed. A
     /// profile without a URL gets `default_url` when a name becomes the main domain.
     fn profile_url(
         &self,
@@ -156,9 +156,9 @@ impl Rule for NameReport {
     }
 }
 
-/// Creates the list of domain names from `name`, plus `www.` if `has_www`, and moves the existing
-/// certificate into it. Leaves the `www.` name out if it would be too long. Does nothing if the
-/// list exists. Refuses an invalid `name` even then.
+/// Creates the shop's list of domain names with `name`, and moves the existing certificate into it. If
+/// `has_www`, also lists the `www.` form of `name`, unless that is too long. If the list already exists,
+/// only validates `name`.
 fn create(draft: &mut Draft<'_>, name: &str, has_www: bool) -> Result<Done, Refusal> {
     require_name(name)?;
     if draft.get::<ShopNames>(()).is_some() {

@@ -67,12 +67,13 @@ pub(super) fn record(entry: &mut ListedName, step: &OrderStep, now: Millis) -> R
     Ok(())
 }
 
-/// Returns the milliseconds until the next certificate order, after a failure that `entry` does not
-/// count yet. The wait grows with earlier failures. If the authority named a delay, that is used
-/// instead, clamped between `RECONNECT_MS` and `RETRY_AFTER_MAX_MS`.
+/// Returns the milliseconds to wait before retrying a failed certificate order. The wait grows with the
+/// number of earlier failures in `entry`, which does not include this one yet. If the certificate
+/// authority asked for a delay, that is used instead, clamped between `RECONNECT_MS` and
+/// `RETRY_AFTER_MAX_MS`.
 ///
-/// After a failed connection, the wait ends by the time the certificate expires, but lasts at least
-/// `RECONNECT_MS`. Without a certificate, it is exactly `RECONNECT_MS`.
+/// If the authority could not be reached, the wait ends by the time the current certificate expires, but
+/// lasts at least `RECONNECT_MS`. If there is also no certificate, it is exactly `RECONNECT_MS`.
 fn wait_after(cause: FailureCause, entry: &ListedName, now: Millis) -> i64 {
     let back_off = |earlier: u32| {
         let minutes = usize::try_from(earlier).ok().and_then(|at| RETRY_MINUTES.get(at));

@@ -19,8 +19,8 @@ pub struct SignInCode {
 }
 
 impl SignInCode {
-    /// Zero-pads a mailbox hash to an `EmailIndex`. A sign-in code is stored under this key instead
-    /// of under the hash of the exact address.
+    /// Zero-pads `mailbox`, the hash that all spellings of an e-mail address share, to an `EmailIndex`.
+    /// A sign-in code is stored under this key instead of under the hash of the exact address.
     pub fn row_index(mailbox: Digest) -> EmailIndex {
         let mut index = [0; 32];
         index.iter_mut().zip(mailbox).for_each(|(to, from)| *to = from);

@@ -1,10 +1,10 @@
-//! Sign-in by code: a code mailed to an address signs in to that address's account, and creates the
-//! account if needed. Only customers without a second factor can use it.
+//! Sign-in by e-mailed code: entering the code signs in to the account with that address, which is
+//! created if needed. Only customers without a second factor can use it.
 //!
-//! All spellings of an e-mail address share one rate limit, which determines the response. Beyond that
-//! limit, an existing account still gets its code, up to a separate limit for the account. The devices
-//! on which an account has signed in share a further allowance of codes and attempts, which strangers
-//! cannot use up.
+//! All spellings of an e-mail address share one rate limit on codes, and the response to a request
+//! depends only on that limit. Once it is exceeded, an existing account is still sent its code, up to a
+//! separate per-account limit. Devices on which the account has signed in before share an extra quota of
+//! codes and attempts, which strangers cannot use up.
 
 pub mod command;
 pub(crate) mod rules;

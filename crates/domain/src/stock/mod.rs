@@ -1,7 +1,7 @@
-//! Stock: the balances of each pool, and the ledger that explains them.
+//! Stock: the unit counts of each pool, and the ledger that explains them.
 //!
-//! Each product has one pool, each sale has one. Every change of a balance is a movement with a
-//! reason in the ledger, which is never edited, so that any balance can be rebuilt from it
+//! A pool is the stock of one product or one sale. Every change of its counts is recorded, with a
+//! reason, as a movement in the append-only ledger, so any count can be rebuilt from the ledger
 //! (invariants S1 and S2). Corrections are new movements.
 
 pub(crate) mod adjust;

@@ -1,4 +1,5 @@
-//! Moving units: the only code that changes balances, each time with a movement in the ledger.
+//! Moves units between stock states, such as available and sold. This is the only code that changes
+//! stock counts, and it records every change in the ledger.
 
 use std::sync::Arc;
 
@@ -38,10 +39,10 @@ impl Cause {
     }
 }
 
-/// Moves `quantity` units between the two stock states of `pool` that `reason` implies, such as
-/// from available to held, and records that in the ledger. Units that become available in a closed
-/// sale go on to its product at once (invariant S12). The caller has checked that the source has
-/// enough units.
+/// Moves `quantity` units of `pool` from one stock state to another, and records that in the ledger.
+/// `reason` determines the two states, such as available and held. Units that become available in a
+/// closed sale return to the product's general stock at once (invariant S12). The caller must have
+/// checked that the source state has enough units.
 pub(crate) fn shift(
     draft: &mut Draft<'_>,
     pool: PoolId,
@@ -100,8 +101,8 @@ pub(crate) fn pool_of(draft: &mut Draft<'_>, id: PoolId) -> Arc<Pool> {
     draft.get::<Pool>(id).expect("a pool is created with its product or sale, and stays")
 }
 
-/// Returns the pool that holds the free units of `pool`: the product's pool if `pool` belongs to a
-/// closed sale, and otherwise `pool` itself.
+/// Returns the stock pool in which units released from `pool` end up: the product's general stock if
+/// `pool` belongs to a closed sale, and otherwise `pool` itself.
 pub(crate) fn free_units_of(draft: &mut Draft<'_>, pool: PoolId) -> PoolId {
     let PoolId::Sale(id) = pool else { return pool };
     draft.get::<Sale>(id).filter(|sale| sale.closed).map_or(pool, |it| PoolId::Product(it.product))

@@ -50,7 +50,8 @@ impl Balances {
         }
     }
 
-    /// Returns the balances after a movement; `None` when the source does not cover it.
+    /// Returns the stock counts after `movement`, or `None` if the state that it takes units from has
+    /// too few.
     #[must_use]
     pub fn after(mut self, movement: Movement) -> Option<Self> {
         if let Some(from) = self.units_mut(movement.from) {
@@ -112,11 +113,11 @@ pub enum Reason {
     Scrap,
     /// scrapped -> available, by staff.
     Unscrap,
-    /// Units are allotted between a product's general stock and its sale. Each of the two pools gets a
-    /// ledger row.
+    /// Units are moved between a product's general stock and the stock of one of its sales. The ledger
+    /// gets one row for each side.
     Allot,
-    /// A closed sale returns its leftover units to general stock. Each of the two pools gets a ledger
-    /// row.
+    /// A closed sale returns its leftover units to the product's general stock. The ledger gets one row
+    /// for each side.
     Leftover,
     /// Available units become held, because an order was placed.
     Hold,
@@ -133,8 +134,8 @@ pub enum Reason {
 }
 
 impl Reason {
-    /// Returns the source and destination states. For a transfer between two pools, those of the
-    /// pool that the units leave.
+    /// Returns the stock states that units move from and to for this reason. If they move between two
+    /// stock pools, returns the states for the pool that they leave.
     pub const fn states(self) -> (UnitState, UnitState) {
         match self {
             Self::StockIn => (UnitState::Outside, UnitState::Available),

@@ -12,8 +12,9 @@ pub struct ClockAdvance {
 }
 
 impl ClockAdvance {
-    /// `DELETE /v1/cluster/alarms/test_clock`, from feature level 2 on: nodes stamp entries with
-    /// their own clocks again. Log time stands still until the clocks have caught up with it.
+    /// The command for `DELETE /v1/cluster/alarms/test_clock`, from feature level 2 on. Nodes stop
+    /// adding the test offset to the timestamps of log entries. The log's time then stands still until
+    /// their clocks have caught up with it.
     pub const RESET: Self = Self { by_ms: 0 };
 }
 

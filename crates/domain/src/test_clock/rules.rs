@@ -1,4 +1,5 @@
-//! Moving log time. Later commands handle whatever becomes due, as they do after a pause.
+//! Advances the test clock, and with it the time in log entries. Later commands run the timers that
+//! become due, as they would after a pause.
 
 use super::command::ClockAdvance;
 use super::row::TestClock;

@@ -26,9 +26,9 @@ pub const SLOTS: u32 = 1 << 18;
 pub struct LoginFailures {
     /// The key of this row, derived from the e-mail address and the kind of device.
     pub slot: u32,
-    /// The hash of the e-mail address whose failures this row counts; `None` once a second address
-    /// shares the row. A correct password then does not reset the count, so that nobody can clear the
-    /// failures of others.
+    /// The hash of the e-mail address whose failures this row counts, or `None` once a second address
+    /// shares the row. In a shared row, a correct password does not reset the count, so that nobody can
+    /// clear the failures of another address.
     pub email: Option<EmailIndex>,
     /// The number of wrong passwords.
     pub count: u32,

@@ -15,8 +15,8 @@ const FREE_FAILURES: u32 = 5;
 const FIRST_WAIT_MS: i64 = 1_000;
 /// The longest wait.
 const LONGEST_WAIT_MS: i64 = 15 * 60 * 1000;
-/// How long after the last failure the count is reset. Even at the longest wait, 96 attempts fit
-/// into that time, so an attacker gains nothing by pausing.
+/// How long after the last failed login the count of failures is reset. Even with the longest lockout
+/// between them, 96 attempts fit into this time, so an attacker gains nothing by waiting for the reset.
 const LIFE_MS: i64 = 24 * 60 * 60 * 1000;
 
 impl Rule for LoginFail {
@@ -29,9 +29,9 @@ impl Rule for LoginFail {
     }
 }
 
-/// Counts a failed login for an e-mail address and kind of device, and starts a growing lockout
-/// once there are too many. During a lockout, it refuses without counting, even for attempts that
-/// raced with the one that started it.
+/// Counts a failed login for an e-mail address and kind of device (known or unknown). Too many failures
+/// start a lockout, which grows with each further one. Attempts during a lockout are refused and not
+/// counted, including those that raced with the failure that started it.
 fn fail(draft: &mut Draft<'_>, command: LoginFail) -> Result<Done, Refusal> {
     let LoginFail { email, device } = command;
     require_no_wait(draft, email, device)?;

@@ -1,5 +1,5 @@
-//! Commands about users. The node that received the request has sealed their personal data and
-//! hashed their passwords.
+//! Commands about users. Before proposing a command, the node that received the request encrypts the
+//! personal data in it and hashes its passwords.
 
 use serde::{Deserialize, Serialize};
 
@@ -13,8 +13,8 @@ use crate::kernel::value::Language;
 use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Versioned;
 
-/// The user data to store for a customer who has none yet. It is sent with the command for their first
-/// order or address, and decided in the same log entry.
+/// The user data to store for a customer who has none yet. It is sent along with the command that
+/// creates their first order or address, and processed in the same log entry.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NewCustomer {
     /// The user's id.
@@ -107,8 +107,9 @@ pub struct EmailChangeRequest {
     pub password_version: u32,
     /// The new address.
     pub email: EmailIndex,
-    /// The MAC of the code. It covers the user, their address and the version of their password, so
-    /// the code works for no other account, and not after the address or the password has changed.
+    /// The MAC of the code that confirms the change of e-mail address. It covers the user, their address
+    /// and their password version, so the code works for no other account, and stops working if the
+    /// address or the password changes.
     pub mac: [u8; 32],
     /// Fresh id of the mail.
     pub effect: EffectId,
@@ -133,7 +134,8 @@ pub struct EmailChangeConfirm {
     pub mailbox: Digest,
     /// Fresh id of the mail.
     pub effect: EffectId,
-    /// The notice to the old address, encrypted and bound to the id in `effect`.
+    /// The mail that tells the old e-mail address about the change. It is encrypted, and bound to the
+    /// mail's id in `effect`.
     pub letter: Sealed,
 }
 

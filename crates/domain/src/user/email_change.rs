@@ -94,8 +94,9 @@ impl Rule for EmailChangeConfirm {
         end_issued(draft, &user, Change::NewAddress);
         for purpose in CodePurpose::ALL {
             email_code::revoke(draft, (purpose, old_index));
-            // Revoke the codes of the new address too. A reset link sent to its earlier owner must not
-            // open this account, and an old verification of it must not create a second account.
+            // Also revoke the codes that were mailed to the new address. A password reset link sent to
+            // that address's previous owner must not open this account, and an earlier verification of
+            // the address must not allow creating a second account.
             email_code::revoke(draft, (purpose, email_index));
         }
         for device in [Device::Unknown, Device::Known] {

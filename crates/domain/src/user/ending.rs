@@ -14,7 +14,8 @@ use crate::kernel::value::EmailIndex;
 use crate::session::closing as session;
 use crate::view::View as _;
 
-/// The most queued mails that an erasure deletes. Any others fail later, for lack of an address.
+/// The most queued mails that are deleted when a user is erased. Sending any others fails later, because
+/// the user's e-mail address is gone.
 const MAILS_MAX: usize = 1_000;
 /// The most pending requests to change the e-mail address that an account can have.
 const ADDRESS_REQUESTS_MAX: usize = 16;
@@ -42,7 +43,8 @@ enum Issued {
     Sessions,
     /// Reset links, sign-in codes, and the codes that confirm a new address, with their unsent mails.
     Access,
-    /// The codes with which a buyer withdraws from a contract, and their unsent mails.
+    /// The e-mailed codes that let a buyer declare their legal withdrawal from a purchase, and any
+    /// unsent mails with such codes.
     WithdrawalCodes,
     /// All other unsent mails.
     Mails,
@@ -58,8 +60,8 @@ impl Change {
                 &[Sessions, Access, WithdrawalCodes]
             }
             Self::NewAddress | Self::SecondFactor => &[Access, WithdrawalCodes],
-            // Withdrawal codes stay valid, because a blocked buyer keeps the right to withdraw from a
-            // contract.
+            // The codes for withdrawing from a purchase stay valid, because a blocked buyer keeps that
+            // legal right.
             Self::Blocking => &[Sessions, Access],
             Self::Erasure => &[Sessions, Access, WithdrawalCodes, Mails],
         }

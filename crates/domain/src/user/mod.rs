@@ -1,8 +1,8 @@
 //! Users: accounts, roles, blocking and erasure.
 //!
-//! A user without a row is an active customer without an account: a user of the shop's own token
-//! issuer, or one whose token a tool made. Personal data is sealed under the user's data key, so
-//! rules never see it; an e-mail address is looked up by its keyed hash.
+//! A user with no stored row counts as an active customer without an account. Their token comes from the
+//! seller's own identity provider, or from a tool. Personal data is encrypted with a per-user data key,
+//! so the code in this crate never sees it; an e-mail address is looked up by its keyed hash.
 
 pub mod command;
 mod email_change;

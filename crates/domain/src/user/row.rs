@@ -18,11 +18,13 @@ pub enum UserStatus {
     Active,
     /// Blocked by staff.
     Blocked,
-    /// All personal data was removed. The row stays, so that old tokens stay refused.
+    /// All personal data was removed. The user's row is kept, so that their old tokens are still
+    /// refused.
     Erased,
 }
 
-/// What a person signs in with. Everything sealed is sealed under the user's data key.
+/// A user's e-mail address and sign-in credentials. The `Sealed` fields are encrypted with the user's
+/// data key.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Account {
     /// The keyed hash of the e-mail address, by which the account is looked up. Unique among users.
@@ -52,17 +54,17 @@ pub struct User {
     pub status: UserStatus,
     /// A counter that revokes sessions: those opened under an earlier value are closed.
     pub token_epoch: u32,
-    /// When `token_epoch` was last incremented. Older tokens from the shop's own token issuer are
-    /// refused.
+    /// When `token_epoch` was last incremented to end the user's sessions. Tokens that the seller's own
+    /// identity provider issued before then are refused.
     pub epoch_at: Option<Millis>,
-    /// The user's data key, wrapped by a version of the master key. All their personal data is
-    /// sealed under it, including addresses. `None` until they have any personal data.
+    /// The key that encrypts all of the user's personal data, including addresses. It is itself
+    /// encrypted with a version of the master key. `None` until the user has any personal data.
     pub data_key: Option<Sealed>,
-    /// The e-mail address and credentials that they sign in with. `None` for users of the shop's own
-    /// token issuer.
+    /// The e-mail address and credentials that the user signs in with. `None` for users who sign in
+    /// through the seller's own identity provider.
     pub account: Option<Account>,
-    /// The user's identity at a shop's own token issuer: issuer and subject. Their id is a hash of
-    /// both, so no index is needed.
+    /// The issuer and subject that identify the user at the seller's own identity provider. The user's
+    /// id is a hash of the two, so looking the user up needs no index.
     pub external: Option<Sealed>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -77,9 +79,10 @@ optional_fields! {
         pub terms_version: Option<u64>,
         /// Their second factor, or its setup.
         pub second_factor: Option<Box<SecondFactor>>,
-        /// The hash of their mailbox, which is the same for all spellings of their e-mail address.
+        /// A hash of the user's e-mail address that is the same for all spellings of that address.
         pub mailbox: Option<Digest>,
-        /// The identity claim of the token with which they last ordered or joined a waitlist.
+        /// The keyed hash of the token claim that identifies this person across accounts. It comes from
+        /// the token with which the user last ordered or joined a waitlist.
         pub claim: Option<Digest>,
         /// Their recent logins that were opened with a sign-in code. From level 3 on.
         pub code_sessions: Vec<SessionId>,
@@ -155,7 +158,7 @@ indexes! {
     ActiveAdmins(1053, "active_admins", IndexKind::Stored): UserId;
     /// Users by the version of the master key that wraps their data key.
     UsersByMaster(1067, "users_by_master", IndexKind::Stored): (u32, UserId);
-    /// Users by the number of the key that their e-mail address is hashed with.
+    /// Users, by which of the numbered hashing keys was used to hash their e-mail address.
     UsersByEmailKey(1068, "users_by_email_key", IndexKind::Stored): (u32, UserId);
     /// See [`User::lacks_mailbox`].
     UsersWithoutMailbox(1116, "users_without_mailbox", IndexKind::Stored): UserId;

@@ -132,8 +132,8 @@ impl Rule for UserErase {
     }
 }
 
-/// Creates a customer, if their proof of the e-mail address is still valid and no account has that
-/// address.
+/// Creates a customer account, if the token proving that they verified the e-mail address is still
+/// valid, and no account has that address.
 fn sign_up(draft: &mut Draft<'_>, command: &UserSignUp) -> Result<Done, Refusal> {
     require_fits(&command.data_key, &command.account)?;
     require_email_key(draft, &command.account)?;
@@ -198,8 +198,8 @@ pub(crate) fn insert(
     data_key: &Sealed,
     account: Account,
 ) -> Arc<User> {
-    // Revoke the code of any other account that is about to change to this e-mail address. Feature level
-    // 1 has no such codes.
+    // Another account may be about to switch to this e-mail address, so revoke the code that would
+    // confirm that switch. Feature level 1 has no such codes.
     email_code::revoke(draft, (CodePurpose::EmailChange, account.email_index));
     let data_key = Some(data_key.clone());
     let user = draft.put(User { data_key, account: Some(account), ..user });
@@ -327,19 +327,20 @@ fn manage(draft: &mut Draft<'_>, command: &UserManage, actor: Actor) -> Result<D
     Ok(Done::User(command.id))
 }
 
-/// Returns whether the data key in `new` is the one that the customer will keep. It is not if another
-/// command of theirs has stored a different key first.
+/// Returns whether the encryption key in `new` is, or will become, the customer's data key. Returns
+/// `false` if another command has already stored a different key for them.
 pub(crate) fn has_their_key(draft: &mut Draft<'_>, new: &NewCustomer) -> bool {
     let user = draft.get::<User>(new.id);
     user.and_then(|user| user.data_key.clone()).is_none_or(|key| key == new.data_key)
 }
 
-/// Stores a new customer's data key and external identity, after their command has succeeded.
+/// Stores a new customer's encryption key and their identity at the seller's identity provider, once the
+/// command that carried `new` has succeeded.
 pub(crate) fn keep(draft: &mut Draft<'_>, new: &NewCustomer) {
     let user = draft.get::<User>(new.id);
     let user = user.map_or_else(|| User::unknown(new.id), |user| (*user).clone());
-    // An erased customer must not get a data key again. The data that the command sealed under the new
-    // key stays unreadable.
+    // Never store an encryption key for an erased customer again. Whatever this command encrypted with
+    // the new key stays unreadable.
     if user.status == UserStatus::Erased && draft.has(Feature::SealedTexts) {
         return;
     }
@@ -405,8 +406,8 @@ fn next_epoch(user: &User, draft: &Draft<'_>) -> User {
     User { token_epoch, epoch_at: Some(draft.now()), ..user.clone() }
 }
 
-/// Returns up to two admins who can sign in. Reads the state from before this decision, which is
-/// current because timers never change users.
+/// Returns up to two admins who can sign in. Reads the state from before this log entry. That is up to
+/// date, because only timers run before the command, and they never change users.
 fn active_admins(draft: &Draft<'_>) -> Vec<UserId> {
     draft.base().scan::<ActiveAdmins>(UserId::new(0), UserId::new(u128::MAX), 2)
 }

@@ -22,8 +22,8 @@ pub struct WaitlistJoin {
     pub address: Option<ShipTo>,
     /// The buyer's access code and identity claim. From level 2 on.
     pub pass: Pass,
-    /// A random salt for the entry's hash in the list of a draw, in case the sale has one. From feature
-    /// level 2 on.
+    /// A random salt for the hash that represents this waitlist entry in the sale's random draw, if it
+    /// has one. From feature level 2 on.
     pub salt: Option<[u8; 32]>,
 }
 

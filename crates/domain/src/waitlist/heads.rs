@@ -30,9 +30,9 @@ pub(crate) fn head(draft: &Draft<'_>, pool: PoolId, small: u8, large: u8) -> Opt
     }
     let first = (pool, small, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (pool, large, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // The index does not include this decision's writes, so also check the entries that it has written.
-    // At feature level 2, such an entry counts only if it is in a draw that has been served past its
-    // position.
+    // The index does not reflect the current command's writes yet, so also check the waitlist entries
+    // that the command has written. At feature level 2, such an entry counts only if it takes part in a
+    // draw that has already passed its position.
     let written = || draft.written::<WaitlistEntry>().map(|(_, entry)| entry);
     let keys = draft.base().scan::<WaitingBySize>(first, last, written().count().saturating_add(1));
     let mut heads = keys.into_iter().map(|(_, size, rank, id)| Head { size, rank, id });
@@ -52,8 +52,9 @@ pub(crate) fn each(draft: &Draft<'_>, pool: PoolId, large: u8) -> impl Iterator<
     successors(from(0), move |head| from(head.size.saturating_add(1)))
 }
 
-/// Returns the largest requested quantity that the available units can serve. Nobody gets more than the
-/// per-customer limit, so once that many units are available, any entry can be served.
+/// Returns the largest quantity that a waitlist entry may have requested and still be served from the
+/// available units. An order is capped at the per-customer limit, so once that many units are available,
+/// any entry can be served.
 pub(crate) fn size_max(draft: &Draft<'_>, pool: &Pool, sale: Option<&Sale>) -> u8 {
     let available = pool.balances.available;
     let serves_any = sale.is_some_and(|sale| available >= sale.per_customer_limit.into())

@@ -1,10 +1,10 @@
 //! Waitlists: the queue for a sold-out product or sale.
 //!
-//! An entry is one customer's position in the queue. Entries are served in log order, after those of a
-//! [draw](crate::draw). An entry that wants more units than are available is skipped, so that units do
-//! not sit idle while somebody is waiting for fewer. The decision that frees units also hands them out
-//! ([`promotion`]), by turning an entry into an unpaid order. Nobody else gets the units while a waiting
-//! entry can take them.
+//! An entry is one customer's position in the queue. Entries are served in the order in which they
+//! joined, after those that took part in a random [draw](crate::draw). An entry that wants more units
+//! than are available is skipped, so that units do not sit idle while somebody is waiting for fewer.
+//! When a command frees units, they are handed out right away, by turning waitlist entries into unpaid
+//! orders ([`promotion`]). Nobody else gets the units while a waiting entry can take them.
 
 pub mod command;
 pub(crate) mod heads;

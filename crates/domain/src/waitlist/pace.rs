@@ -8,8 +8,8 @@ use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
 /// How late a waitlist entry may be served without delaying the next one, in microseconds: two periods
-/// of the leader's timer. The entries allowed per second are spread over a second plus this slack, so
-/// that no second exceeds the sale's rate limit.
+/// of the leader's timer. To make up for this slack, a limit of N entries per second spaces N entries
+/// over one second plus the slack, so that no second exceeds the limit.
 const SLACK_US: u64 = 40_000;
 
 /// The rate limiter for serving the waitlists of one sale, over all its variants.
@@ -19,8 +19,8 @@ pub struct Pace {
     pub sale: SaleId,
     /// When the next waitlist entry may be served, in microseconds of log time.
     pub next_us: u64,
-    /// The sale whose waitlist was served last. The waitlists of a sale's variants are served
-    /// round-robin.
+    /// The sale, or variant of it, whose waitlist was served last. Each variant has its own waitlist,
+    /// and they are served round-robin.
     pub line: SaleId,
 }
 
@@ -31,8 +31,8 @@ impl Pace {
         Millis::new(i64::try_from(self.next_us.div_ceil(1_000)).unwrap_or(i64::MAX))
     }
 
-    /// Returns this rate limiter advanced by one admission at `now`, at a rate of `per_second`.
-    /// Records `line` as the sale whose waitlist was served last.
+    /// Returns this rate limiter's state after one waitlist entry is served at `now`, given a limit of
+    /// `per_second`. Records `line` as the sale whose waitlist was served last.
     pub(crate) fn after_turn(self, line: SaleId, now: Millis, per_second: u32) -> Self {
         let now_us = u64::try_from(now.get()).unwrap_or(0).saturating_mul(1_000);
         let interval_us = (1_000_000 + SLACK_US).div_ceil(per_second.max(1).into());

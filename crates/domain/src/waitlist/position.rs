@@ -51,15 +51,15 @@ pub fn ahead_in_draw(
     let Some(place) = place else {
         return Some(Ahead { at_most: listed.saturating_add(unreached), is_exact: true });
     };
-    // This is only an upper bound: entrants whom the draw has not reached yet may have left, which is
-    // known only when it reaches them.
+    // This is only an upper bound: some of the entrants who are drawn ahead of this one may have left,
+    // which is only discovered when their turn comes.
     let between = place.saturating_sub(draw.cursor).min(unreached.saturating_sub(1));
     let is_exact = between == 0 || unreached == draw.entries.saturating_sub(draw.cursor);
     Some(Ahead { at_most: listed.saturating_add(between), is_exact })
 }
 
-/// Returns the number of entries on the waitlist that are listed before this rank, counted up to
-/// `most`.
+/// Returns the number of entries on the waitlist of `entry` that come before the sort key `rank`,
+/// counted up to `most`.
 fn before(view: &dyn RowSource, entry: &WaitlistEntry, rank: Revision, most: usize) -> u32 {
     let first = (entry.pool, REVISIONS.0, WaitlistEntryId::new(0));
     let own = (entry.pool, rank, entry.id);

@@ -1,7 +1,9 @@
-//! Promotion: available units go to the waitlist, in the decision that frees them.
+//! Promotion: turns waitlist entries into orders as soon as units become available, in the same log
+//! entry.
 //!
-//! It runs over the pools that a decision changed, whatever changed them: a cancelled, expired or
-//! returned order, added stock, an allotment, a resumed sale. So no rule can forget it.
+//! It runs after every command, for each product or sale whose stock or state has changed, whatever the
+//! cause: a cancelled, expired or returned order, added stock, units allotted to a sale, a resumed sale.
+//! So no individual command can forget to serve the waitlist.
 
 use std::iter::once;
 use std::sync::Arc;
@@ -42,13 +44,14 @@ use crate::view::View as _;
 
 /// The most entries served in one log entry.
 const SERVED_MAX: usize = 64;
-/// The most drawn positions that one log entry examines while it serves a draw.
+/// The most positions of a draw's shuffled list that one log entry examines while turning entrants into
+/// orders.
 const PLACES_MAX: u32 = 128;
 /// The most open sales checked when their product is offered again.
 const SALES_MAX: usize = 1_000;
 
-/// Turns waitlist entries into orders, as far as stock allows, for all pools that this decision
-/// changed. Work that does not fit into one log entry is scheduled for the next.
+/// Turns waitlist entries into orders, as far as stock allows, for every product or sale that the
+/// current log entry has changed. Work that does not fit into this log entry is scheduled for the next.
 pub(crate) fn run(draft: &mut Draft<'_>) {
     let mut pools = changed(draft);
     pools.sort_by_cached_key(|pool| had_its_turn(draft, *pool));
@@ -59,9 +62,9 @@ pub(crate) fn run(draft: &mut Draft<'_>) {
     }
 }
 
-/// Sets an immediate timer for every waitlist that can be served, because its pool may have got
-/// units while the shop was closed. The work is unbounded: it happens once, and a skipped waitlist
-/// would keep waiting although units are available.
+/// Sets an immediate timer for every waitlist that can be served, because units may have become
+/// available while the shop was closed. There is deliberately no limit on the number of waitlists: this
+/// runs only once, so any that it left out would keep waiting although units are available.
 pub(crate) fn wake_all(draft: &mut Draft<'_>) {
     let removed = draft.base().rows::<RemovedAhead>(SaleId::new(0), usize::MAX);
     for pool in
@@ -80,15 +83,17 @@ fn may_be_served(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     has_line && row.balances.available > 0 && is_orderable(draft, pool)
 }
 
-/// Returns the pools whose waitlist may be servable, because they got units or take orders again.
+/// Returns the products and sales whose waitlist may be ready to serve, because the current log entry
+/// has made units available or let them take orders again.
 fn changed(draft: &mut Draft<'_>) -> Vec<PoolId> {
     let has_line = |pool: &Pool| pool.waiting > 0 && pool.balances.available > 0;
     let pools = draft.written::<Pool>().map(|(_, pool)| pool);
     let mut pools: Vec<_> = pools.filter(|pool| has_line(pool)).map(|pool| pool.id).collect();
     pools.extend(draft.written::<Sale>().map(|(_, sale)| PoolId::Sale(sale.id)));
     pools.extend(draft.written::<Draw>().map(|(_, draw)| PoolId::Sale(draw.sale)));
-    // Include the sales whose draw reports or removal records changed, even if nobody is waiting: the
-    // draw may have only entries left that staff removed.
+    // Also include a sale whose `DrawReport` or `RemovedAhead` row changed, even if nobody is waiting.
+    // Its draw may still have to advance past entrants that staff removed, so that they show in the
+    // draw's report.
     pools.extend(draft.written::<DrawReport>().map(|(_, it)| PoolId::Sale(it.sale)));
     pools.extend(draft.written::<RemovedAhead>().map(|(_, it)| PoolId::Sale(it.sale)));
     if draft.has(Feature::KeptPlaces) {
@@ -131,9 +136,9 @@ enum Turn {
     Drawn(Arc<Draw>),
 }
 
-/// Turns the entries of a pool's waitlist into orders, each time taking the first whose quantity is
-/// available. If the log entry is full or the sale's admission rate is reached, sets a timer to
-/// continue.
+/// Turns the waitlist entries of a product or sale into orders, each time taking the first entry whose
+/// quantity is available. Sets a timer to continue later if this log entry has reached its limit on
+/// work, or the sale's rate limit is reached.
 fn serve(draft: &mut Draft<'_>, pool: PoolId) {
     let sale = if let PoolId::Sale(id) = pool { draft.get::<Sale>(id) } else { None };
     let mut shuffle = None;
@@ -166,11 +171,12 @@ fn serve(draft: &mut Draft<'_>, pool: PoolId) {
     }
 }
 
-/// Picks who on a pool's waitlist is served next, or returns `None` if nobody can be served now. Entries
-/// that a draw skipped earlier come first, then the rest of the draw, then entries that joined later.
+/// Picks the waitlist entry to serve next, or returns `None` if none can be served now. If the sale has
+/// a random draw, its entrants come first: those that were skipped earlier, then the rest in drawn
+/// order. Entries that joined after the draw come last.
 ///
-/// If the available units are too few for any entry of the draw, this may reserve them for the draw, and
-/// set a timer.
+/// If too few units are available for any of the draw's entrants, this may hold the units back for them,
+/// and set a timer.
 fn next_turn(draft: &mut Draft<'_>, pool: PoolId, sale: Option<&Sale>) -> Option<Turn> {
     let draw = sale.and_then(|sale| draw::of(draft, sale));
     if draw.as_ref().is_some_and(|draw| draw.randomness.is_none()) {
@@ -199,9 +205,9 @@ fn next_turn(draft: &mut Draft<'_>, pool: PoolId, sale: Option<&Sale>) -> Option
     head.map(Turn::Listed)
 }
 
-/// Advances a draw to its next position, and returns the waitlist entry at that position if it can be
-/// served now. Otherwise returns `None`. An entry that is still waiting, such as one that wants more
-/// units than are available, keeps its position for later.
+/// Advances to the next position in a draw's shuffled list, and returns the waitlist entry there if it
+/// can be served now. Otherwise returns `None`. An entry that has to keep waiting, for example because
+/// it wants more units than are available, keeps its position for later.
 fn advance(
     draft: &mut Draft<'_>,
     sale: Option<&Sale>,
@@ -229,15 +235,15 @@ fn advance(
     draft.get::<WaitlistEntry>(entry.id)
 }
 
-/// Returns whether the entry's customer has an unpaid order on its sale. That is temporary, so the
-/// entry keeps its place.
+/// Returns whether a waitlist entry must be skipped because its customer has an unpaid order in the same
+/// sale. That is temporary, so the entry keeps its position.
 fn must_wait(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
     let sale = if draft.has(Feature::KeptPlaces) { queue::sale_of(draft, entry) } else { None };
     sale.is_some_and(|sale| create::require_no_hold(draft, entry.customer, &sale).is_err())
 }
 
-/// Returns the quantity to order for an entry: what it wants, capped by the customer's remaining
-/// allowance.
+/// Returns the quantity to order for a waitlist entry: the requested quantity, capped by what is left of
+/// the customer's purchase limit.
 fn quantity(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> u32 {
     let sale = if draft.has(Feature::KeptPlaces) { queue::sale_of(draft, entry) } else { None };
     let buyer = Buyer { id: entry.customer, claim: None };
@@ -255,16 +261,17 @@ fn has_walked_enough(draft: &Draft<'_>) -> bool {
     draft.written::<Draw>().map(walked).fold(0, u32::saturating_add) >= PLACES_MAX
 }
 
-/// Returns whether this variant's waitlist was already served in the current round-robin pass of a
-/// rate-limited sale, so that the other variants go first. Always `false` without a rate limit.
+/// Returns whether the waitlist of `pool`, one variant of a rate-limited sale, was already served in the
+/// current round-robin pass over the variants. If so, the others go first. Always `false` without a rate
+/// limit.
 fn had_its_turn(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     let PoolId::Sale(id) = pool else { return false };
     let pace = draft.get::<Sale>(id).and_then(|sale| pace_of(draft, &sale));
     pace.is_some_and(|(pace, _)| id <= pace.line)
 }
 
-/// Returns a sale's rate limiter for promotions, and the promotions it allows per second. `None` if
-/// the sale has no such limit.
+/// Returns the rate limiter for turning a sale's waitlist entries into orders, and how many it allows
+/// per second. Returns `None` if the sale has no such limit.
 fn pace_of(draft: &mut Draft<'_>, sale: &Sale) -> Option<(Pace, u32)> {
     let per_second = sale.extra.admission.per_second?;
     let sale = sale.whole();
@@ -313,8 +320,8 @@ fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
     let mut created = create_order(draft, &command);
     let is_not_served = matches!(created, Err(Refusal::CountryNotServed { .. }));
     if is_not_served || matches!(created, Err(Refusal::Backlog)) {
-        // The shipping rules have changed, or the entry's country is not known yet. Retry without an
-        // address, which the buyer then provides later.
+        // The shop no longer ships to the waitlist entry's country, or that country is not known yet.
+        // Retry the order without an address, which the buyer then provides later.
         command.address = Some(ShipTo::Later);
         created = create_order(draft, &command);
     }
@@ -339,8 +346,8 @@ fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
     }
 }
 
-/// Returns the address for an entry's order: the current saved address, or else the entry's own
-/// copy, or else one to be provided later.
+/// Returns the shipping address for a waitlist entry's order: the current version of the saved address
+/// that the entry refers to, or else the entry's own copy. Without either, the buyer provides one later.
 fn ship_to(draft: &Draft<'_>, entry: &WaitlistEntry) -> Option<ShipTo> {
     let copy = || entry.address.clone().map(|sealed| ShipTo::sent(sealed, entry.country));
     let known = entry.saved_address.map(ShipTo::Saved).or_else(copy);
@@ -366,8 +373,8 @@ fn reason(refusal: &Refusal) -> EntryEnd {
     }
 }
 
-/// Sets the timer of the pool's product or sale, so that its waitlist is served again at `at`
-/// (invariant S8). A sale's earlier opening or closing time takes precedence.
+/// Sets the timer of the product or sale `pool`, so that its waitlist is served again at `at` (invariant
+/// S8). If a sale opens or closes before `at`, the timer is set to that time instead.
 fn keep_due(draft: &mut Draft<'_>, pool: PoolId, at: Millis) {
     match pool {
         PoolId::Product(id) => {
@@ -377,8 +384,8 @@ fn keep_due(draft: &mut Draft<'_>, pool: PoolId, at: Millis) {
         }
         PoolId::Sale(id) => {
             if let Some(sale) = draft.get::<Sale>(id) {
-                // Keep the sale's own timer if it is earlier: closing the sale must not wait until its
-                // waitlist is next served.
+                // A sale has a single timer, so keep its opening or closing time if that is earlier.
+                // Closing the sale must not wait until its waitlist is next served.
                 let at = sale.next_timer().map_or(at, |own| own.max(draft.now()).min(at));
                 set_timer(draft, Arc::unwrap_or_clone(sale), Some(at));
             }

@@ -34,12 +34,12 @@ use crate::view::View as _;
 
 /// The most entries of a closed sale that are ended in one log entry.
 pub(crate) const CLOSED_MAX: usize = 256;
-/// The most ended entries that are deleted at once when a user is erased. They hold no personal
-/// data, and the rest are dropped when they expire.
+/// The most ended waitlist entries that are deleted at once when their user is erased. Any others can
+/// stay until they expire, because ended entries hold no personal data.
 const FORGOTTEN_MAX: usize = 1_000;
 
-/// Returns whether the available units are reserved for a draw, or could serve an entry on the
-/// waitlist.
+/// Returns whether the waitlist has first right to the available units of `pool`: they are held back for
+/// the entrants of a draw, or are enough for a waiting entry.
 pub(crate) fn is_spoken_for(draft: &mut Draft<'_>, pool: &Pool, sale: Option<&Sale>) -> bool {
     let draw = sale.and_then(|sale| draw::of(draft, sale));
     let fits = size_max(draft, pool, sale);
@@ -61,9 +61,10 @@ pub(crate) fn pools(draft: &Draft<'_>) -> Vec<PoolId> {
     std::iter::successors(first, |pool| next(end_of(*pool))).collect()
 }
 
-/// Checks whether any product that `is_concerned` selects has waitlist entries, and would get a
-/// shipping fee in another currency under `rules`. Its entries could then not become orders. Always
-/// returns `false` below the level of `Feature::Acts`.
+/// Checks whether the shipping `rules` would keep waitlist entries from becoming orders, by charging a
+/// fee in a currency other than that of the product's price. Considers only products that have waiting
+/// entries and that `is_concerned` selects. Always returns `false` below the feature level of
+/// `Feature::Acts`.
 pub(crate) fn would_be_stranded(
     draft: &Draft<'_>,
     rules: &[ShippingRule],
@@ -86,8 +87,8 @@ pub(crate) fn own(draft: &mut Draft<'_>, customer: UserId) -> Vec<Arc<WaitlistEn
 
 /// Copies a saved address that is being removed into the waitlist entries that refer to it.
 ///
-/// Below feature level 3, [`head`], which finds the next entry to serve, skips the changed entries for
-/// the rest of this decision. Nobody is served out of turn because of that: removing an address frees no
+/// Below feature level 3, [`head`], which finds the next entry to serve, overlooks the changed entries
+/// until this command is finished. That cannot let anybody jump the queue: removing an address frees no
 /// units, and the waitlists have already been served.
 pub(crate) fn keep_copy(draft: &mut Draft<'_>, saved: &Address) {
     for entry in own(draft, saved.customer) {
@@ -135,9 +136,9 @@ pub(crate) fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry, order: &Orde
     finish(draft, entry, EntryStatus::Promoted, Ok(order.id));
 }
 
-/// Returns how the order for a waitlist entry starts: as binding, as a reservation, or as a reservation
-/// with a short deadline. An entry of a draw never gets the short deadline, because the draw has
-/// announced the time to pay.
+/// Returns whether the order for a waitlist entry starts as a binding order, as a reservation, or as a
+/// reservation with a short deadline. An entrant of a random draw never gets the short deadline, because
+/// the draw has already announced how long winners have to pay.
 pub(super) fn start_of(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> Start {
     if !is_reserving(draft, entry.id) {
         Start::Binding
@@ -168,8 +169,8 @@ fn finish(
     if entry.is_unreached() && entry.is_ready() {
         draw::count(draft, entry.pool, entry.quantity, -1);
     }
-    // Give back the use of the access code that this entry took. If the entry became an order, that
-    // order has counted a use of its own.
+    // The waitlist entry counted as one use of its presale access code, so subtract that use. If the
+    // entry became an order, the order has been counted separately.
     uses::count(draft, entry.access_code, -1);
     if let Some(sale) = entry.access_code.and_then(|_| sale_of(draft, entry)) {
         uses::keep(draft, &sale, entry.customer, entry.access_code, 1);
@@ -211,14 +212,16 @@ pub(super) fn sale_of(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> Option<Ar
     if let PoolId::Sale(id) = entry.pool { draft.get::<Sale>(id) } else { None }
 }
 
-/// Writes an entry that stays on the waitlist, and updates the counts of its draw.
+/// Replaces a waitlist entry that keeps waiting. If it takes part in a draw, also updates the draw's
+/// counts of entries that are still to be served.
 pub(super) fn rewrite(draft: &mut Draft<'_>, before: &WaitlistEntry, now: WaitlistEntry) {
     for (entry, change) in [(before, -1), (&now, 1)] {
         if entry.is_unreached() && entry.is_ready() {
             draw::count(draft, entry.pool, entry.quantity, change);
         }
     }
-    // Only a new quantity is visible to clients, so only that changes the version.
+    // Of the fields that can change here, clients see only the quantity, so the entry's version is
+    // incremented only if that changes.
     if before.quantity == now.quantity {
         draft.put_unstamped(now);
     } else {
@@ -226,11 +229,12 @@ pub(super) fn rewrite(draft: &mut Draft<'_>, before: &WaitlistEntry, now: Waitli
     }
 }
 
-/// Marks a customer's waitlist entries for the other variants of a sale as skipped while they have an
-/// unpaid order for `line` (`is_holding`). Marks them as waiting again when that order ends.
+/// Suspends or resumes a customer's waitlist entries for the other variants of the sale that `line`
+/// orders from. The entries are skipped while that order is unpaid (`is_holding`), and are marked as
+/// waiting again afterwards.
 ///
-/// This is done only in sales with a draw. Other sales check for an unpaid order when the entry is
-/// served.
+/// Entries are suspended only in sales with a draw. Other sales check for an unpaid order when they
+/// serve an entry.
 pub(crate) fn follow_hold(draft: &mut Draft<'_>, customer: UserId, line: &Line, is_holding: bool) {
     let Some(whole) = line.extra.parent_sale else {
         return;
@@ -238,8 +242,9 @@ pub(crate) fn follow_hold(draft: &mut Draft<'_>, customer: UserId, line: &Line, 
     if !draft.has(Feature::KeptPlaces) {
         return;
     }
-    // A sale without a draw checks for an unpaid order when it serves the entry. With a draw, the entry
-    // must be marked as skipped now, or units would be reserved for it.
+    // A sale without a draw checks for an unpaid order when it serves a waitlist entry, so there is
+    // nothing to do. In a sale with a draw, the customer's entries must be marked as skipped now, or
+    // units would be held back for them.
     if is_holding && draft.get::<Sale>(whole).is_some_and(|it| it.extra.admission.draw.is_none()) {
         return;
     }
@@ -266,8 +271,8 @@ pub(crate) fn leave_by_buying(draft: &mut Draft<'_>, customer: UserId, pool: Poo
     }
 }
 
-/// Ends as many entries of a closed sale as fit into one log entry. Returns whether the waitlist is
-/// empty.
+/// Ends as many waitlist entries of a closed sale as one log entry allows. Returns whether the waitlist
+/// is now empty.
 pub(crate) fn close(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     if pool_of(draft, pool).waiting == 0 {
         return true;
@@ -275,8 +280,8 @@ pub(crate) fn close(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     let written = draft.written::<WaitlistEntry>().count();
     let first = (pool, REVISIONS.0, WaitlistEntryId::new(0));
     let last = (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
-    // Scan `CLOSED_MAX` keys even if fewer entries can be ended, because the index still lists entries
-    // that this decision has written.
+    // Scan all `CLOSED_MAX` keys even if fewer waitlist entries may be ended now. The index still lists
+    // entries that the current command has already written, and those are filtered out below.
     let keys = draft.base().scan::<WaitingByTicket>(first, last, CLOSED_MAX);
     let room = CLOSED_MAX.saturating_sub(written);
     let ids = keys.into_iter().map(|(.., id)| id);

@@ -1,9 +1,10 @@
-//! Handles the waitlist entry of a buyer whose order was lost in a restore and re-entered by staff. From
-//! feature level 7 on.
+//! Handles a buyer's waitlist entry when staff re-enter an order of theirs that was lost in a restore
+//! from backup. From feature level 7 on.
 //!
-//! An order normally ends its buyer's entry on that waitlist. But staff may have picked the wrong buyer,
-//! and an ended entry cannot be restored. So the entry stays until the shop reopens, the order is paid
-//! in an open shop, or the entry's turn comes. If the order was undone by then, the entry keeps waiting.
+//! An order normally removes its buyer from the waitlist for the same item at once. But staff may have
+//! picked the wrong buyer, and a removal cannot be undone. So the removal is deferred until the shop
+//! reopens, the order is paid while the shop is open, or the buyer's turn comes. If the order has been
+//! canceled unpaid by then, the buyer stays on the waitlist.
 
 use super::queue;
 use super::row::{EntryEnd, ServedEntry, WaitlistEntry};
@@ -14,16 +15,16 @@ use crate::order::row::{Order, Status};
 use crate::stock::row::PoolId;
 use crate::view::View as _;
 
-/// Marks the customer's entry on the pool's waitlist, if they have one, as served by `order`, a lost
-/// order that staff have entered again.
+/// Marks the customer's entry on the waitlist of `pool`, if they have one, to be ended later because of
+/// `order`. That order was lost in a restore from backup, and staff have re-entered it.
 pub(crate) fn note(draft: &mut Draft<'_>, customer: UserId, pool: PoolId, order: OrderId) {
     if let Some(entry) = queue::own(draft, customer).iter().find(|entry| entry.pool == pool) {
         draft.put(ServedEntry { entry: entry.id, order });
     }
 }
 
-/// Ends a waitlist entry if it was served by a lost order that staff entered again, unless that order
-/// was canceled unpaid. Returns whether the entry was ended.
+/// Ends a waitlist entry that is marked as fulfilled by an order that staff re-entered after a restore
+/// from backup, unless that order was canceled unpaid. Returns whether the entry was ended.
 pub(crate) fn end_if_served(draft: &mut Draft<'_>, id: WaitlistEntryId) -> bool {
     if !draft.has(Feature::ReenteredPlaces) {
         return false;
@@ -41,8 +42,9 @@ pub(crate) fn end_if_served(draft: &mut Draft<'_>, id: WaitlistEntryId) -> bool 
     true
 }
 
-/// Ends the waitlist entries that were served by `order`, a lost order that staff entered again. With
-/// `None`, does so for all such orders. Staff enter them one by one, so there are few.
+/// Ends the waitlist entries that are marked as fulfilled by `order`, which staff re-entered after it
+/// was lost in a restore from backup. With `None`, does so for all such orders. There are few, because
+/// staff enter them one by one.
 pub(crate) fn end_served(draft: &mut Draft<'_>, order: Option<OrderId>) {
     if !draft.has(Feature::ReenteredPlaces) {
         return;

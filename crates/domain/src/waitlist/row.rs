@@ -101,10 +101,12 @@ pub struct WaitlistEntry {
     pub order: Option<OrderId>,
     /// Why the entry ended without becoming an order.
     pub reason: Option<EntryEnd>,
-    /// The saved address that `address` is a copy of, from level 2 on and while it exists. The
-    /// order uses that address as it is at promotion.
+    /// The id of the customer's saved address that `address` was copied from, for as long as that saved
+    /// address exists. When the entry becomes an order, the order uses its latest version. From feature
+    /// level 2 on.
     pub saved_address: Option<AddressId>,
-    /// The entry's data for the sale's draw, if it was made before the sale opened.
+    /// The entry's data for the sale's random draw. Only entries that joined before the sale opened have
+    /// it.
     pub lot: Option<Lot>,
     /// The access code that it uses while it waits.
     pub access_code: Option<Digest>,
@@ -123,22 +125,24 @@ impl WaitlistEntry {
         self.status == EntryStatus::Waiting
     }
 
-    /// Returns whether the entry is waiting in a draw that has not reached its position yet.
+    /// Returns whether the entry is waiting in a random draw whose entrants have not been served up to
+    /// this entry's position yet.
     pub fn is_unreached(&self) -> bool {
         self.is_waiting() && self.lot.is_some_and(|lot| lot.passed_at.is_none())
     }
 
-    /// Returns the entry's sort key on its waitlist: the revision at which it joined or, in a draw, its
-    /// drawn position. Entries that the draw has not reached yet sort last.
+    /// Returns the entry's sort key on its waitlist: the log index at which it joined or, for an entrant
+    /// of a draw, its drawn position. Entrants whose turn has not come yet sort last.
     ///
-    /// Drawn entries sort before those that joined later. Each entrant used up one revision, so every
-    /// drawn position is lower than a later entry's revision.
+    /// Positions and log indexes can be compared, and put drawn entries before those that joined later.
+    /// Entering the draw took one log entry per entrant, so every drawn position is lower than any later
+    /// log index.
     pub fn rank(&self) -> Revision {
         let Some(lot) = self.lot else { return self.row.created.revision };
         lot.passed_at.map_or(REVISIONS.1, |place| Revision::new(place.into()))
     }
 
-    /// Returns the entry's quantity as a key of [`WaitingBySize`]; the rules allow 1 to 100 units.
+    /// Returns the entry's quantity as a key of [`WaitingBySize`]. A valid quantity is 1 to 100 units.
     pub(super) fn size(&self) -> u8 {
         u8::try_from(self.quantity).unwrap_or(u8::MAX)
     }
@@ -148,9 +152,9 @@ indexes! {
     /// Waiting entries of a pool, by [rank](WaitlistEntry::rank).
     WaitingByTicket(1080, "waiting_by_ticket", IndexKind::Stored):
         (PoolId, Revision, WaitlistEntryId);
-    /// Waiting entries of a pool, by quantity and rank, so that the first of each quantity is found
-    /// at once. Excludes entries that a draw's cursor has not reached, and those that are passed
-    /// over.
+    /// The waiting entries of each product or sale, by requested quantity and then queue order, so that
+    /// the first entry for each quantity is found at once. Excludes entrants of a draw whose turn has
+    /// not come yet, and entries with the status `PassedOver`.
     WaitingBySize(1081, "waiting_by_size", IndexKind::Stored):
         (PoolId, u8, Revision, WaitlistEntryId);
     /// A customer's entries: those that wait, then those that have ended.
@@ -160,8 +164,8 @@ indexes! {
     WaitlistEnded(1083, "waitlist_ended", IndexKind::Stored): (Millis, WaitlistEntryId);
     /// Waiting entries whose country is stored only inside their sealed address.
     WaitingWithoutCountry(1112, "waiting_without_country", IndexKind::Stored): WaitlistEntryId;
-    /// All waitlist entries of a pool, by the revision at which they were created. These keys never
-    /// change, so a mailing visits each entry once.
+    /// All waitlist entries of each product or sale, by the log index at which they were created. These
+    /// keys never change, so a bulk mail that walks this index reaches each entry once.
     EntriesByPool(1121, "entries_by_pool", IndexKind::Appended { term_bytes: 17 }):
         (PoolId, Revision, WaitlistEntryId);
 }
@@ -218,7 +222,8 @@ impl Row for EntryRemoval {
     }
 }
 
-/// The latest period for which a sale's available units were reserved for the entries of its draw.
+/// The latest period during which a sale's available units were held back for the entrants of its draw,
+/// because they were too few for any entrant's quantity.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnitsWait {
     /// The draw's sale.
@@ -303,7 +308,8 @@ impl Row for UnpaidTurns {
     }
 }
 
-/// Marks a waiting entry that is about to end, because staff have entered its buyer's lost order again.
+/// Marks a waitlist entry that is to be ended later, because staff have re-entered an order of its
+/// customer that was lost in a restore from backup.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ServedEntry {
     /// The entry.

@@ -46,8 +46,8 @@ impl Rule for WaitlistJoin {
         Needs::AnyUser
     }
 
-    /// Returns the rows whose due timers must run before joining. They are the same as for an
-    /// order, because a customer who could buy must not join the waitlist.
+    /// Returns the rows whose due timers must run before a customer joins a waitlist. They are the same
+    /// as for placing an order, because joining is refused if the customer could buy right now.
     fn touches(&self) -> Vec<Touch> {
         let line = RequestedLine { target: self.target, quantity: self.quantity };
         create::touches(&[line], Touch::OwnHold)
@@ -201,8 +201,8 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
     let entrant = match (&collecting, known) {
         (None, _) => None,
         (Some(_), Some(known)) => Some(*known),
-        // The draw needs a salt, but a node that has not yet learned that the cluster is at feature
-        // level 2 sends none. Refuse such a command for now.
+        // Entering the draw needs a salt. A node sends none until it has learned that the cluster is at
+        // feature level 2, so refuse the command with a temporary error.
         (Some(draw), None) => {
             Some(draw::add(draft, draw, customer, *id, salt.ok_or(Refusal::Backlog)?))
         }
@@ -247,9 +247,9 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
     Ok(Done::WaitlistEntry { entry, position })
 }
 
-/// Refuses unless the waitlist can be joined now, which normally requires that the product or sale
-/// takes orders. If `is_collecting`, the sale's draw is taking entries, which is also allowed
-/// before the opening, from `entries_open_at` on.
+/// Refuses unless the waitlist can be joined now, which normally requires that the product or sale takes
+/// orders. If the sale's draw is taking entries (`is_collecting`), customers may also join before the
+/// sale opens, from `entries_open_at` on.
 fn require_open(
     draft: &mut Draft<'_>,
     product: &Product,

@@ -1,8 +1,9 @@
-//! Counts the orders from a waitlist that end unpaid. From feature level 7 on.
+//! Counts how often a customer gets an order from a waitlist and leaves it unpaid. From feature level 7
+//! on.
 //!
-//! Two accounts could keep passing a unit to each other, each time causing a mail and holding the unit
-//! for 24 hours. So once an account has let several such orders lapse, its later orders from that
-//! waitlist get a short deadline and no mail.
+//! Otherwise, two accounts could take turns at getting a unit from the waitlist and not paying, each
+//! time causing a mail and blocking the unit for 24 hours. Once an account has left several such orders
+//! unpaid, its later orders from that waitlist get a short deadline and no mail.
 
 use super::row::UnpaidTurns;
 use crate::draft::Draft;

@@ -1,7 +1,8 @@
-//! Holds back free units for an entry of a draw that wants more than is available.
+//! Holds back a sale's available units when they are too few for the quantity that any entrant of its
+//! draw has asked for.
 //!
-//! Later entries and direct orders cannot take those units. They are held back only once, for the sale's
-//! time to pay.
+//! Customers who joined the waitlist later, or who order directly, cannot take those units. The same
+//! units are held back only once, for as long as the sale gives buyers to pay.
 
 use super::heads;
 use super::row::UnitsWait;
@@ -23,9 +24,10 @@ pub(crate) fn until(draft: &mut Draft<'_>, draw: &Draw) -> Option<Millis> {
     if draft.now() < wait.until && has_entries(draft, draw) { Some(wait.until) } else { None }
 }
 
-/// Reserves a sale's free units for one payment period when they are too few for any entry of its
-/// draw, so that later buyers cannot take them. Units that were reserved before start no new
-/// period. Returns when the current period ends, or `None` if none is running.
+/// Holds back a sale's available units when they are too few for any entrant of its draw, so that later
+/// buyers cannot take them. The period is as long as the sale gives buyers to pay, and units that were
+/// held back before do not start a new one. Returns when the current period ends, or `None` if none is
+/// running.
 pub(crate) fn begin(draft: &mut Draft<'_>, sale: &Sale, draw: &Draw) -> Option<Millis> {
     if !draft.has(Feature::WaitingUnits) || !has_entries(draft, draw) {
         return None;
@@ -44,9 +46,10 @@ fn has_entries(draft: &Draft<'_>, draw: &Draw) -> bool {
     !draw.unreached.is_empty() || heads.any(|head| draw.has_passed(head.rank))
 }
 
-/// Returns whether this decision freed units that should start a new period of reserving them for the
-/// sale's draw. That requires that the sale had none available before. Units of an order placed after
-/// the previous period, `last`, do not count, because they were reserved once already.
+/// Returns whether the current command has freed units that start a new period of holding units back for
+/// the sale's draw. The sale must have had no units available before. Units freed by an order that was
+/// placed after the previous period, `last`, do not count, because they have been held back once
+/// already.
 fn are_new(draft: &mut Draft<'_>, last: UnitsWait) -> bool {
     let pool = PoolId::Sale(last.sale);
     let freed = draft.movements().iter();

@@ -80,8 +80,8 @@ pub struct WebhookReport {
     pub if_version: u64,
     /// All events up to this position were delivered, or are not subscribed to.
     pub after: EventPosition,
-    /// If events were deleted before they could be sent: the revision at which that gap ends. It starts
-    /// at the previous position.
+    /// If events were deleted before they could be sent, the log index at which the gap ends. The gap
+    /// starts where the webhook's deliveries had got to before this report.
     pub missed_until: Option<Revision>,
     /// The attempts, oldest first; only the last ones if there were many.
     pub deliveries: Vec<Delivery>,

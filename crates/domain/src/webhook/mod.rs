@@ -1,8 +1,9 @@
-//! Webhooks: the leader delivers events, in order, to endpoints of the shop's own server.
+//! Webhooks: the leader delivers events, in order, to endpoints of the seller's own server.
 //!
-//! An endpoint has a cursor into the events instead of a row per pending event. The leader sends
-//! the events after the cursor and reports its progress. After a crash, the next leader resends
-//! whatever was not reported, with the same ids, so a receiver can detect duplicates.
+//! Each endpoint has a cursor into the event stream, instead of a row per pending event. The leader
+//! sends the events after the cursor, and then records the new cursor in the log. After a crash, the
+//! next leader resends everything after the recorded cursor with the same ids, so a receiver can detect
+//! duplicates.
 
 pub mod command;
 pub mod row;

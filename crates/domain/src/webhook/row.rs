@@ -1,7 +1,7 @@
 //! The rows of a webhook: its configuration, and its delivery progress.
 //!
-//! They are separate rows because progress changes all the time, which would invalidate the version
-//! that staff are editing.
+//! They are separate because progress changes all the time. In a single row, that would keep changing
+//! the row's version, and edits by staff would fail their version check.
 
 use serde::{Deserialize, Serialize};
 
@@ -94,7 +94,8 @@ pub struct WebhookProgress {
     pub row: RowStamp,
 }
 
-/// Events that retention removed before they could be sent. Only the latest gap is kept.
+/// A range of events that expired and were deleted before they could be sent to the webhook. Only the
+/// latest such range is kept.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Missed {
     /// The gap starts after this position.

@@ -90,7 +90,8 @@ impl Rule for WebhookUpdate {
         let disabled = match self.enabled {
             None => webhook.disabled,
             Some(true) => None,
-            // If failures had already disabled the webhook, it now counts as disabled by staff. That ends its alarm.
+            // Record the webhook as disabled by staff, even if delivery failures had already disabled
+            // it. That ends the alarm about those failures.
             Some(false) if draft.has(Feature::CompleteEvents) => Some(DisabledBy::Staff),
             Some(false) => webhook.disabled.or(Some(DisabledBy::Staff)),
         };
@@ -183,10 +184,10 @@ impl Rule for WebhookReport {
     }
 }
 
-/// Records a round of webhook deliveries: advances the position, and schedules the next attempt.
-/// Disables the webhook if its endpoint is gone or has failed for too long. The report is ignored
-/// if the progress has changed since, because staff requested a replay or another node reported
-/// first.
+/// Records the leader's report on a batch of webhook deliveries: advances the webhook's cursor, and
+/// schedules the next attempt. Disables the webhook if its endpoint is gone or has failed for too long.
+/// Ignores the report if the stored progress has changed since the batch began, because staff requested
+/// a replay or another node reported first.
 fn report(draft: &mut Draft<'_>, command: &WebhookReport) -> Result<Done, Refusal> {
     field::require(command.deliveries.len() <= DELIVERIES_MAX, "/deliveries", "too_many")?;
     for code in command.deliveries.iter().filter_map(|delivery| delivery.code.as_ref()) {

@@ -29,8 +29,8 @@ pub struct WishlistRemove {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WishlistClear;
 
-/// `POST /v1/me/wishlist/orders`: an [`OrderCreate`](crate::command::OrderCreate) whose lines are
-/// the items that are on the list when it is decided.
+/// `POST /v1/me/wishlist/orders`: an [`OrderCreate`](crate::command::OrderCreate) for all items that are
+/// on the customer's wishlist when this command is applied.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WishlistOrder {
     /// Fresh id.

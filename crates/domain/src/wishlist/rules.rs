@@ -108,9 +108,9 @@ pub(crate) fn clear(draft: &mut Draft<'_>, customer: UserId) {
     }
 }
 
-/// Places one order for the whole wishlist except draft products, with the checks of any order.
-/// What was bought is taken off the list. Refuses if the list has nothing to order, or more than
-/// `LINES_MAX` lines.
+/// Places one order for the whole wishlist, except for unpublished (draft) products, with the same
+/// checks as any order. The ordered items are taken off the list. Refuses if the list has nothing to
+/// order, or more than `LINES_MAX` items.
 pub(crate) fn order(
     draft: &mut Draft<'_>,
     customer: UserId,
@@ -127,8 +127,9 @@ pub(crate) fn order(
     create::create_at(draft, customer, &command, Source::Wishlist, None, start)
 }
 
-/// Returns the order lines for the whole wishlist, oldest item first. Returns at most one line more than
-/// an order may have. Draft products are left out, as they are when the list is shown.
+/// Returns the order lines for the whole wishlist, oldest item first. Stops at `LINES_MAX + 1` lines, so
+/// that the caller can tell that there are too many. Unpublished (draft) products are left out, as they
+/// are when the list is shown.
 pub(crate) fn lines(draft: &mut Draft<'_>, customer: UserId) -> Vec<RequestedLine> {
     let targets = targets(draft, customer, WISHLIST_ITEMS_MAX).into_iter();
     let shown =
@@ -139,9 +140,9 @@ pub(crate) fn lines(draft: &mut Draft<'_>, customer: UserId) -> Vec<RequestedLin
     items.map(|item| RequestedLine { target: item.target, quantity: item.quantity }).collect()
 }
 
-/// Returns up to `limit` products and sales on the customer's wishlist, in the order in which they
-/// were added. Reads the state from before this decision, which is current because timers never
-/// change wishlists.
+/// Returns up to `limit` products and sales on the customer's wishlist, in the order in which they were
+/// added. Reads the state from before this log entry. That is up to date, because only timers run before
+/// the command, and they never change wishlists.
 fn targets(draft: &Draft<'_>, customer: UserId, limit: usize) -> Vec<PoolId> {
     let first = (customer, REVISIONS.0, PoolId::Product(ProductId::new(0)));
     let last = (customer, REVISIONS.1, PoolId::Sale(SaleId::new(u128::MAX)));

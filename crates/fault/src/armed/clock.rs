@@ -26,8 +26,8 @@ pub(crate) fn clock_offset_ms() -> i64 {
     wrong.offset_ms.saturating_add(drifted)
 }
 
-/// Returns the wall clock in milliseconds since 1970, including any injected error. Deliberate bugs
-/// use it to read a clock where they must not.
+/// Returns the wall clock in milliseconds since 1970, including any injected error. It is used by the
+/// deliberate bugs that read the clock in code that must not depend on it.
 pub(crate) fn wall_ms() -> i64 {
     let source = *locked(&SOURCE);
     if let Some(source) = source {

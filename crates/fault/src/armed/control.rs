@@ -33,8 +33,8 @@ pub(crate) fn on_trigger(trigger: Trigger, hook: TriggerHandler) {
     hooks.push((trigger, hook));
 }
 
-/// Opens the fault control socket, and serves it on a background thread. Fails if the environment
-/// names no socket, which keeps a fault build from serving by accident.
+/// Opens the fault control socket, and serves it on a background thread. Fails if the environment names
+/// no socket, so that a build with fault injection is not run as a real server by accident.
 pub(crate) fn listen() -> Result<(), String> {
     let Some(path) = std::env::var_os(SOCKET_VARIABLE).map(PathBuf::from) else {
         return Err(format!(

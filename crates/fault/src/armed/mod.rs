@@ -1,7 +1,7 @@
-//! What the hooks do in a build with fault injection.
+//! The implementation of the fault injection hooks.
 //!
-//! All state is process-wide, because such a build runs one node per process. Each fault that fires is
-//! counted, because a fault that never fired proves nothing.
+//! All state is process-wide, because a build with fault injection runs one node per process. Each fault
+//! is counted when it fires, because a test whose fault never fired proves nothing.
 
 mod clock;
 mod control;
@@ -23,8 +23,8 @@ pub(crate) use points::reach;
 
 /// The environment variable that lists the bugs to arm at startup, separated by commas.
 pub(crate) const BUG_VARIABLE: &str = "FIRSTCOME_FAULT_BUG";
-/// The environment variable with the seed for all randomness of the volatile disk. The seed is 0 if it
-/// is not set.
+/// The environment variable with the random seed for `VolatileDisk`, which simulates the loss of
+/// unsynced writes. The seed is 0 if the variable is not set.
 const SEED_VARIABLE: &str = "FIRSTCOME_FAULT_SEED";
 
 /// Whether each bug is armed, in the order of `Bug::ALL`.
@@ -52,7 +52,8 @@ pub fn seed() -> u64 {
     std::env::var(SEED_VARIABLE).ok().and_then(|text| text.parse().ok()).unwrap_or(0)
 }
 
-/// Shuffles items without using the seed, so that the order differs between processes and calls.
+/// Shuffles `items` in an order that differs between processes and calls. It deliberately ignores the
+/// fault injection seed.
 pub fn shuffle<T>(items: &mut [T]) {
     for place in (1..items.len()).rev() {
         let drawn = RandomState::new().build_hasher().finish();

@@ -1,6 +1,7 @@
-//! Overwrites the coordinates in Exif, in XMP, and in the video of a motion photo.
+//! Overwrites GPS coordinates in Exif data, in XMP data, and in the video of a motion photo.
 //!
-//! Each is found by its signature, so one that is nested in a thumbnail is found too.
+//! The bytes are scanned for each format's signature, so metadata that is nested in a thumbnail is found
+//! too.
 
 /// The tag that points to the GPS directory.
 const GPS_DIRECTORY: usize = 0x8825;
@@ -37,14 +38,16 @@ fn exif(tiff: &mut [u8]) -> Option<()> {
         let add = |sum, it: &u8| sum << 8 | usize::from(*it);
         Some(if is_big_endian { bytes.fold(0, add) } else { bytes.rfold(0, add) })
     };
-    // A directory is a count, entries of 12 bytes, and the offset of the next one.
+    // An Exif directory consists of an entry count, entries of 12 bytes each, and the offset of the next
+    // directory.
     let entries =
         |at: usize| Some(at + 2..at + 2 + 12 * number(at, 2).filter(|it| *it < ENTRIES_MAX)?);
     let first = entries(number(4, 4)?)?;
     let pointer = first.clone().step_by(12).find(|at| number(*at, 2) == Some(GPS_DIRECTORY))?;
     let gps = entries(number(pointer + 8, 4)?)?;
     gps.clone().step_by(12).filter_map(|at| number(at, 2)).find(|tag| COORDINATES.contains(tag))?;
-    // An entry is a tag, a type, a count, and the value or else its offset.
+    // An Exif entry consists of a tag, a type, a count, and the value. A value of more than four bytes
+    // is stored elsewhere, and the entry holds its offset.
     let values = gps.clone().step_by(12).filter_map(|at| {
         let width = [0, 1, 1, 2, 4, 8, 1, 1, 2, 4, 8, 4, 8].get(number(at + 2, 2)?)?;
         let size = number(at + 4, 4)?.saturating_mul(*width);

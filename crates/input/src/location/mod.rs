@@ -1,8 +1,8 @@
-//! Removes the coordinates from a JPEG, PNG or WebP file, and leaves its pixels alone.
+//! Removes GPS coordinates from a JPEG, PNG or WebP file, and leaves its pixels alone.
 //!
-//! This file finds the parts of each format that are not pixels, and `metadata` overwrites the
-//! coordinates in them. Nothing moves in a JPEG or WebP, so the offsets of depth maps and videos stay
-//! valid. Orientation and colour profile are kept.
+//! This module finds the parts of each format that are not pixels, and `metadata` overwrites the
+//! coordinates in them. In a JPEG or WebP, no bytes change position, so the stored offsets of embedded
+//! depth maps and videos stay valid. Orientation and colour profile are kept.
 
 mod metadata;
 
@@ -99,9 +99,10 @@ fn png(file: &[u8]) -> Option<Vec<u8>> {
     }
 }
 
-/// Returns whether a PNG text chunk of type `kind` has GPS coordinates: by its keyword, as XMP, or
-/// as a profile in hexadecimal. Decompressed bytes are subtracted from `budget`. Once that is used
-/// up, any compressed chunk counts as having coordinates.
+/// Returns whether a PNG text chunk of type `kind` holds GPS coordinates: its keyword names a
+/// coordinate, or its text has some in XMP or in hex-encoded metadata. The number of decompressed bytes
+/// is subtracted from `budget`. Once the budget is used up, any compressed chunk counts as holding
+/// coordinates.
 fn has_location(kind: &[u8], data: &[u8], budget: &mut u64) -> bool {
     let mut parts = data.splitn(2, |byte| *byte == 0);
     let keyword = parts.next().unwrap_or_default();
@@ -114,7 +115,8 @@ fn has_location(kind: &[u8], data: &[u8], budget: &mut u64) -> bool {
     let mut text = rest.to_vec();
     if let Some(packed) = packed {
         text.clear();
-        // Errors are ignored: other programs can still read the text that precedes the damage.
+        // Ignore decompression errors, and check whatever was unpacked before them: other programs can
+        // read that part of a damaged chunk too.
         drop(ZlibDecoder::new(packed).take(*budget).read_to_end(&mut text));
         *budget -= text.len() as u64;
     }

@@ -1,8 +1,9 @@
-//! Prices as each locale writes them: `12.50EUR`, `₩15,000`, `1.299,00 €`, `CHF 1'299.-`.
+//! Parses prices as each locale writes them: `12.50EUR`, `₩15,000`, `1.299,00 €`, `CHF 1'299.-`.
 //!
-//! The hard case is one separator before three digits, where a wrong guess is off by a factor of
-//! 1000. It groups thousands only if the currency rules decimals out, or if that is how the
-//! currency's own countries write thousands. Otherwise the price is refused with both readings.
+//! The hard case is a single separator before three digits, as in `1,299`, where a wrong guess is off by
+//! a factor of 1000. It is read as a thousands separator only if the currency has no decimals, or if the
+//! countries that use the currency write thousands that way. Otherwise the price is refused with an
+//! error that shows both readings.
 
 mod error;
 mod sign;
@@ -106,8 +107,8 @@ impl Price {
         let (currency, places) = currency_of(self.sign.as_ref(), given)?;
         let numeral = &self.numeral;
         let amount = match numeral.doubt() {
-            // Read the point as a decimal point, because this program itself writes prices such as
-            // `1.250KWD`.
+            // Read the point as a decimal point, because firstcome itself writes prices in three-decimal
+            // currencies that way, as in `1.250KWD`.
             Some('.') if places == 3 || self.style == Style::Plain => numeral.scaled(places),
             Some(mark) if places == 0 || self.groups_with(mark, currency.as_str()) => {
                 numeral.grouped().scaled(places)
@@ -128,8 +129,8 @@ impl Price {
     /// the conventions of the currency `code` and the position of the price's symbol.
     fn groups_with(&self, mark: char, code: &str) -> bool {
         let among = |codes: &str| codes.split(' ').any(|it| it == code);
-        // Countries with the euro or the Canadian dollar use both conventions, and the position of
-        // the symbol tells them apart.
+        // Euro and Canadian dollar prices are written with either a comma or a point for thousands,
+        // depending on the region. Whether the symbol comes before or after the number shows which.
         among(WHOLE_IN_PRACTICE)
             || match (mark, self.style) {
                 (',', Style::Prefix) => among(COMMA_GROUPS) || among("CAD EUR"),

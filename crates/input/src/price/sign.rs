@@ -8,7 +8,8 @@ use super::PriceError;
 /// first of its currencies, unless the shop's currency is one of the others.
 const SYMBOLS: &[(&str, &str)] = &[
     ("₩ 원 won", "KRW KPW"),
-    // Korean code pages have the won sign where ASCII has the backslash, and Japanese ones the yen.
+    // A backslash may mean won or yen: Korean and Japanese code pages have their currency sign at its
+    // ASCII code.
     ("\\", "KRW JPY"),
     ("€ euro euros 유로", "EUR"),
     ("£", "GBP EGP FKP GIP LBP SHP SSP SYP"),
@@ -106,7 +107,8 @@ impl Sign {
         })
     }
 
-    /// Combines two signs of one price, keeping the currencies that both can stand for.
+    /// Combines two currency markers of one price, such as `USD` and `$`, keeping the currencies that
+    /// both can stand for.
     pub(super) fn and(mut self, other: &Self) -> Result<Self, PriceError> {
         self.codes.retain(|code| other.codes.contains(code));
         if self.codes.is_empty() {

@@ -13,9 +13,9 @@ use super::fault::Cause;
 use super::format;
 use super::limits::{CELLS_MAX, PARTS_MAX, UNPACKED_BYTES_MAX};
 
-/// The most memory for strings that the workbook parser calamine duplicates. It copies a font's name and
-/// a number format into each style that uses them, and a path into each sheet. The 65,490 styles that
-/// Excel allows fit within this limit.
+/// The most memory that `calamine`, the workbook parser, may use for duplicated strings. It copies a
+/// font name and a number format into each style that uses them, and a path into each sheet. A workbook
+/// with Excel's maximum of 65,490 styles fits within this limit.
 const COPIED_BYTES_MAX: usize = 128 << 20;
 /// A generous estimate of a style's size, not counting its strings.
 const STYLE_BYTES: usize = 512;

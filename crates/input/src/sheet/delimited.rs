@@ -58,7 +58,8 @@ struct Rows<'a> {
     text: &'a str,
     separator: u8,
     /// The offset of the next byte to parse. That byte is ASCII or follows an ASCII byte, so the offset
-    /// is a character boundary. `number` is the row that it is in.
+    /// is always a UTF-8 character boundary. The next field, `number`, is the number of the row at this
+    /// offset.
     at: usize,
     number: usize,
 }

@@ -1,9 +1,9 @@
-//! Escapes cells on export so that none is a formula, and unescapes them on import.
+//! Escapes cells on export so that a spreadsheet runs none as a formula, and unescapes them on import.
 //!
-//! Customers choose some of the texts that staff open in a spreadsheet
-//! (<https://owasp.org/www-community/attacks/CSV_Injection>), so an apostrophe goes before whatever
-//! would begin a formula. Apostrophes that are already there get one more, so that [`plain`] always
-//! removes exactly one.
+//! Some of the texts that staff open in a spreadsheet were written by customers, who could inject a
+//! formula (<https://owasp.org/www-community/attacks/CSV_Injection>). So an apostrophe is inserted
+//! before whatever would begin one. It is inserted even if apostrophes are already there, so that
+//! [`plain`] can always remove exactly one.
 
 use std::borrow::Cow;
 use std::io;
@@ -14,7 +14,8 @@ use crate::blank;
 /// and Japanese keyboards write.
 const FORMULA_STARTS: [char; 8] =
     ['=', '+', '-', '@', '\u{ff1d}', '\u{ff0b}', '\u{ff0d}', '\u{ff20}'];
-/// A spreadsheet that splits lines at semicolons or tabs begins a new cell after each of these.
+/// The characters after which a spreadsheet begins a new cell, if it splits lines at semicolons or tabs
+/// instead of commas.
 const CELL_ENDS: [char; 4] = [';', '\t', '\r', '\n'];
 
 /// Writes the lines of an exported CSV file.

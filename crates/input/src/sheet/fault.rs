@@ -68,8 +68,8 @@ pub enum Cause {
     /// Holds their titles.
     #[error("both \"{0}\" and \"{1}\" could be this column, and they differ in this line")]
     RivalColumns(String, String),
-    /// The column mapping names a title that the file lacks. Holds that title, and the titles that the
-    /// file has.
+    /// The column mapping that staff chose names a column title that the file lacks. Holds that title,
+    /// and the titles that the file has.
     #[error("no column is called \"{0}\"; the file has {1}")]
     NoSuchTitle(String, String),
     /// The chosen sheet does not exist. Holds the names of those that do.

@@ -32,8 +32,8 @@ pub(super) fn unsupported_text(text: &str) -> Option<Cause> {
     Some(Cause::Format(kind))
 }
 
-/// Returns the format of an archive, if the name of this entry shows that it is not an .xlsx
-/// workbook.
+/// Returns an error that names the file's format, if `name`, an entry of its ZIP archive, shows that the
+/// file is not an .xlsx workbook.
 pub(super) fn unsupported_part(name: &str) -> Option<Cause> {
     Some(Cause::Format(match name {
         "content.xml" => "an OpenDocument file (.ods)",

@@ -15,10 +15,11 @@ pub struct Header {
     pub(super) titles: BTreeMap<usize, String>,
     /// Maps each normalized title to the position of the first column that has it.
     pub(super) places: BTreeMap<String, usize>,
-    /// The layout's columns that this header has, each with its position, from left to right.
+    /// The expected columns that were found in this header row, each with its position, from left to
+    /// right.
     pub(super) columns: Vec<(usize, &'static Column)>,
-    /// The positions of the unrecognised columns. Those that staff or the layout deliberately ignore are
-    /// not included.
+    /// The positions of the unrecognised columns, except those that are deliberately ignored by the
+    /// staff's column mapping or by the file's `Layout`.
     pub(super) unread: Vec<usize>,
 }
 
@@ -28,7 +29,7 @@ impl Header {
         self.place_of(column).is_some()
     }
 
-    /// Returns the title of the column of this name, as the file writes it.
+    /// Returns the title that the file uses for the expected column named `column`.
     pub fn title(&self, column: &str) -> Option<&str> {
         self.titles.get(&self.place_of(column)?).map(String::as_str)
     }

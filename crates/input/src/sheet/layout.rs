@@ -1,4 +1,5 @@
-//! The columns that a file may have, and how a title is matched with one.
+//! Defines the columns that an imported file may have, and how the titles in its header row are matched
+//! to them.
 
 use unicode_normalization::UnicodeNormalization as _;
 
@@ -23,7 +24,8 @@ pub struct Layout {
     pub optional: &'static [Column],
     /// Column titles that are recognised, but whose columns are not read.
     pub ignored: &'static [&'static str],
-    /// Whether other columns are ignored too. Otherwise they are refused: one may be misspelled.
+    /// Whether columns that this layout does not list are ignored. If not, they are an error, because
+    /// their titles may be misspelled.
     pub ignores_others: bool,
 }
 
@@ -41,7 +43,8 @@ pub struct Column {
     pub name: &'static str,
     /// Other accepted titles, in order of preference.
     pub aliases: &'static [&'static str],
-    /// What the column contains, for the manual. It is empty in the layouts of other shops' exports.
+    /// A description of the column's content, for the manual. It is empty for the columns of files that
+    /// other shop systems export.
     pub meaning: &'static str,
     pub(super) holds: Holds,
     pub(super) several: Several,
@@ -54,8 +57,9 @@ pub struct Column {
 pub enum Several {
     /// Only the column with the most preferred title is read.
     Best,
-    /// The column with the most preferred title is read. The file is refused if another column, whose
-    /// title has the same priority, has different numbers.
+    /// Only the column with the most preferred title is read. The file is refused if another matching
+    /// column has different numbers and a title of the same priority; `THEN` separates the priorities in
+    /// a list of aliases.
     MustAgree,
     /// All matching columns are read.
     All,

@@ -46,7 +46,7 @@ impl Line {
     }
 
     /// Returns the position and text of each cell in an unrecognised or untitled column. Skips columns
-    /// that staff or the layout deliberately ignore.
+    /// that are deliberately ignored by the staff's column mapping or by the file's `Layout`.
     pub fn unread(&self) -> impl Iterator<Item = (usize, &str)> {
         let places = self.spans.iter().map(|span| span.place);
         let unread = places.filter(|at| {

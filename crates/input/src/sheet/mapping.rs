@@ -1,5 +1,5 @@
-//! The column mappings that staff choose for a file, and the summary of its sheets and titles that they
-//! choose from.
+//! Lets staff choose how an imported file is read. `Mapping` holds their choice of sheet and columns,
+//! and `Outline` lists the sheets and column titles to choose from.
 
 use std::collections::BTreeMap;
 
@@ -17,8 +17,8 @@ const LABEL_CHARS_MAX: usize = 60;
 pub struct Mapping {
     /// The sheet of a workbook.
     pub sheet: Option<String>,
-    /// Pairs of a title in the file and the name of the column that it is read as. An empty name means
-    /// that the title's column is ignored.
+    /// Pairs of a column title in the file and the name of the field to read that column as. An empty
+    /// field name means that the column is ignored.
     pub columns: Vec<(String, String)>,
 }
 
@@ -30,7 +30,7 @@ pub struct Outline {
     pub sheet: Option<String>,
     /// The workbook's other sheets.
     pub other_sheets: Vec<String>,
-    /// Each title in the file, with the name of the column that it was read as, if any.
+    /// Each column title in the file, with the name of the field that its column was read as, if any.
     pub columns: Vec<(String, Option<&'static str>)>,
     /// The columns that this kind of file can have.
     pub fields: Vec<&'static str>,
@@ -55,7 +55,7 @@ pub(super) fn shown(title: &str) -> String {
     chars.map(|c| if c.is_control() { ' ' } else { c }).collect()
 }
 
-/// Folds a label or a sheet's name, so that case and blanks do not matter in comparisons.
+/// Normalizes a column label or a sheet name, so that comparisons ignore case and white space.
 pub(super) fn folded(label: &str) -> String {
     label.nfc().filter(|c| !blank::is_blank(*c)).flat_map(char::to_lowercase).collect()
 }

@@ -38,14 +38,14 @@ pub use table::Table;
 
 /// Parses a CSV file or .xlsx workbook whose columns match one of `layouts`. This may take seconds.
 ///
-/// Invalid lines are listed in [`Table::faults`]. If the file cannot be read to its end, the error
-/// has the reason first, and then the invalid lines up to there.
+/// Invalid lines are listed in [`Table::faults`]. If the file cannot be read to its end, returns `Err`
+/// with the cause first, followed by the invalid lines found so far.
 pub fn read(file: &[u8], layouts: &[Layout]) -> Result<Table, Vec<Fault>> {
     read_mapped(file, layouts, &Mapping::default(), &mut Outline::default())
 }
 
-/// Parses a CSV file or workbook with a column mapping chosen by staff. `outline` is filled in as
-/// far as the file was understood.
+/// Parses a CSV file or workbook with a column mapping chosen by staff. Records in `outline` the sheets
+/// and column titles that were found, even if parsing fails.
 pub fn read_mapped(
     file: &[u8],
     layouts: &[Layout],

@@ -75,9 +75,9 @@ pub(super) fn is_currency(text: &str) -> bool {
     }
 }
 
-/// Returns whether `unit`, the literal text of an Excel number format, is a currency such as `zł`
-/// or a multiple such as `만원`. A multiple does not count if the digit `pattern` ends with a comma,
-/// because the format then only displays the value in thousands.
+/// Returns whether `unit`, the literal text of an Excel number format, is a currency such as `zł`, or a
+/// multiple of one such as `만원` (10,000 won). A multiple does not count if the format's digit `pattern`
+/// ends with a comma: the cell then holds the full amount, and Excel only displays it scaled down.
 fn is_unit_of_price(unit: &str, pattern: &str) -> bool {
     if matches!(unit, "만원" | "천원") {
         return !pattern.ends_with(',');

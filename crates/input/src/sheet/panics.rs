@@ -1,6 +1,8 @@
-//! Turns a panic of the libraries that parse a workbook into an error: a file must not stop a node.
+//! Turns a panic in the libraries that parse a workbook into an error, because an uploaded file must not
+//! stop a node.
 //!
-//! A program whose panic hook ends the process asks [`is_caught`] first.
+//! A panic hook that ends the process must call [`is_caught`] first, and not end it if that returns
+//! `true`.
 
 use std::cell::Cell;
 use std::panic::{AssertUnwindSafe, catch_unwind};

@@ -1,8 +1,7 @@
-//! Finds the line that names the columns, and what its titles mean.
+//! Finds a file's header row, and matches its titles to the expected columns.
 //!
-//! Headings and notes may precede the header, so the search picks, among the first lines, the one
-//! that fits a layout best: it has the mapped titles, all required columns, and the most known
-//! titles.
+//! Headings and notes may precede the header, so the search picks the best match among the first rows:
+//! the one with the titles that staff have mapped, all required columns, and the most recognised titles.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, BTreeSet};
@@ -51,9 +50,9 @@ struct Claim<'r> {
 }
 
 impl Claim<'_> {
-    /// Returns the priority of the alias by which a title matched its column. 0 is best, and includes
-    /// other spellings of the column's name. Returns `None` if the match is certain: staff mapped the
-    /// title, or it is exactly the column's name.
+    /// Returns the priority of the alias through which a title in the file matched an expected column.
+    /// The highest is 0, which other spellings of the column's own name also get. Returns `None` if the
+    /// match is certain, because staff mapped the title or it is exactly the column's name.
     fn tier(&self) -> Option<usize> {
         match self.rank {
             Rank::Mapped => None,
@@ -84,8 +83,9 @@ pub(super) struct Fit {
 }
 
 impl Fit {
-    /// Checks whether this row is certainly the header: it has all required and mapped columns, and
-    /// at least two known titles. A single title may be a heading.
+    /// Checks whether this row is certainly the header: it has all required columns, all that staff have
+    /// mapped, and at least two recognised titles. A row with only one could be a heading above the
+    /// table.
     pub(super) fn is_certain(&self) -> bool {
         self.missing.is_empty() && self.absent.is_empty() && self.known > 1
     }
@@ -135,12 +135,14 @@ impl Fit {
     }
 }
 
-/// Searches for the header in each way of reading a file: with each separator, or on each sheet.
+/// The search for a file's header row. It is run once for each candidate separator of a CSV file, or for
+/// each sheet of a workbook.
 pub(super) struct Search<'l> {
     layouts: &'l [Layout],
     /// The column mapping that staff chose, keyed by normalized title.
     mapped: BTreeMap<String, &'l (String, String)>,
-    /// For each layout, maps a title's key to its column and rank, or to `None` if it is ignored.
+    /// For each layout, maps a normalized column title to the expected column and the priority of that
+    /// match, or to `None` if the layout ignores the title.
     meanings: Vec<BTreeMap<String, Option<(&'static Column, Rank)>>>,
     /// The first error that interrupted a search.
     stopped: Option<Fault>,
@@ -288,8 +290,9 @@ impl<'l> Search<'l> {
     }
 }
 
-/// Returns whether a cell looks like a title. Values begin with a digit, and the pieces of a
-/// sentence that was split at its commas begin with a space.
+/// Returns whether a cell looks like a column title: it begins with a letter, and has no semicolon or
+/// tab. This rules out numbers, and the fragments of a sentence that was split at its commas, which
+/// begin with a space.
 fn is_likely_title(text: &str) -> bool {
     text.starts_with(char::is_alphabetic) && !text.contains([';', '\t'])
 }

@@ -9,14 +9,14 @@ use super::row::{Kind, Row};
 
 /// The longest cell, in bytes, that can count as a number or an id.
 const VALUE_BYTES_MAX: usize = 64;
-/// The shortest cell, in bytes, that can count as an id or a tracking number. Shorter ones may be the
-/// number of a house or a flat.
+/// The shortest cell, in bytes, that can count as an id or a tracking number. A shorter cell may just be
+/// a house or apartment number from an address.
 const CODE_BYTES_MIN: usize = 5;
 
-/// Returns the number that an unquoted comma seems to have split over two cells, such as `1,000`.
+/// Returns the number that an unquoted comma seems to have split over two CSV cells, such as `1,000`.
 ///
-/// `150,100` may also be a price and a stock count, so a second clue is required: an extra cell
-/// (`has_extra`), leading zeros, or a number in a column of words.
+/// The digits alone prove nothing, because `150,100` may also be a price and a stock count. So a second
+/// clue is required: an extra cell (`has_extra`), leading zeros, or a number in a text column.
 pub(super) fn split_number(row: &Row<'_>, header: &Header, has_extra: bool) -> Option<String> {
     let text = |place| row.at(place).map(|cell| &*cell.text);
     let bare = |place| row.at(place).filter(|cell| cell.kind == Kind::Bare).map(|cell| &*cell.text);
@@ -52,11 +52,11 @@ pub(super) fn split_number(row: &Row<'_>, header: &Header, has_extra: bool) -> O
     })
 }
 
-/// Guesses whether two stray quotes have merged several CSV records into one multi-line cell of
-/// `row`.
+/// Guesses whether two stray quotes have merged several CSV records into one multi-line cell of `row`.
 ///
-/// That is assumed if, without the quotes, the cell's first line and a later one would have the
-/// same kinds of values in the same columns. The lines of a real description do not.
+/// It splits the cell's lines as if the quotes were not there, and returns `true` if the first line and
+/// a later one then have the same kinds of values in the same columns. A real multi-line text, such as a
+/// description, has no such pattern.
 pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) -> bool {
     let is_long = |text: &str| text.contains('\n') || text.contains('\r');
     let cell = row.cells.iter().find(|cell| cell.kind == Kind::Text && is_long(&cell.text));
@@ -93,8 +93,8 @@ pub(super) fn has_merged_lines(row: &Row<'_>, header: &Header, separator: char) 
     false
 }
 
-/// Returns whether a row above the header is data and not a heading, as happens when the header is
-/// sorted with the data.
+/// Returns whether a row above the header holds data rather than a heading. Data ends up there when
+/// somebody sorts a sheet together with its header row.
 pub(super) fn has_values(row: &Row<'_>, header: &Header) -> bool {
     let numbers = || header.places_of(Holds::Numbers);
     numbers().count() > 1

@@ -1,4 +1,5 @@
-//! The lines below a header: those that can be read, and what is wrong with the others.
+//! Reads the rows below a sheet's header into a table of valid lines, and collects the errors of the
+//! invalid ones.
 
 use std::borrow::Cow;
 use std::sync::Arc;
@@ -14,16 +15,16 @@ use super::search::Fit;
 use super::shift;
 use crate::blank;
 
-/// The error values that a spreadsheet saves in a CSV file for a failed formula. They also replace a
-/// text that begins with `-` or `=`, which a spreadsheet takes for a formula.
+/// The error values that a spreadsheet saves in a CSV file for a failed formula. Plain text that begins
+/// with `-` or `=` can end up as one of them too, because spreadsheets treat such text as a formula.
 const ERROR_VALUES: [&str; 8] =
     ["#NAME?", "#N/A", "#REF!", "#VALUE!", "#DIV/0!", "#NUM!", "#NULL!", "#ERROR!"];
 
 /// A file that was read to its end.
 #[derive(Debug)]
 pub struct Table {
-    /// The index of the file's layout. Of the layouts whose required columns are present, this is the
-    /// first that recognises the most titles.
+    /// The index of the column layout that matches this file. Among the layouts whose required columns
+    /// are present, the one that recognises the most column titles is chosen, and the first wins a tie.
     pub layout: usize,
     /// The line that names the columns.
     pub header: Arc<Header>,
@@ -33,14 +34,14 @@ pub struct Table {
     pub lines: Vec<Line>,
     /// The errors of the invalid lines.
     pub faults: Vec<Fault>,
-    /// Faults for the unusable cells of [minor](super::Column::minor) columns, such as spreadsheet
-    /// errors. Their lines are kept without those cells.
+    /// The errors for cells that were dropped from non-essential ([minor](super::Column::minor))
+    /// columns, for example because they held a spreadsheet error. The rest of each such line is kept.
     pub lost: Vec<Fault>,
 }
 
-/// Builds the table from the `rows` below the header that `fit` describes, and lists invalid rows
-/// as its faults. Fails if the header is unusable, reading stops early, or two columns for the same
-/// field disagree. `separator` is `None` for a workbook.
+/// Builds a table from the `rows` of a file, using the header and column layout in `fit`. Invalid rows
+/// are listed in the table's `faults`. Fails if the header is unusable, the rows cannot be read to the
+/// end, or two columns for the same field disagree. `separator` is `None` for a workbook.
 pub(super) fn read<'a>(
     fit: Fit,
     rows: impl Iterator<Item = Result<Row<'a>, Fault>>,
@@ -120,8 +121,8 @@ fn misplaced(
     layout: &Layout,
     separator: Option<char>,
 ) -> Option<Fault> {
-    // A workbook has no separators that could shift its cells, so a note beside its table counts as just
-    // another column.
+    // A cell beyond the header's width means shifted cells only in a CSV file. A workbook has no
+    // separators to shift them, so a note beside its table counts as just another column.
     let width = if separator.is_some() { header.width } else { usize::MAX };
     let mut places = row.cells.iter().map(|cell| cell.place);
     let extra =
@@ -148,11 +149,12 @@ fn misplaced(
     Some(Fault::of_line(row.number, cause))
 }
 
-/// Returns a fault if two columns that could supply the same field differ in this row. They are compared
-/// as text, without a trailing `.00`.
+/// Returns an error if two columns that could supply the same field have different values in this row.
+/// The values are compared as text, ignoring a trailing `.00`.
 ///
-/// Each of `rivals` has a field's name, the position of the chosen column, and that of the other column.
-/// The other column's cell is ignored if it has no digit or is a price of 0.
+/// Each entry of `rivals` holds a field's name, the position of the column chosen for it, and the
+/// position of the competing column. The competing cell is ignored if it has no digit or is a price of
+/// 0.
 fn disagreement(
     row: &Row<'_>,
     header: &Header,
@@ -174,9 +176,9 @@ fn disagreement(
     })
 }
 
-/// Returns a fault for the first cell of a known column that holds a spreadsheet error or a number
-/// too long to be exact. In minor columns, such a cell is removed instead, and its fault is added
-/// to `lost`.
+/// Returns an error for the first cell of a recognised column that holds a spreadsheet error or a number
+/// too long to be exact. In a non-essential column, such a cell is removed from `row` instead, and its
+/// error is added to `lost`.
 fn destroyed(row: &mut Row<'_>, header: &Header, lost: &mut Vec<Fault>) -> Option<Fault> {
     header.columns.iter().find_map(|(place, column)| {
         let cell = row.at(*place)?;

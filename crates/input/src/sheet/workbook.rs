@@ -28,7 +28,8 @@ pub(super) fn read(
     let mut workbook = Xlsx::new(Cursor::new(file)).map_err(|_| damaged())?;
     let sheets = workbook.sheets_metadata().iter().filter(|it| it.typ == SheetType::WorkSheet);
     outline.other_sheets = sheets.clone().map(|sheet| shown(&sheet.name)).collect();
-    // Prefers an exact match, because two sheet names may differ only in their blanks.
+    // Prefer the sheet whose name matches the `chosen` name exactly, because two sheet names may differ
+    // only in white space.
     let is_exact = outline.other_sheets.iter().any(|name| Some(name.as_str()) == chosen);
     let candidates = sheets.filter(|sheet| match chosen {
         Some(chosen) if is_exact => shown(&sheet.name) == chosen,
@@ -92,11 +93,10 @@ fn damaged() -> Fault {
     Fault::of_file(Cause::Damaged)
 }
 
-/// The rows of a sheet that are not empty. It ends after an error.
+/// An iterator over the non-empty rows of a sheet. It stops after the first error.
 struct Rows<'a, 'f> {
     cells: XlsxCellReader<'a, Cursor<&'f [u8]>>,
-    /// The row that is being read, which has the most recently read cell. `None` at the end of the
-    /// sheet.
+    /// The unfinished row that holds the most recently read cell. `None` at the end of the sheet.
     open: Option<Row<'a>>,
     count: usize,
 }

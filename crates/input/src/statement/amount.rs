@@ -7,8 +7,8 @@ use super::columns::is_incoming;
 use crate::blank;
 use crate::price::{self, PriceError};
 
-/// Reads an amount, which is negative if the money has left. `is_plain` says that a program wrote it with a
-/// decimal point, and without grouping.
+/// Parses an amount from a bank statement. Outgoing payments are negative. Set `is_plain` if the text is
+/// machine-formatted, with a decimal point and no thousands separators.
 pub(super) fn read(
     text: &str,
     currency: Option<Currency>,

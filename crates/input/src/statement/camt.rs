@@ -1,7 +1,7 @@
-//! Statements in the ISO 20022 format CAMT.053, in any version.
+//! Parses bank statements in the ISO 20022 XML format CAMT.053, in any version.
 //!
-//! The file is read as a stream, and no document type is followed. Reports (052) and notifications (054)
-//! have the same entries, so they work too.
+//! The file is read as a stream, and a document type definition (DTD) is never loaded. Account reports
+//! (CAMT.052) and notifications (CAMT.054) have the same entries, so they work too.
 
 use std::borrow::Cow;
 
@@ -134,8 +134,9 @@ impl Entry {
         }
     }
 
-    /// Adds a statement line for each transaction of this entry if their amounts add up to the entry's.
-    /// Otherwise adds one line for the whole entry.
+    /// Adds this CAMT entry, which may bundle several transactions, to `statement`. Each transaction
+    /// gets its own line if their amounts add up to the entry's amount. Otherwise the whole entry
+    /// becomes one line.
     fn add_to(self, statement: &mut Statement) -> Result<(), Fault> {
         if self.details.len() > 1 && self.is_sum_of_details() {
             return self.details.iter().try_for_each(|details| self.add_line(details, statement));
@@ -151,8 +152,9 @@ impl Entry {
         self.add_line(&whole, statement)
     }
 
-    /// Returns whether each transaction has an amount in the entry's currency, and they add up to the entry's.
-    /// They do not if the bank has deducted a fee, or has converted them.
+    /// Returns whether every transaction in this CAMT entry has an amount in the entry's currency, and
+    /// these amounts add up to the entry's amount. That is not the case if the bank has deducted a fee
+    /// or converted the currency.
     fn is_sum_of_details(&self) -> bool {
         let Ok(total) = self.amount.money() else { return false };
         let mut sum = 0_i128;

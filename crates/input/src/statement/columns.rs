@@ -1,4 +1,5 @@
-//! The titles and the words that banks use. `tests.rs` has a sample of each bank's layout.
+//! The column titles and keywords that banks use in their statements. `tests.rs` has a sample of each
+//! bank's layout.
 
 use crate::sheet::{Column, Layout, Several};
 
@@ -28,8 +29,8 @@ const DEBIT: Column = Column::number("debit", &[
     "Ausgang", "débit", "출금액", "출금금액", "출금", "찾으신금액", "지급",
 ]).with_currency()
 .means("Money that went out.");
-/// The column with a transfer's text. Notes that the account's owner can edit are not read, because an
-/// edit would make an already imported line look new.
+/// The column with a transfer's payment reference. Columns with notes that the account's owner can edit
+/// are left out, because after an edit, a transfer that was already imported would look like a new one.
 #[rustfmt::skip]
 const TEXT: Column = Column::new("text", &[
     "reference", "payment reference", "description", "transaction description", "details", "memo", "narrative",

@@ -1,6 +1,8 @@
-//! Parses the dates of a bank statement. Unlike a date that somebody types, they may have a time and a
-//! two-digit year. They are parsed together, because all have the same order of day, month and year, and
-//! none lies in the future.
+//! Parses the dates of a bank statement. Unlike typed dates, they may include a time and have a
+//! two-digit year.
+//!
+//! All dates of a statement are parsed together to resolve ambiguous ones such as `01/02/27`: they must
+//! all use the same order of day, month and year, and none may lie in the future.
 
 use firstcome_domain::kernel::date::Date;
 
@@ -13,8 +15,8 @@ const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 /// How many days in the future a statement's date may be. Banks date the transfers of a weekend or a
 /// holiday on the next working day.
 const AHEAD_DAYS_MAX: i64 = 7;
-/// The maximum age of a statement's date in days, because no transfer can be recorded after more than a
-/// year.
+/// The maximum age, in days, of a plausible date in a statement. The shop cannot record a transfer that
+/// is more than a year old.
 const AGE_DAYS_MAX: i64 = 366;
 
 /// The order of the parts of a date such as `01/02/27`.
@@ -39,8 +41,8 @@ pub(super) fn read_all(cells: &[(usize, &str)], context: Context) -> Result<Vec<
     let orders = DateOrder::ALL.into_iter().map(|(_, order)| order);
     let orders = orders.filter(|order| context.date_order.is_none_or(|chosen| chosen == *order));
     let mut readings: Vec<Vec<Date>> = Vec::new();
-    // If no date order fits all lines, report the error of the order that got furthest, which is
-    // probably the right one.
+    // Try each order of day, month and year. If none parses all dates, report the error from the attempt
+    // that got furthest, because its order is probably the right one.
     let mut furthest: Option<Fault> = None;
     for order in orders {
         let read_cell = |&(line, text): &(usize, &str)| {

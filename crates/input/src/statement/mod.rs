@@ -1,7 +1,9 @@
-//! Bank statements: CSV files and workbooks as banks export them ([`table`]), and CAMT.053 ([`camt`]).
+//! Parses bank statements: CSV files and workbooks as banks export them ([`table`]), and CAMT.053 XML
+//! files ([`camt`]).
 //!
-//! [`read`] gives the same credits for every form of one statement. It reads nothing but the day, the amount,
-//! the payer and the text of each. Not here: which order a credit is for.
+//! [`read`] returns the same incoming payments for a statement, whichever format it is in. It reads only
+//! the date, amount, payer and reference text of each payment. Matching payments to orders happens
+//! elsewhere.
 
 mod amount;
 mod camt;
@@ -23,7 +25,8 @@ use crate::sheet::{Fault, Mapping, Outline};
 pub struct Context {
     /// The currency of amounts that name none.
     pub currency: Option<Currency>,
-    /// How to read a date such as `01/02/27`. Without it, the file's dates must show that.
+    /// The order of day, month and year in a date such as `01/02/27`. If `None`, it must be inferable
+    /// from the dates in the file.
     pub date_order: Option<DateOrder>,
     /// Today's date, used to rule out readings of an ambiguous date that lie in the future.
     pub today: Date,
@@ -77,8 +80,9 @@ pub enum Skip {
     NoTransaction,
 }
 
-/// Reads a statement in any format, which may take seconds. If a line cannot be read, the whole file is
-/// refused. `outline` is filled in as far as a table was understood.
+/// Parses a bank statement in any supported format, which may take seconds. One unreadable line fails
+/// the whole file. For a CSV file or workbook, `outline` receives as much of the table's structure as
+/// was recognised.
 pub fn read(
     file: &[u8],
     mapping: &Mapping,

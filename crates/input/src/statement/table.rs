@@ -1,4 +1,5 @@
-//! Statements as tables. Banks show the direction of money by a sign, by two columns or by a word.
+//! Parses bank statements in CSV files and workbooks. Banks tell incoming from outgoing money by the
+//! amount's sign, by separate credit and debit columns, or by a keyword.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -33,7 +34,8 @@ pub(super) fn read(table: Table, context: Context) -> Result<Statement, Vec<Faul
     if !faults.is_empty() {
         return Err(faults);
     }
-    // The dates of outgoing lines also show whether the day or the month comes first.
+    // Parse the dates of outgoing payments too, because they help to tell whether the day or the month
+    // comes first.
     let is_dated = |kind: &Kind| matches!(kind, Kind::Credit(_) | Kind::Debit(_));
     let dated = kinds.iter().filter(|(_, kind)| is_dated(kind));
     let cells: Vec<_> = dated.map(|(line, _)| (line.number, line.cell("date"))).collect();
@@ -151,7 +153,8 @@ impl Reader<'_> {
         Ok((money.amount != 0).then_some(money))
     }
 
-    /// Returns the currency that the line names, or else the column's title, or else the context.
+    /// Returns the currency of an amount in `column`. It is taken from the line's currency cell, or else
+    /// from the column's title, or else from the default in `self.context`.
     fn currency(&self, line: &Line, column: &str) -> Result<Option<Currency>, Fault> {
         let in_title = self.header.title(column).and_then(split_currency).map(|(_, unit)| unit);
         let Some(named) = line.all("currency").last().or(in_title) else {

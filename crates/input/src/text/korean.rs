@@ -1,8 +1,9 @@
-//! Whether bytes are Korean text in CP949.
+//! Detects and decodes Korean text in the CP949 encoding.
 //!
-//! Being valid proves little: most pairs of bytes in Chinese, Japanese, Russian or Western text are
-//! valid CP949 too. But they fall evenly on Hanja and on all syllables, while Korean uses few Hanja and
-//! mostly the syllables of `syllables.txt`.
+//! Decoding without errors proves little, because most byte pairs of Chinese, Japanese, Russian or
+//! Western text are valid CP949 too. But such misread text is spread evenly over Hanja (Chinese
+//! characters) and all Hangul syllables, whereas real Korean has few Hanja and mostly uses the syllables
+//! in `syllables.txt`.
 
 use std::borrow::Cow;
 use std::sync::LazyLock;

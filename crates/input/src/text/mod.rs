@@ -132,8 +132,8 @@ pub fn detect(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
     Ok((text, encoding))
 }
 
-/// Like [`detect`], but never reinterprets valid UTF-8 as CP949, because a password need not look
-/// like a word.
+/// Like [`detect`], but never reinterprets valid UTF-8 as Korean CP949. That guess is triggered by text
+/// that does not look like words, so it could corrupt a password.
 pub(crate) fn detect_keeping_utf8(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
     let (text, encoding) = match wide_form(bytes) {
         Some((encoding, form)) => match form.decode(bytes) {
@@ -194,7 +194,8 @@ fn narrow(bytes: &[u8]) -> Result<(Cow<'_, str>, Encoding), TextError> {
     if bytes.starts_with("\u{feff}".as_bytes()) {
         return Err(damaged);
     }
-    // A file with UTF-8 in it is not Windows-1252, however well the rest reads.
+    // Rule out Windows-1252 if the file contains common non-ASCII characters encoded as UTF-8, even if
+    // the rest looks like Windows-1252.
     let western = western::decode(bytes).filter(|_| !valid_utf8(bytes).any(is_everyday));
     match (korean::decode(bytes), western) {
         (Some(text), None) => Ok((text, Encoding::Cp949)),
@@ -210,8 +211,8 @@ fn valid_utf8(bytes: &[u8]) -> impl Iterator<Item = char> {
     parts.flat_map(str::chars).filter(|c| !c.is_ascii())
 }
 
-/// Checks whether a character is a Latin letter, punctuation, Hangul or emoji. Windows-1252 text
-/// does not form their UTF-8 bytes by chance.
+/// Checks whether a non-ASCII character is a common one: a Latin letter, punctuation, Hangul or emoji.
+/// The UTF-8 bytes of these do not occur by chance in Windows-1252 text, so they are evidence of UTF-8.
 const fn is_everyday(c: char) -> bool {
     matches!(c, '\u{a0}'..='\u{17f}' | '\u{1e00}'..='\u{27bf}' | '\u{ac00}'..)
 }

@@ -1,8 +1,9 @@
-//! Whether bytes are Western European text in Windows-1252.
+//! Detects and decodes Western European text in the Windows-1252 encoding.
 //!
-//! Any bytes are valid in it, so the spelling decides. Western text has accented letters inside words
-//! of ASCII letters, and symbols around words. Other scripts come out as runs of accents and symbols;
-//! Mac Roman, Polish, Czech and Turkish as symbols, capitals and rare letters inside words.
+//! Any bytes are valid Windows-1252, so detection relies on spelling. Western text has accented letters
+//! inside words of ASCII letters, and symbols around words. Misread text in other scripts shows runs of
+//! accents and symbols. Misread Mac Roman, Polish, Czech or Turkish text shows symbols, capitals and
+//! rare letters inside words.
 
 use std::borrow::Cow;
 
@@ -67,8 +68,9 @@ fn is_spelled_well(letters: &str) -> bool {
         let is_umlauts = lower.chars().count() > 1 && accents().all(|c| "äöüß".contains(c));
         return is_lone || is_umlauts || lower == "çà";
     }
-    // Czech and Polish letters, misread as Windows-1252, look like French and Italian ones. Tell them
-    // apart by the next letter, because only a few can follow those in real words.
+    // Some Czech and Polish letters, misread as Windows-1252, turn into French or Italian ones such as
+    // `è` or `œ`. Detect that from the next letter, because only certain letters follow these in real
+    // French or Italian words.
     let is_misplaced = |(c, next): (char, char)| match c {
         'è' => "aeiouáí".contains(next),
         'ì' | 'ù' => true,
@@ -131,7 +133,8 @@ fn fits(before: char, symbol: char, rest: &str) -> bool {
         '€' => !after.is_lowercase(),
         '²' | '³' => !is_letter(after) && (!is_letter(before) || "mtn".contains(before)),
         '°' | 'º' | 'ª' | '´' | '·' | 'µ' => before.is_ascii() || is_punctuation(before),
-        // In Mac Roman these bytes are accented letters that are common in Spanish word endings.
+        // A dash before the last letters of a word suggests the Mac Roman encoding, in which the same
+        // bytes are accented letters that are common in Spanish word endings.
         '–' | '—' => !(is_inside && after.is_lowercase() && rest.len() <= 2),
         _ => true,
     }

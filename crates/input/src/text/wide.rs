@@ -27,9 +27,10 @@ impl Form {
         self.units(bytes).next() == Some(0xfeff)
     }
 
-    /// Guesses from a file's first code units whether it is in this form of UTF-16 or UTF-32. The units
-    /// that are ASCII characters must outnumber those that suggest the other byte order or a single-byte
-    /// encoding. That works for any language, because separators, digits and line ends are always ASCII.
+    /// Guesses from a file's first code units whether it has the code unit width (UTF-16 or UTF-32) and
+    /// byte order of `self`. Code units that are ASCII characters must outnumber those that suggest the
+    /// other byte order or a single-byte encoding. This works for any language, because separators,
+    /// digits and line ends are always ASCII.
     pub(super) fn is_likely(self, bytes: &[u8]) -> bool {
         let is_text = |unit: u32| matches!(unit, 0x09 | 0x0a | 0x0d | 0x1a | 0x20..=0x7e);
         let mut all = 0_usize;
@@ -53,7 +54,8 @@ impl Form {
     /// Decodes `bytes` in this form of UTF-16 or UTF-32. The error is the line number of the first
     /// code unit that is invalid or cut off.
     pub(super) fn decode(self, bytes: &[u8]) -> Result<String, usize> {
-        // Large enough never to reallocate, so that no copy of a secret stays behind.
+        // Allocate enough up front. The text may be a secret, and a reallocation would leave a copy of
+        // it in freed memory.
         let mut text = Zeroizing::new(String::with_capacity(bytes.len() / 2 * 3));
         let mut units = self.units(bytes);
         let line = |text: &str| line_at(text.as_bytes(), text.len());

@@ -9,7 +9,8 @@ use tokio::time::sleep;
 
 use crate::requests;
 
-/// Time for the nodes to catch up after the load, and the pause between two checks.
+/// How long to wait for the nodes to catch up after the load has ended. The next constant is the pause
+/// between two checks.
 const CATCH_UP_LIMIT: Duration = Duration::from_secs(20);
 const POLL_PAUSE: Duration = Duration::from_millis(100);
 

@@ -1,6 +1,7 @@
-//! The audit after a run: reads what the nodes have stored, and finds what is wrong with it.
+//! The audit after a load run: reads what the nodes have stored, and checks it for inconsistencies.
 //!
-//! `demo`, `rehearse` and `bench` each word the findings for their own report.
+//! The commands `demo`, `rehearse` and `bench` share these checks, but each formats the findings for its
+//! own report.
 
 pub(crate) mod hashes;
 pub(crate) mod money;

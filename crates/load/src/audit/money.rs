@@ -1,7 +1,8 @@
-//! Compares an order with an independent record of its charges.
+//! Compares an order with an independent record of what its buyer was charged.
 //!
-//! In `rehearse`, that is the provider's list of transactions. The sandbox keeps none, so `demo`
-//! uses the payments that were confirmed to its buyers.
+//! The `rehearse` command uses the payment provider's list of transactions as that record. The `demo`
+//! command pays through the sandbox provider, which keeps no such list, so it uses the payments that
+//! were confirmed to its buyers.
 
 use super::orders::Order;
 
@@ -18,12 +19,12 @@ pub(crate) enum Mismatch {
     ChargedButUnpaid,
 }
 
-/// Returns how an order disagrees with its charges, if it does. `charges` has the amount of each charge
-/// less its refunds, in minor units.
+/// Returns how an order disagrees with the charges made for it, if it does. `charges` has the amount of
+/// each charge minus its refunds, in minor units.
 ///
-/// A paid order must have been charged its total exactly once. Any other order may have at most one
-/// charge, which must be fully refunded. Unless an unpaid order was charged, its captures must also
-/// match the charges.
+/// A paid order must have been charged its total exactly once. An unpaid order may have at most one
+/// charge, which must be fully refunded. The captured payments that the shop has recorded must also
+/// equal `charges`, except for an unpaid order that was charged.
 pub(crate) fn mismatch(order: &Order, charges: &[i64]) -> Option<Mismatch> {
     match (order.is_paid(), charges) {
         // A second charge is wrong even if it was refunded.

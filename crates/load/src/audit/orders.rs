@@ -1,4 +1,5 @@
-//! The orders of a sale as staff see them, with their money: what a run is checked against.
+//! Reads a sale's orders and their payments through the staff API, so that the audit can check a load
+//! run against them.
 
 use std::collections::BTreeMap;
 

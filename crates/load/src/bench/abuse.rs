@@ -72,7 +72,8 @@ async fn ask(address: &str, request: &[u8], seen: &RefCell<Reads>) -> std::io::R
 /// close the connection.
 async fn read_nothing(address: &str, request: &[u8]) -> std::io::Result<()> {
     let socket = TcpSocket::new_v4()?;
-    // Keep the receive buffer small, because a real client's buffer would use another machine's memory.
+    // Keep the receive buffer small. It takes memory on the machine under test, whereas a real client's
+    // buffer would be on another machine.
     socket.set_recv_buffer_size(16 << 10)?;
     let address = address.parse().map_err(std::io::Error::other)?;
     let mut stream = timeout(CONNECT_LIMIT, socket.connect(address)).await??;

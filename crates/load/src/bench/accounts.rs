@@ -1,4 +1,5 @@
-//! Real buyers: accounts with a random id, a saved address and a session, made before the load.
+//! Creates real buyer accounts before the benchmark starts, each with a random id, a saved address and a
+//! login session.
 
 use std::cell::{Cell, RefCell};
 use std::sync::Arc;
@@ -44,8 +45,8 @@ pub(super) async fn create(target: &Target, count: u64) -> anyhow::Result<Vec<Be
     }
     let connection = async |number: usize| {
         while begun.replace(begun.get() + 1) < count {
-            // Use a new admin for each account, because a single admin would exceed the per-account rate
-            // limit.
+            // Create each account as a different admin user, because one admin sending all these
+            // requests would exceed their rate limit.
             let admin = target.keys.mint(fresh_user(), Role::Admin, TOKEN_SECONDS);
             let staff = User { nodes: &nodes, number, token: Some(&admin) };
             let deadline = Instant::now() + ACCOUNT_LIMIT;

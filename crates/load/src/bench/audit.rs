@@ -10,7 +10,8 @@ use crate::audit::hashes::Hashes;
 use crate::audit::orders::{Order, PerBuyer};
 use crate::requests;
 
-/// Time for reading orders back. After a long run only a part is checked; the report says how many.
+/// The time limit for reading the stored orders in the audit. After a long run, it suffices for only
+/// some of the orders, and the report says how many were checked.
 const READ_BACK_LIMIT: Duration = Duration::from_secs(30);
 
 /// Stock, orders and hashes after the load.
@@ -32,7 +33,8 @@ pub(super) struct Orders {
     pub(super) acknowledged: u64,
     /// Requests without a definite response, which may have been executed.
     pub(super) unknown: u64,
-    /// Whether the time to pay has passed for some orders, so that their units are free again.
+    /// Whether the payment deadline of some orders may have passed. If so, they may have expired and
+    /// released their units.
     pub(super) may_expire: bool,
 }
 

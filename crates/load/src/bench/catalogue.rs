@@ -1,5 +1,5 @@
-//! A large catalogue: products with long descriptions, so that a read which has to look at many of
-//! them has work to do.
+//! Creates a large catalogue of products with long descriptions, so that requests that scan many
+//! products are expensive.
 
 use std::time::{Duration, Instant};
 

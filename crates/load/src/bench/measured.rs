@@ -37,9 +37,9 @@ impl Measured {
         })
     }
 
-    /// Records the latency `waited` in the main histogram if `is_counted`. If the response came in the
-    /// first seconds of the phase, as given by `after`, it is also recorded in that second's histogram,
-    /// regardless of `is_counted`.
+    /// Records the latency `waited` of a response that arrived `after` the start of the phase. It goes
+    /// into the main histogram only if `is_counted`. A response in the first few seconds always goes
+    /// into that second's own histogram.
     pub(super) fn time(&mut self, waited: Duration, after: Duration, is_counted: bool) {
         let waited = u64::try_from(waited.as_micros()).unwrap_or(u64::MAX);
         let second = usize::try_from(after.as_secs()).unwrap_or(usize::MAX);

@@ -83,7 +83,8 @@ async fn measure(plan: &Plan) -> anyhow::Result<Exit> {
         None => Tokens::mint(&target.keys, plan),
     });
     catalogue::create(&target, plan.products).await?;
-    // Keep two lists: the audit counts by parent sale, but orders must name the sale of a variant.
+    // A sale with variants has one child sale for each variant. Orders must name a child sale, but the
+    // audit counts by the parent. So `offers` lists the ids to order from, and `sales` the ids to audit.
     let mut sales = Vec::new();
     let mut offers = Vec::new();
     for _ in 0..plan.sales {

@@ -1,4 +1,5 @@
-//! What a buyer does after the order with `--pay`: chooses the sandbox, and confirms the payment.
+//! Pays for an order in a benchmark with `--pay`: the buyer chooses the sandbox payment provider, and
+//! confirms the payment.
 
 use std::io;
 

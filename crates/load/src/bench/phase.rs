@@ -23,7 +23,8 @@ use crate::label::{count, label};
 
 /// Responses later than this after the end are counted as lost.
 const TAIL: Duration = Duration::from_secs(10);
-/// A phase that wants a number of successes gives up after this time without one.
+/// A phase that runs until it has a given number of successful responses gives up after this long
+/// without a success.
 const STALL_LIMIT: Duration = Duration::from_secs(30);
 /// Timeout of a connection attempt on loopback or a local network.
 pub(super) const CONNECT_LIMIT: Duration = Duration::from_secs(2);
@@ -94,7 +95,8 @@ pub(super) async fn run(load: Load, tokens: Rc<Tokens>) -> anyhow::Result<Measur
             }
         }
     };
-    // A connection that is still running after this wait has a request without a response.
+    // Wait for the connection tasks to finish. Any task that is still running at the timeout is waiting
+    // for a response that never came.
     drop(tokio::time::timeout(planned + TAIL, all).await);
     bar.finish_and_clear();
     let unfinished = tasks.len() as u64;
@@ -131,8 +133,8 @@ async fn connection(shared: Rc<Shared>, at: usize) {
             None => Connection::open_with(address, load.tls.as_ref(), CONNECT_LIMIT).await,
         };
         let Ok(mut connection) = fresh else {
-            // The connection failed before anything was sent, so count the request as failed, not as
-            // lost.
+            // The connection failed before anything was sent, so the request was certainly not executed.
+            // Count it as failed, rather than as lost with an unknown outcome.
             shared.missed.update(|missed| missed + 1);
             sleep(RECONNECT_PAUSE).await;
             continue;
@@ -166,7 +168,8 @@ async fn connection(shared: Rc<Shared>, at: usize) {
 }
 
 impl Shared {
-    /// Waits until the next request is due: its number and due time; `None` when the time is over.
+    /// Waits until the next request is due, and returns its sequence number and due time. Returns `None`
+    /// when the phase is over.
     async fn due(&self) -> Option<(u64, Instant)> {
         if self.load.wanted.is_some_and(|wanted| self.next.get() >= wanted + self.missed.get()) {
             return None;
@@ -198,8 +201,8 @@ impl Shared {
         bar.set_message(format!("{stage}, {answers} answers"));
     }
 
-    /// Counts a response under its label, and records its latency since `due`. A status below 300
-    /// updates the time of the last success, and any other counts as a miss.
+    /// Counts a response by status and error code, and records its latency since `due`. A status below
+    /// 300 updates the time of the last success, and any other counts as a failure.
     fn record(&self, status: u16, body: &[u8], due: Instant) {
         let now = Instant::now();
         if status < 300 {

@@ -38,7 +38,7 @@ impl Beside {
 pub enum Abuse {
     /// Searches the whole catalogue for something that is not there.
     Scan,
-    /// Reads with a minimum revision far in the future, so that the node has to wait.
+    /// Sends reads that require a log index far in the future, so that the node has to wait for it.
     Wait,
     /// Asks for long lists, and reads none of them.
     Mute,

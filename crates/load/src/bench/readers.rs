@@ -53,7 +53,8 @@ impl Readers {
                     }
                 }
             }
-            // An error means that the sender was dropped, which stops the readers as well.
+            // Run the background clients until the stop signal arrives. An error means that the signal's
+            // sender was dropped, which stops them too.
             drop(runtime.block_on(local.run_until(stopped)));
             drop(local);
             let mut reads = reads.take();

@@ -24,12 +24,12 @@ pub(super) struct Round {
 pub(super) struct Others {
     pub(super) what: Beside,
     pub(super) reads: Reads,
-    /// The memory of the node that had most, in MiB, if the nodes are on this machine.
+    /// The highest memory use of any node, in MiB, if the nodes run on this machine.
     pub(super) memory_mib: Option<u64>,
 }
 
-/// Measures purchases once for each background load in `plan.beside` (reading a path, or misusing
-/// the API). If the plan has no readers, measures once without background load.
+/// Measures purchases once for each background load in `plan.beside`, which either reads a path or
+/// misuses the API. If the plan has no background clients, measures once without such load.
 pub(super) async fn run_all(
     plan: &Plan,
     target: &Target,

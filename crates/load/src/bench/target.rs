@@ -19,8 +19,8 @@ use crate::local_cluster::LocalCluster;
 /// Timeout of an administrative request.
 pub(super) const ADMIN_LIMIT: Duration = Duration::from_secs(10);
 
-/// Node settings that keep the buyers' per-account rate limits, even on loopback. Per-address limits are
-/// lifted, because all clients here share one IP address, whereas attackers have many.
+/// Node settings that enforce the buyers' per-account rate limits even on loopback. The limits per IP
+/// address are lifted, because all clients here share one address, whereas real attackers have many.
 const ACCOUNTS_LIMITED: [&str; 6] = [
     "--set=limits.loopback=true",
     "--set=admission.connections_ip=10000",
@@ -49,7 +49,8 @@ impl Target {
                 extra.push("--bench-routes");
             }
             if plan.real_buyers.is_some() {
-                // Turn mail off, or the buyers' codes would still be written to files during the purchases.
+                // Turn mail off. Otherwise the nodes would still be writing the new accounts'
+                // verification mails to files while purchases are measured.
                 extra.push("--set=mail.transport=none");
             }
             if plan.entrants.is_some() {

@@ -16,7 +16,8 @@ use super::plan::Plan;
 const TOKENS_PER_SECOND: u64 = 30_000;
 /// The most tokens that are signed in advance. At about 250 bytes each, they take 125 MB.
 const TOKENS_MAX: u64 = 500_000;
-/// The token limit for a draw, whose number of entrants is known in advance: 250 MB at most.
+/// The most access tokens that are signed in advance for a draw, whose number of entrants is known. They
+/// take up to 250 MB.
 const ENTRANT_TOKENS_MAX: u64 = 1_000_000;
 /// The lifetime of a buyer's token, which is longer than any run.
 pub(super) const TOKEN_SECONDS: u64 = 6 * 3600;
@@ -75,8 +76,9 @@ impl Tokens {
         Self { keys: Arc::clone(keys), buyer, pools, accounts: None, next: Cell::new(0) }
     }
 
-    /// Returns the next buyer's token and saved address. Real accounts can run out. Other tokens are
-    /// signed on demand once the pre-signed ones are used up.
+    /// Returns the next buyer's access token and saved address. If the benchmark uses real accounts,
+    /// returns `None` once they run out. Otherwise there is no address, and tokens are signed on demand
+    /// once the pre-signed ones are used up.
     pub(super) fn next(&self) -> Option<(Cow<'_, str>, Option<&str>)> {
         let mut at = self.next.replace(self.next.get() + 1);
         if let Some(accounts) = &self.accounts {
@@ -97,7 +99,8 @@ impl Tokens {
         self.accounts.as_ref().is_some_and(|accounts| self.next.get() > accounts.len())
     }
 
-    /// Starts again from the first token, for a phase in which no customer has bought yet.
+    /// Restarts at the first token, so that the next phase reuses the same buyers. Call it only while
+    /// none of them has bought anything.
     pub(super) fn rewind(&self) {
         self.next.set(0);
     }

@@ -1,4 +1,5 @@
-//! Nordkick, the invented brand of the demo's shop: its profile, a drop that ships, a pre-order and a draw.
+//! Sample data for Nordkick, the invented brand of the demo shop: the shop's profile, a limited sale of
+//! goods that are ready to ship, a pre-order, and a sale by draw.
 
 use firstcome_api_types::file::ImageFile;
 use firstcome_api_types::op;
@@ -97,8 +98,8 @@ async fn upload(admin: &Client, file: &'static [u8]) -> anyhow::Result<String> {
     Ok(admin.retry(op::upload_image(&ImageFile(file.into()))).await?.id)
 }
 
-/// Creates a product with its variants, and a sale of all their units. `terms` has the fields in which the
-/// sale differs from one that opens now.
+/// Creates a product with its variants, and a sale of all their units. `terms` holds extra JSON fields
+/// for the sale, which opens now unless they include `opens_at`.
 async fn create_sale(
     admin: &Client,
     item: &Item<'_>,

@@ -25,8 +25,8 @@ const TWICE_EVERY: usize = 20;
 /// One in this many winners tries to order a second unit.
 const AGAIN_EVERY: u64 = 25;
 
-/// Runs every simulated buyer's purchase, at most `sale.connections` at once. When all are done,
-/// marks the local `sale` as over, which wakes the tasks that wait for it.
+/// Runs every simulated buyer's purchase, at most `sale.connections` at once. When all are done, signals
+/// that to the demo's other tasks, which wait on `sale`.
 pub(super) async fn run_all(sale: Rc<Sale>) {
     let started = Instant::now();
     sale.run_buyers((0..sale.buyers.len()).map(|at| buy(Rc::clone(&sale), at, started))).await;
@@ -135,11 +135,12 @@ fn record(
     Some(order)
 }
 
-/// Counts an order that was sent twice with one idempotency key, and records a violation if the two
-/// responses differ. Returns `one`.
+/// Compares the two responses to an order that was sent twice with the same idempotency key, and records
+/// a violation if they differ. Counts the duplicate, and returns `one`.
 ///
-/// In a sale with a waitlist, they may differ if one is an early refusal, which a node gives from its
-/// local state and does not store under the key. The other response is then returned.
+/// There is one exception in a sale with a waitlist. A node may refuse an order early, from its local
+/// state, without storing that refusal under the key. The responses may then differ, and the other
+/// response is returned.
 fn compare(
     sale: &Sale,
     one: Result<Response, String>,
@@ -162,14 +163,16 @@ fn compare(
     one
 }
 
-/// Has the winner with index `at` order a second unit, and counts the response. Records a violation
-/// unless it is refused for the limit of one or as sold out.
+/// Makes the buyer with index `at`, who already has a unit, order a second one, and counts the response.
+/// Records a violation unless the order is refused as sold out or as over the limit of one unit per
+/// buyer.
 async fn order_again(sale: &Sale, at: usize, deadline: Instant) {
     let order = purchase::place_order(&sale.id);
     let asked = sale.user(at).on_next_node().post_until(&order, &new_key(), deadline).await;
     let mut tally = sale.tally.borrow_mut();
     let told = asked.map_or_else(|_| "no response".to_owned(), |response| response.label);
-    // `sold_out` is valid too, because a node's early check looks at the stock before the buyer's limit.
+    // `sold_out` is valid too, because a node first checks an order against its local state, and there
+    // tests the stock before the per-buyer limit.
     let right = ["409 already_holding", "409 limit_reached", "409 sold_out"];
     if !right.contains(&told.as_str()) {
         tally.violations.push(format!("a second order over the limit got {told}"));

@@ -1,5 +1,5 @@
-//! Creates the sample orders that the demo's console shows: parcels to ship, expected bank transfers and
-//! pre-orders.
+//! Creates sample orders for the demo shop's admin console: parcels to ship, orders that await a bank
+//! transfer, and pre-orders.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::NewCommitment;
@@ -18,7 +18,8 @@ const FIRST_NAMES: [&str; 14] = [
     "Ida", "Ben",
 ];
 
-/// Lets each buyer order by bank transfer, and records the money of most of them.
+/// Places one order for each sample buyer, to be paid by bank transfer, and records the transfer as
+/// received for most of them.
 pub(super) async fn place_orders(
     cluster: &LocalCluster,
     admin: &Client,

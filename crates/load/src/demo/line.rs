@@ -1,5 +1,5 @@
-//! The demo's waitlist phase: units of buyers who do not pay go to those on the waitlist, until all are
-//! paid for.
+//! The demo's waitlist phase: units from unpaid orders are passed on to buyers on the waitlist, until
+//! all units are paid for.
 //!
 //! The cluster's test clock is advanced, so that nobody has to wait for the payment deadlines.
 
@@ -21,7 +21,7 @@ use crate::local_cluster::LocalCluster;
 
 /// How long an order may stay unpaid (the setting `pay_within_seconds`).
 const PAY_WITHIN_SECONDS: u64 = 900;
-/// How long the buyers who got a unit without waiting have to pay for it.
+/// The real time that buyers get to complete their payment after receiving an order from the waitlist.
 const PAYING_LIMIT: Duration = Duration::from_mins(1);
 /// The most rounds of expiring unpaid orders before the demo fails. Only a fraction of the orders stays
 /// unpaid in each round, so few are needed.

@@ -1,9 +1,10 @@
-//! The demo: one sale, real nodes, a killed leader, and a verdict on units and money.
+//! The demo: runs one sale on real nodes, kills the leader, and checks that units and money add up.
 //!
-//! `buyers` simulates the customers, `paying` what they do with an order, and `line` what becomes of
-//! units that are not paid for. `sale` records their responses, `progress` shows the sale while it
-//! runs, and `verdict` compares what all nodes report afterwards with what the buyers were told.
-//! `shop` is what `--keep-running` leaves, with the products of `brand` and the orders of `days_work`.
+//! `buyers` simulates the customers, `paying` their payments, and `line` the waitlist that receives
+//! unpaid units. `sale` records the responses that buyers got, and `progress` shows the sale while it
+//! runs. Afterwards, `verdict` compares those responses with what all nodes report. `shop` sets up the
+//! shop that `--keep-running` leaves running, with sample products from `brand` and sample orders from
+//! `days_work`.
 
 mod brand;
 mod buyers;
@@ -54,8 +55,8 @@ pub async fn run(plan: Plan) -> anyhow::Result<Exit> {
         _ = terminate.recv() => return Err(ExitError::new(Exit::Refused, "terminated").into()),
     };
     if plan.keep_running && exit == Exit::Done {
-        // Start a fresh cluster for the shop, so that it has neither the demo sale's orders nor its
-        // advanced clock.
+        // Start a fresh cluster for the shop that keeps running, because the old one has the demo sale's
+        // orders and a test clock that was moved forward.
         drop(cluster);
         let cluster = LocalCluster::start(plan.nodes, &[]).await?;
         shop::open(&cluster).await?;
@@ -140,8 +141,8 @@ async fn open_sale(plan: &Plan, cluster: &LocalCluster) -> anyhow::Result<String
         .await
 }
 
-/// Waits until about a third of the units are sold, kills the leader, and restarts it once the
-/// other nodes have sold without it.
+/// Waits until about a third of the units are sold, kills the leader, and restarts it once the remaining
+/// nodes have completed a purchase.
 async fn kill_leader(
     plan: &Plan,
     cluster: &mut LocalCluster,

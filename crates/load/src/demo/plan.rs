@@ -50,8 +50,8 @@ impl Plan {
         self.failures + self.abandon > 0
     }
 
-    /// Returns what the buyer with this index does with an order. In every hundred buyers, each
-    /// behaviour has its planned share, in mixed order.
+    /// Returns whether the buyer with this index pays for their order, is declined or abandons it. Every
+    /// hundred consecutive buyers contain the planned percentage of each behaviour, in mixed order.
     pub(super) fn intent(&self, buyer: usize) -> Intent {
         // 37 and 100 are coprime, so each value from 0 to 99 occurs once per hundred buyers.
         let place = buyer * 37 % 100;

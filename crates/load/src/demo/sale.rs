@@ -1,4 +1,5 @@
-//! The sale as its buyers see it, and the counts of what they were told.
+//! The state that the demo's simulated buyers share during the sale, including counts of the responses
+//! that they got.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, HashMap};
@@ -18,7 +19,8 @@ use crate::local_cluster::LocalCluster;
 use crate::nodes::Nodes;
 use crate::user::User;
 
-/// The lifetime of a buyer's token, which is longer than a demo lasts in log time.
+/// The lifetime of a buyer's access token. It outlasts a demo, even though the demo advances the
+/// cluster's clock.
 const TOKEN_SECONDS: u64 = 24 * 3600;
 
 /// A buyer with an access token.
@@ -27,7 +29,7 @@ pub(super) struct Buyer {
     token: String,
 }
 
-/// The sale as its buyers see it: what they request and what they are told.
+/// The state that the demo's simulated buyers share: what they order, and the responses that they got.
 pub(super) struct Sale {
     /// The sale's id.
     pub(super) id: String,
@@ -219,7 +221,8 @@ impl Sale {
         self.tally.borrow_mut().violations.push(text);
     }
 
-    /// Runs the tasks of buyers to their end, `connections` at a time. A panic is a violation.
+    /// Runs the buyers' `tasks` to completion, at most `self.connections` at a time. A task that panics
+    /// is recorded as a violation, which fails the demo.
     pub(super) async fn run_buyers(
         &self,
         mut tasks: impl Iterator<Item = impl Future<Output = ()> + 'static>,

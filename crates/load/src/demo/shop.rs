@@ -61,7 +61,7 @@ pub(super) async fn open(cluster: &LocalCluster) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// Prints the code of each mail that a node writes to its mail folder. Never returns.
+/// Watches the nodes' mail folders, and prints the sign-in code from each new mail. Never returns.
 pub(super) async fn print_codes(cluster: &LocalCluster) {
     let folders: Vec<PathBuf> =
         cluster.names().iter().map(|name| cluster.path().join(name).join("mail")).collect();

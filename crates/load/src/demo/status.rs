@@ -15,8 +15,9 @@ pub(super) struct SaleStatus {
 }
 
 impl SaleStatus {
-    /// Takes the leader from `report`, and also its stock unless that is older than the current one.
-    /// Returns whether the stock was taken.
+    /// Updates this status from a node's `report`. The leader is always copied, and the stock figures
+    /// only if they are at least as recent as the current ones. Returns whether the stock figures were
+    /// copied.
     pub(super) fn update(&mut self, report: Self) -> bool {
         let is_current = report.revision >= self.revision;
         if is_current {

@@ -1,4 +1,5 @@
-//! The verdict: compares what every node reports afterwards with what every buyer was told.
+//! The demo's final check: compares the state that every node reports after the sale with the responses
+//! that the buyers got.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};

@@ -1,7 +1,7 @@
-//! The nodes that `cluster grow` has added to a trial cluster.
+//! The nodes that `cluster grow` has added to a local trial cluster.
 //!
-//! `cluster.toml` lists only the nodes that formed the cluster. Each later node has a settings file of its
-//! own, whose existence is what makes `cluster start` run that node.
+//! `cluster.toml` lists only the cluster's original nodes. Each added node has its own settings file,
+//! and `cluster start` runs the node if that file exists.
 
 use std::path::{Path, PathBuf};
 
@@ -9,7 +9,7 @@ use anyhow::Context as _;
 
 use super::{FIRST_API_PORT, FIRST_PEER_PORT, entry};
 
-/// The highest number of a node, which keeps all ports below 8100 and 9110.
+/// The highest node number. It keeps the API ports below 8100, and the peer ports below 9110.
 const NUMBER_MAX: u16 = 19;
 
 /// Returns the name of node `number`, which counts from 1, and its API and peer ports.
@@ -22,8 +22,9 @@ pub(super) fn settings_of(root: &Path, name: &str) -> PathBuf {
     root.join(format!("{name}.toml"))
 }
 
-/// Adds the next node to the trial cluster in `root`, and returns its name and its API's address. The
-/// `cluster start` that runs there starts it. Fails if one of its ports is in use.
+/// Adds a node to the trial cluster in `root` by writing its settings file, and returns its name and API
+/// address. The `cluster start` process that runs this cluster then starts the node. Fails if one of the
+/// node's ports is in use.
 pub fn add_node(root: &Path) -> anyhow::Result<(String, String)> {
     let is_taken = |name: &str| root.join(name).exists() || settings_of(root, name).exists();
     let free = (1..=NUMBER_MAX).find(|number| !is_taken(&node(*number).0));
@@ -38,8 +39,8 @@ pub fn add_node(root: &Path) -> anyhow::Result<(String, String)> {
     Ok((name, format!("127.0.0.1:{}", ports[0])))
 }
 
-/// Writes the settings file of an added node: a copy of `cluster.toml` whose node list includes all
-/// nodes up to this one, because it may join through any of them.
+/// Writes the settings file of the added node `number`. It is a copy of `cluster.toml` that lists all
+/// nodes up to this one, because the new node may join the cluster through any of them.
 pub(super) fn write_settings(root: &Path, number: u16) -> anyhow::Result<()> {
     let shared = root.join("cluster.toml");
     let text = std::fs::read_to_string(&shared)

@@ -167,9 +167,9 @@ impl LocalCluster {
         }
     }
 
-    /// Starts `count` nodes whose files stay in `root`, reusing any data that is there, and those
-    /// that were added later. Waits until all members are ready. The ports are those of the example `cluster.toml`. Fails if any of them
-    /// is in use.
+    /// Starts a cluster of `count` nodes that keeps its files in `root`, reusing any data there. Also
+    /// starts the nodes that `add_node` has added, and waits until all members are ready. Uses the ports
+    /// of the example `cluster.toml`, and fails if any of them is in use.
     pub async fn start_in(root: &Path, count: usize) -> anyhow::Result<Self> {
         std::fs::create_dir_all(root)
             .with_context(|| format!("cannot create {}", root.display()))?;
@@ -182,8 +182,8 @@ impl LocalCluster {
         }
         let mut cluster = Self::prepare(root, &ports, &[])?;
         (0..count).try_for_each(|at| cluster.spawn(at, true))?;
-        // Start the nodes that were added later before waiting, because they may be needed for a
-        // majority.
+        // Start the nodes from `add_node` before waiting for the cluster to be ready, because it may
+        // need them for a quorum.
         while cluster.start_added()?.is_some() {}
         cluster.wait_ready().await?;
         Ok(cluster)
@@ -388,8 +388,9 @@ impl LocalCluster {
         Ok(())
     }
 
-    /// Asks the nodes to stop, and waits for them. A clean stop matters when their files are kept,
-    /// because several starts without one would raise the alarm `restart_loop`.
+    /// Asks the nodes to shut down cleanly, and waits for them. This matters when their files are kept
+    /// for another run, because a node raises the alarm `restart_loop` after several starts without a
+    /// clean shutdown.
     fn stop_cleanly(&mut self) {
         for child in self.nodes.iter().filter_map(|node| node.child.as_ref()) {
             // An error means that it has already exited.

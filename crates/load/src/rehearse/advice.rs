@@ -1,8 +1,8 @@
-//! Names the bottleneck of a rehearsal, and says what to change.
+//! Finds the bottleneck of a rehearsal (a simulated sale), and advises what to change.
 //!
-//! The bottleneck is the stage at which buyers waited longest on average. If that stage uses a simulated
-//! payment provider or mail server, the cause is the lowest limit that the traffic to it actually
-//! reached.
+//! The bottleneck is the stage of the purchase at which buyers waited longest on average. If that stage
+//! calls the simulated payment provider or mail server, the wait is blamed on the lowest rate or
+//! concurrency limit that those calls actually reached.
 
 use serde::Serialize;
 
@@ -57,14 +57,15 @@ struct Service<'a> {
     calls: u32,
     traffic: &'a Traffic,
     settings: &'a NodeSettings,
-    /// The settings that limit the nodes' calls, with their values; 0 is no limit.
+    /// The node settings that limit calls to this service, each as its key and value. A value of 0 means
+    /// no limit.
     concurrency: Option<(String, u32)>,
     rate: Option<(String, u32)>,
     total_rate: Option<(String, u32)>,
 }
 
-/// Returns the findings of a rehearsal: first the bottleneck, then other stages that had a long wait for
-/// a different reason.
+/// Returns the causes of the waits in a rehearsal. The bottleneck comes first, followed by other stages
+/// where buyers waited long for a different reason.
 pub(super) fn findings(
     plan: &Plan,
     settings: &NodeSettings,
@@ -184,15 +185,16 @@ impl Service<'_> {
                 setting: None,
             };
         }
-        // The service's own limit comes first so that it wins a tie:
-        // raising our setting would not help then.
+        // Blame the lowest limit that was reached. List the service's own rate limit first so that it
+        // wins a tie with a node setting, because raising that setting would not help then.
         let reached = self.at_its_limit(stage).into_iter().chain(self.at_our_limits(stage));
         let lowest = reached.min_by(|a, b| a.0.total_cmp(&b.0));
         lowest.map_or_else(|| machine(stage), |(_, finding)| finding)
     }
 
-    /// Returns the finding that blames this service's rate limit. It advises asking for a higher
-    /// limit, and keeping the nodes' rate setting equal to it.
+    /// Returns a diagnosis that blames this service's own rate limit for the wait at `stage`. It advises
+    /// asking the service's operator for a higher limit, and keeping the nodes' rate setting equal to
+    /// that limit.
     fn rate_limit(&self, stage: Stage, explanation: String) -> Finding {
         let name = self.name.replace("The ", "the operator of the ");
         let flag = self.flag;
@@ -218,16 +220,18 @@ impl Service<'_> {
         real(self.traffic.total().per_second_max) >= REACHED * per_second
     }
 
-    /// Returns this service's rate limit in buyers a second, with a finding that blames it. `None`
-    /// if there is no limit, or traffic stayed well below it.
+    /// Returns this service's own rate limit, converted to buyers per second, with a diagnosis that
+    /// blames it for the wait at `stage`. Returns `None` if there is no limit, or traffic stayed well
+    /// below it.
     fn at_its_limit(&self, stage: Stage) -> Option<(f64, Finding)> {
         let limit = self.speed.limit(self.calls).filter(|limit| self.is_reached(*limit))?;
         let explanation = format!("{}'s rate limit allows {limit} buyers a second.", self.name);
         Some((limit, self.rate_limit(stage, explanation)))
     }
 
-    /// Returns, for each rate or concurrency setting of the nodes that traffic reached, the buyers
-    /// a second that it allows and a finding that blames it.
+    /// Finds the nodes' rate and concurrency settings whose limit was reached by the calls to this
+    /// service. For each, returns how many buyers per second it allows, and a diagnosis that blames it
+    /// for the wait at `stage`.
     fn at_our_limits(&self, stage: Stage) -> Vec<(f64, Finding)> {
         let Self { call, .. } = self;
         let finding = |key: &String, explanation, value: u32| Finding {

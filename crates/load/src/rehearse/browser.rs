@@ -1,5 +1,5 @@
-//! A simulated browser: cookies, compression, redirects, the files of a page, and the retries of the
-//! shop's own script.
+//! A simulated browser. It handles cookies, compression and redirects, loads a page's assets, and
+//! retries requests as the storefront's JavaScript does.
 
 use std::cell::{Cell, RefCell};
 use std::collections::{BTreeMap, BTreeSet};
@@ -28,8 +28,8 @@ const PROVIDER_CODES: [&str; 2] = ["provider_unavailable", "outcome_unknown"];
 /// What all browsers share.
 pub(super) struct Site {
     pub(super) nodes: Nodes,
-    /// A separate connection pool for winners, so that their requests never queue behind those of losers
-    /// in this process.
+    /// A separate connection pool for buyers who got a unit, so that inside this load generator their
+    /// requests never queue behind those of the other buyers.
     for_winners: Nodes,
     /// The file descriptors that this process can still spend on event streams.
     pub(super) streams: Semaphore,
@@ -81,7 +81,8 @@ impl Site {
         self.counts.set(counts);
     }
 
-    /// Adds one winner's page load times and refused requests to those of all winners.
+    /// Adds the page load times and refused requests of one buyer who got a unit to the statistics for
+    /// all such buyers.
     pub(super) fn add_winner(&self, log: Log) {
         let mut all = self.winners.borrow_mut();
         all.loads.extend(log.loads);
@@ -180,11 +181,11 @@ impl Browser {
     }
 
     /// Sends a GET of `path` or a POST of `form`, and retries without limit after network errors, 5xx
-    /// and 429.
+    /// and 429. Before a retry, waits for the delay that the error page gives, or else `RETRY_SECONDS`.
+    /// If the error page contains a form to resubmit, the retry posts that instead of `form`.
     ///
     /// Calls `retried` with the reason for each retry. For GETs and order forms, also counts the reason
-    /// in the log, unless it is one of `PROVIDER_CODES`. Waits for the delay that the error page gives,
-    /// or else `RETRY_SECONDS`. If that page has a pending form, the retry posts it instead of `form`.
+    /// in `self.log`, unless it blames the payment provider (`PROVIDER_CODES`).
     async fn send_with_retries(
         &mut self,
         path: &str,

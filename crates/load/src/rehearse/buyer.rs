@@ -31,7 +31,8 @@ pub(super) trait Way {
     async fn order(&mut self) -> Result<Option<String>, String>;
     /// Enters the draw. Returns the id of the entry.
     async fn enter(&mut self) -> Result<String, String>;
-    /// Returns the id of the order that an entry became, or `None` if it still waits.
+    /// Fetches the draw's result for this entry. Returns the id of the order if the entry has won, or
+    /// `None` if it is still on the waitlist.
     async fn result(&mut self, entry_id: &str) -> Result<Option<String>, String>;
     /// Simulates what a buyer who got no unit does while the winners pay. Returns the order id if the
     /// buyer gets a unit after all.
@@ -115,8 +116,8 @@ impl<W: Way> Buyer<W> {
         self.way.prepare(&email).await
     }
 
-    /// Waits for the opening, orders, and returns the order id. `Some(None)` means sold out, and
-    /// `None` that ordering failed or the buyer is not ready.
+    /// Waits for the sale to open, orders a unit, and returns the order id. Returns `Some(None)` if the
+    /// sale is sold out, and `None` if ordering failed or `is_ready` is false.
     async fn race(&mut self, is_ready: bool) -> Option<Option<String>> {
         let Crowd { plan, sale, timeline, .. } = &*self.crowd;
         let opened = sale.open(plan.reaction(self.number)).await;

@@ -17,8 +17,8 @@ use crate::html::{self, Form, attribute};
 /// How many seconds a buyer who got no unit waits before going back and trying to order again. The value
 /// is an assumption.
 const AGAIN_SECONDS: u32 = 2;
-/// After a draw, the waiting pages reload at different times, spread over a period of this many
-/// milliseconds per entrant.
+/// After a draw, each entrant's page reloads at a random time within a window. The window grows by this
+/// many milliseconds for each entrant.
 const SPREAD_MS: u64 = 2;
 const SPREAD_MS_MAX: u64 = 60_000;
 const BUY: &str = "action=\"/orders\"";
@@ -45,8 +45,8 @@ impl ByPages {
         if self.page.status == 200 { Ok(()) } else { Err(self.page.label()) }
     }
 
-    /// Adds this browser's page load times and refused requests, since it ordered or fetched the
-    /// draw's result, to the statistics of all winners.
+    /// Adds this browser's page load times and refused requests to the statistics for all buyers who got
+    /// a unit. They cover only the time since it ordered or fetched the draw's result.
     pub(super) fn report_as_winner(self) {
         self.browser.site.add_winner(self.browser.log);
     }
@@ -142,8 +142,9 @@ impl Way for ByPages {
         self.id_in("/orders/").map(Some)
     }
 
-    /// Keeps a loser on the site until all buyers are finished: waiting after a draw, and otherwise
-    /// reloading and ordering again. Returns the order id if such a retry succeeds.
+    /// Keeps a buyer who got no unit on the site until all buyers are finished. After a draw, the buyer
+    /// just waits. In a first-come sale, they keep reloading and ordering again, and the order id is
+    /// returned if that succeeds.
     async fn linger(&mut self) -> Option<String> {
         loop {
             rest(AGAIN_SECONDS).await;

@@ -1,7 +1,8 @@
-//! The report as one HTML file, without scripts and without anything to load.
+//! Renders the rehearsal's report as one self-contained HTML file without scripts.
 //!
-//! Each stage has a cumulative flow diagram, and all share one time axis: the upper edge counts the
-//! buyers who have entered, the lower one those who are done, and the band between them is the queue.
+//! Each stage of the purchase has a cumulative flow diagram, and all diagrams share one time axis. The
+//! upper curve counts the buyers who have entered the stage, and the lower curve those who have
+//! completed it. The band between them is the queue.
 
 use maud::{DOCTYPE, Markup, PreEscaped, html};
 

@@ -88,13 +88,14 @@ impl Evidence {
         violations
     }
 
-    /// Returns violations for stock that does not add up or match the paid orders, for selling out
-    /// early, and for surplus, missing or duplicate orders.
+    /// Checks the stock and the orders, and returns a message for each problem: stock that does not add
+    /// up or does not match the paid orders, "sold out" while units were left, and surplus, missing or
+    /// duplicate orders.
     fn stock(&self) -> Vec<String> {
         let units = self.units;
         let paid: u64 = self.orders.values().filter(|it| it.is_paid()).map(|it| it.units).sum();
-        // An unpaid order may get paid between two reads, so the figures can still change while any
-        // order is pending.
+        // The orders and the stock are read at different times, and a pending order may get paid in
+        // between. So they must match exactly only if no order is pending.
         let is_moving = self.orders.values().any(Order::is_pending);
         let mut violations = Vec::new();
         for stock @ Stock { node, sold, held, available, .. } in &self.stocks {
@@ -187,8 +188,9 @@ impl Evidence {
         violations
     }
 
-    /// Returns violations unless each buyer got exactly one code, and one confirmation if they paid
-    /// and none otherwise.
+    /// Checks each buyer's mail, and returns a message for each kind of problem. Every buyer must have
+    /// received exactly one verification code. Buyers who paid must also have exactly one payment
+    /// confirmation, and the others none.
     fn mail(&self, inboxes: &[Inbox]) -> Vec<String> {
         let is_paid = |it: &&Winner| self.orders.get(&it.order_id).is_some_and(Order::is_paid);
         let paid: BTreeSet<_> = self.winners.iter().filter(is_paid).map(|it| it.buyer).collect();

@@ -234,8 +234,9 @@ async fn sell(
     }
 }
 
-/// Runs one API buyer for each of `tokens` concurrently, until all are done. A buyer with a token
-/// needs no account. Always returns `None`, since no pages are loaded.
+/// Runs one simulated buyer through the API for each entry of `tokens`, concurrently, until all are
+/// done. A buyer whose entry holds an access token does not create an account. Always returns `None`,
+/// because there are no page statistics.
 async fn through_api(
     crowd: Rc<Crowd>,
     addresses: Vec<String>,
@@ -252,8 +253,8 @@ async fn through_api(
     Ok(None)
 }
 
-/// Runs a buyer in a simulated browser for each of `tokens`. The watchers open the sale's page
-/// first, and keep it open to the end.
+/// Runs one buyer in a simulated browser for each entry of `tokens`. Before that, `plan.watchers`
+/// visitors who do not buy open the sale's page, and keep it open to the end.
 async fn through_pages(
     crowd: Rc<Crowd>,
     addresses: Vec<String>,

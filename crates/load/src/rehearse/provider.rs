@@ -1,5 +1,6 @@
-//! Runs a stand-in from [`firstcome_stand_ins`] as the rehearsal's payment provider. This adds
-//! latency and rate limits, delivers webhooks, and keeps records for the audit. No card is declined.
+//! Runs a simulated payment provider from [`firstcome_stand_ins`] for the rehearsal. This module adds
+//! latency and rate limits to it, delivers its webhooks, and keeps records for the audit. No card is
+//! declined.
 
 use std::cell::{Cell, RefCell};
 use std::collections::BTreeMap;
@@ -161,9 +162,10 @@ impl Provider {
         call.await.ok()
     }
 
-    /// Executes a call with the planned latency, and sends its webhooks halfway through, so they
-    /// can overtake the response. A repeated idempotency key gets a replay or a refusal instead. A
-    /// call over a rate limit gets the provider's error at once.
+    /// Executes a call to the simulated provider with the configured latency. Its webhooks are sent
+    /// halfway through that delay, so they can arrive before the response. A call that repeats an
+    /// idempotency key is not executed, but gets the stored response or an error. A call over a rate
+    /// limit gets the provider's error at once.
     async fn execute(self: &Rc<Self>, request: &Request) -> Response {
         let endpoint = self.account.borrow_mut().books().endpoint(request);
         let Ok(_in_flight) = endpoint.map(|endpoint| self.meter.admit(endpoint)).transpose() else {

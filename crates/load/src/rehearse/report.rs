@@ -50,7 +50,8 @@ impl Report {
         Self { plan, evidence, provider, mail, paying, codes, findings, checks, first_come: None }
     }
 
-    /// Adds the run to compare with. A check passes only if it passed in both.
+    /// Attaches the report of the same sale run as first come, first served, for comparison. A check
+    /// then passes only if it passed in both runs.
     pub(super) fn compared_with(mut self, first_come: Self) -> Self {
         for (check, other) in self.checks.iter_mut().zip(&first_come.checks) {
             check.ok &= other.ok;
@@ -177,8 +178,7 @@ impl Report {
         totals
     }
 
-    /// Returns advice on mailed codes that waited long, and on orders that expired, where there is
-    /// any.
+    /// Returns extra advice if e-mail verification codes took long to arrive, or if orders expired.
     pub(super) fn further_advice(&self) -> impl Iterator<Item = String> {
         let codes = self.codes.as_ref().and_then(|codes| codes.advice.as_ref());
         codes

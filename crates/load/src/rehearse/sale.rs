@@ -13,11 +13,12 @@ use super::plan::{Opening, Plan};
 use crate::{draw, requests};
 
 const TITLE: &str = "Rehearsal";
-/// How far ahead a sale's opening is scheduled until the buyers are ready. This is longer than creating
-/// their accounts can take.
+/// While the simulated buyers get ready, the sale's opening is provisionally scheduled this far ahead.
+/// This is longer than creating their accounts can take.
 const POSTPONED: Duration = Duration::from_hours(24);
-/// The time that buyers get to enter the draw. The test clock then skips the remainder, so this must be
-/// less than the 5 minutes of clock skew that are tolerated in a Stripe webhook's timestamp.
+/// The time that buyers get to enter the draw. Once all have entered, the cluster's test clock jumps
+/// over the remainder, which puts it ahead of real time. So this must be less than the 5 minutes of
+/// clock skew that are tolerated in a Stripe webhook's timestamp.
 const ENTERING: Duration = Duration::from_mins(3);
 
 /// The time between the last page loading and the sale opening.
@@ -40,8 +41,8 @@ pub(super) struct Sale {
 
 impl Sale {
     /// Creates a product and its sale, and extends the lifetime of the shop's access tokens. A
-    /// first-come sale for API buyers is open at once, because those buyers wait for a common start
-    /// signal. Any other sale is postponed until the buyers are ready.
+    /// first-come sale whose buyers use the API opens immediately, because those buyers are held back by
+    /// a start signal in this process instead. Any other sale is postponed until the buyers are ready.
     pub(super) async fn create(plan: &Plan, admin: Client) -> anyhow::Result<Self> {
         let product =
             requests::product("Lamp", "A limited edition.", plan.preset.price(), plan.units as u64);
@@ -73,8 +74,9 @@ impl Sale {
         })
     }
 
-    /// Waits until all buyers are ready for a first-come sale, and then for `reaction`. If the sale
-    /// was postponed, the first caller reschedules it to open after a short countdown.
+    /// Waits until all buyers are ready for a first-come sale, and then for this buyer's `reaction`
+    /// time. If the sale's opening was postponed during set-up, the first caller reschedules it to
+    /// follow a short countdown.
     pub(super) async fn open(&self, reaction: Duration) -> Result<(), String> {
         if !self.is_postponed {
             self.opening.wait(reaction).await;
@@ -104,7 +106,8 @@ impl Sale {
         self.admin.send_ok(op::update_sale(&self.id, &change).if_match(etag)).await.map(drop)
     }
 
-    /// Opens the sale, once, and waits until its draw has handed out the units.
+    /// Opens the sale, and waits until its draw has assigned the units to the winners. Only the first
+    /// caller does this, and the others wait for it.
     pub(super) async fn serve(&self) -> Result<(), String> {
         once(&self.served, async || {
             draw::open(&self.admin, &self.id).await?;
@@ -133,7 +136,8 @@ impl Start {
         Self { ready: Barrier::new(buyers), at: OnceCell::new() }
     }
 
-    /// Waits until all buyers have called this, and then until `reaction` after that moment.
+    /// Waits until all buyers have called this method, and then for the additional delay `reaction`,
+    /// counted from that common moment.
     pub(super) async fn wait(&self, reaction: Duration) {
         self.ready.wait().await;
         let at = *self.at.get_or_init(Instant::now);

@@ -1,9 +1,10 @@
 //! The settings of the rehearsal's nodes: those from `--set`, and those that point the nodes at the
-//! simulated provider and mail server.
+//! simulated payment provider and mail server.
 //!
-//! The nodes must not reach anything outside the rehearsal. So they get no `FIRSTCOME_` variables and
-//! none of the user's settings files, and `--set` cannot name an address, a key or a directory. The
-//! addresses of the simulated services also come last, so they would override any others.
+//! The nodes must not reach anything outside the rehearsal. So they get no `FIRSTCOME_` environment
+//! variables and none of the user's settings files, and `--set` cannot name an address, a key or a
+//! directory. The addresses of the simulated services are also passed last, so that they override any
+//! earlier value.
 
 use std::fs::OpenOptions;
 use std::io::{self, Write as _};
@@ -41,7 +42,8 @@ pub(super) struct NodeSettings {
 }
 
 impl NodeSettings {
-    /// Fails on a setting that is not for a rehearsal, or that a node would refuse.
+    /// Validates the `--set` assignments. Fails if one is not allowed in a rehearsal, or if a node would
+    /// reject it.
     pub(super) fn check(assignments: &[String]) -> Result<Self, ExitError> {
         let mut config = Config::default();
         for assignment in assignments {

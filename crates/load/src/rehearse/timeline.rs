@@ -1,4 +1,5 @@
-//! When each buyer entered and left each stage, and the figures that follow from it.
+//! Records when each simulated buyer entered and left each stage of the purchase, and computes
+//! statistics from these times.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -170,8 +171,9 @@ impl Timeline {
         self.records.borrow().iter().map(|(stage, record)| record.summary(*stage)).collect()
     }
 
-    /// Returns the seconds until the last successful payment, counted from the opening, or with
-    /// `together` from the first confirmation. `None` if nobody paid.
+    /// Returns the seconds from the sale's opening to the last successful payment, or `None` if nobody
+    /// paid. If buyers confirm their payments at the same moment (`together`), counts from the first
+    /// confirmation instead.
     pub(super) fn paying_time(&self, together: bool) -> Option<f64> {
         let records = self.records.borrow();
         let first = records.get(if together { &Stage::Payment } else { &Stage::Order })?;

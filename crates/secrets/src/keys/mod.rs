@@ -69,8 +69,8 @@ impl Keys {
         Self { versions: Arc::clone(&self.versions), ring: RwLock::new(None) }
     }
 
-    /// Returns whether a token signed by the JWT crate verifies. Without a crypto backend that
-    /// crate panics on first use, and this check makes that happen at startup.
+    /// Signs a test message with the JWT crate, and returns whether the signature verifies. That crate
+    /// panics on first use if it has no crypto backend, so this check moves the panic to startup.
     fn can_sign_and_verify(&self) -> bool {
         let signed = self.signer().and_then(|version| {
             let key = &version.tokens;
@@ -80,8 +80,9 @@ impl Keys {
         signed == Some(true)
     }
 
-    /// Returns the master key version that signs and seals. Until a keyring names the active one,
-    /// that is the oldest, because some nodes may still lack a newer one.
+    /// Returns the master key version to sign and encrypt with, which is the active version in the
+    /// cluster's keyring. Until the keyring is loaded, returns the oldest version, because some nodes
+    /// may still lack a newer one.
     pub fn signer(&self) -> Option<&Version> {
         let active = self.ring().map(|ring| ring.active);
         active.map_or_else(|| self.versions.first(), |number| self.version(number))

@@ -1,8 +1,8 @@
 //! Password rules and hashing.
 //!
-//! A password is taken exactly as it was received: 8 to 128 characters of any kind, without rules
-//! about their mix. What is refused is what attackers try first: the passwords that leaked most
-//! often (`common.txt`), the name of the shop, and the part of the address before the `@`.
+//! A password is used exactly as it was received. It must have 8 to 128 characters, in any mix.
+//! Passwords that attackers try first are refused: the most often leaked ones (`common.txt`), the name
+//! of the shop, and the part of the user's e-mail address before the `@`.
 
 pub mod pool;
 mod retry;

@@ -22,7 +22,8 @@ const LANES: u32 = 1;
 const HASH_BYTES: usize = 32;
 const SALT_BYTES: usize = 16;
 
-/// Gives a hashing thread a third of the CPU time that a competing purchase gets.
+/// The nice value of password-hashing threads. When CPU time is scarce, such a thread gets a third as
+/// much as a thread that handles purchases.
 #[cfg(target_os = "linux")]
 const NICENESS: i32 = 5;
 

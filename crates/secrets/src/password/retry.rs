@@ -1,9 +1,9 @@
 //! Decides when a client should retry after the busy password-hashing pool has refused it.
 //!
 //! With a purely random wait, the last clients of a crowd would still be waiting when the pool is
-//! already idle. So refused clients get consecutive retry slots, at the rate at which the pool works.
-//! Once the next few seconds are booked, further clients wait for a random time, which keeps the wait
-//! short during a flood.
+//! already idle. So refused clients are given consecutive retry times, spaced to match the pool's
+//! throughput. Once all times in the next few seconds are taken, further clients get a random wait
+//! instead, so that waits do not keep growing during a flood of requests.
 
 use std::time::Duration;
 

@@ -1,4 +1,5 @@
-//! The cluster's own keys, wrapped by the master key, and what is sealed under them.
+//! Encrypts the cluster's keys with the master key, and uses those keys to encrypt cluster-wide secrets
+//! such as webhook secrets and service credentials.
 
 use firstcome_domain::WebhookId;
 use firstcome_domain::keyring::{ClusterKey, Purpose};

@@ -1,5 +1,6 @@
-//! Encryption of backups and the log archive. Each backup, and the archived log of each incarnation (a
-//! history of the cluster between restores), has its own key, derived from the master key.
+//! Encryption of backups and the log archive. Each backup has its own key, derived from the master key.
+//! So does the archived log of each incarnation, which is the period from one restore of the cluster to
+//! the next.
 
 use firstcome_domain::value::Sealed;
 use firstcome_raft::{Cipher, Place};

@@ -117,8 +117,9 @@ fn open(format: u8, key: &[u8; 32], names: &[&[u8]; 3], sealed: &Sealed) -> Opti
     cipher.decrypt(&Nonce::from(nonce), Payload { msg: ciphertext, aad: &aad }).ok()
 }
 
-/// Returns the kind, owner and field that a ciphertext is bound to: `names` unchanged, unless the
-/// deliberate [`Bug::SealWithoutOwner`] blanks the owner.
+/// Returns the associated data to encrypt with: the kind, owner and field in `names`. They are returned
+/// unchanged, unless the deliberately injected [`Bug::SealWithoutOwner`] is enabled, which blanks the
+/// owner.
 fn bound_to<'n>(names: &[&'n [u8]; 3]) -> [&'n [u8]; 3] {
     let [kind, owner, field] = *names;
     [kind, if armed(Bug::SealWithoutOwner) { b"" } else { owner }, field]

@@ -6,8 +6,8 @@ use firstcome_domain::value::{SEALED_BYTES_MAX, Sealed};
 use super::{BY_MASTER, BY_REQUEST, SealError, open, seal};
 use crate::keys::Keys;
 
-/// Encrypts a mail for the outbox, bound to the id of the effect that sends it. Fails if it is too
-/// large.
+/// Encrypts a mail for the outbox, and binds the ciphertext to `effect`, the id of its outbox entry.
+/// Fails if the mail is too large.
 pub fn seal_letter(keys: &Keys, effect: EffectId, plain: &[u8]) -> Result<Sealed, SealError> {
     let owner = effect.to_string();
     let names = [b"effect".as_slice(), owner.as_bytes(), b"letter"];
@@ -47,8 +47,8 @@ const fn form_for(action: &str) -> [&[u8]; 3] {
 
 const RESPONSE: [&[u8]; 3] = [b"response", b"", b"body"];
 
-/// Encrypts a response so that it can be replayed to retries of its request. Only that request can
-/// supply `key`. Returns `None` if encryption fails.
+/// Encrypts a response so that it can be stored and replayed when its request is retried. `key` belongs
+/// to that request, so no other request can decrypt the response. Returns `None` if encryption fails.
 pub fn seal_response(key: &[u8; 32], plain: &[u8]) -> Option<Sealed> {
     seal(BY_REQUEST, key, 0, &RESPONSE, plain)
 }

@@ -1,4 +1,5 @@
-//! A user's own key, and what is sealed under it. Erasing the user drops the key.
+//! Encrypts a user's personal data with a key of their own. Erasing the user deletes that key, which
+//! makes the data unreadable.
 
 use firstcome_domain::UserId;
 use firstcome_domain::id::PaymentId;

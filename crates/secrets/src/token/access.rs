@@ -85,7 +85,8 @@ fn seconds_of(instant: Millis) -> u64 {
     u64::try_from(instant.get() / 1_000).unwrap_or_default()
 }
 
-/// The caller that a verified token identifies. Their stored state is looked up later, in `identity`.
+/// The caller that a verified token identifies. This holds only what the token says; the caller's stored
+/// state is looked up later, in `identity`.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Bearer {
     /// A tool that holds the master key, acting as this user in this role.
@@ -115,8 +116,8 @@ pub struct SessionClaim {
     pub epoch: u32,
     /// The log entry that opened the session.
     pub revision: Revision,
-    /// The token's validity period. Like the session's own lifetime, it is measured in log time, and it
-    /// is checked together with the stored session.
+    /// The token's validity period. Like the lifetime of its login session, it is measured by the
+    /// timestamps in the Raft log, and it is checked when the stored session is checked.
     pub life: Validity,
 }
 
@@ -230,9 +231,9 @@ fn sign(key: &TokenKey, claims: &impl Serialize) -> String {
     token
 }
 
-/// Verifies an access token that this cluster signed, and returns its bearer. A token without a
-/// session must be valid at `now`, in seconds since 1970. For a session's token, the caller must
-/// check the validity period.
+/// Verifies an access token that this cluster signed, and returns whom it identifies. A token without a
+/// login session must be valid at `now`, in seconds since 1970. The validity period of a session's token
+/// is not checked here, so the caller must check it.
 pub fn verify_at(keys: &Keys, token: &str, now: u64) -> Result<Bearer, TokenError> {
     if token.len() > TOKEN_BYTES_MAX {
         return Err(TokenError::Invalid);

@@ -1,8 +1,8 @@
-//! API keys in text: `fcapi_<key id>_<secret>_<checksum>`.
+//! The text format of API keys: `fcapi_<key id>_<secret>_<checksum>`.
 //!
-//! The secret is 256 random bits in 43 characters of base64url, and the checksum the first 8 hex
-//! digits of the SHA-256 of everything before its underscore. So a scanner recognises a leaked key,
-//! and a mistyped one is refused without a row lookup.
+//! The secret is 256 random bits, written as 43 characters of base64url. The checksum is the first 8 hex
+//! digits of the SHA-256 of everything before `_<checksum>`. This format lets a secret scanner recognise
+//! a leaked key, and lets a node refuse a mistyped key without a database lookup.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

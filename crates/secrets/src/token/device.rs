@@ -1,8 +1,9 @@
-//! Device tokens: `dev_MAC`. A login returns one, and the next login on the same device presents
-//! it, so that wrong passwords from elsewhere do not throttle the owner.
+//! Device tokens, in the format `dev_MAC`. A login returns one, and the next login on the same device
+//! presents it, so that wrong passwords entered on other devices do not throttle the account's owner.
 //!
-//! A token is not stored, and grants no access. It is valid for as long as the key that made it, or
-//! until the account's password is reset: a thief who had the password has a token too.
+//! A token is not stored, and grants no access. It is valid for as long as the key that signed it, or
+//! until the account's password is reset. A reset must invalidate it, because a thief who had the
+//! password also got a token.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;
@@ -14,9 +15,9 @@ use crate::keys::{ClusterKeys, Mac, feed};
 
 const PREFIX: &str = "dev_";
 
-/// Computes the token that marks a device as known in later logins with an e-mail address. It is a MAC
-/// of the address's lookup hash and the account's number of password resets, so it is the same on all
-/// devices.
+/// Computes the token with which a device proves, in later logins, that it is already known to an
+/// account. The token is a MAC of the lookup hash of the account's e-mail address and of its number of
+/// password resets, so all of the account's devices get the same token.
 pub fn token(keys: &ClusterKeys, owner: (EmailIndex, u32)) -> String {
     let tag = fed(&keys.refresh.active.1, owner).finalize().into_bytes();
     format!("{PREFIX}{}", URL_SAFE_NO_PAD.encode(tag))

@@ -1,7 +1,8 @@
-//! One-time secrets: digits that are typed, and 256 bits that travel in a link or a body.
+//! One-time secrets of two kinds: short numeric codes that a user types, and 256-bit secrets that are
+//! sent in a link or a message body.
 //!
-//! Neither is stored. The state holds a MAC of a code, because a million codes are easy to
-//! brute-force, and the SHA-256 of a long secret.
+//! Neither is stored as it is. A 256-bit secret is stored as its SHA-256 hash. A numeric code is stored
+//! as a MAC, because a plain hash of only a million possible values is easy to brute-force.
 
 use std::fmt;
 

@@ -184,8 +184,8 @@ impl Client {
                 .filter(|it| it.r#type.is_some());
             let problem = problem
                 .map_or_else(|| format!("{host} responds with {status}"), |it| describe(&it));
-            // Pass on `Retry-After` only if it is long. Retrying after a short wait has already failed,
-            // so in that case the usual backoff applies.
+            // Pass on `Retry-After` only if it is long. A short `Retry-After` gets here only after the
+            // quick retries above have all failed, and then the usual backoff applies instead.
             let cause = wait.filter(|it| *it > SHORT_WAIT).map_or(FailureCause::Refused, |it| {
                 FailureCause::RetryAfter(it.as_millis().try_into().unwrap_or(i64::MAX))
             });
@@ -208,9 +208,9 @@ impl Client {
     }
 }
 
-/// Converts an ACME error that occurred after the challenge had started. A connection failure is treated
-/// as a refusal, which delays the retry longer, because the order may already have counted against the
-/// authority's rate limits.
+/// Converts an ACME error that occurred after the challenge had started. By then the certificate order
+/// may have counted against the authority's rate limits. So a connection failure is reported as
+/// `Refused`, which has a longer retry delay.
 fn error_after_challenge(error: Error) -> OrderError {
     let error = OrderError::from(error);
     let cause =

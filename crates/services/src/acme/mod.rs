@@ -55,12 +55,13 @@ pub(crate) fn alarm(rows: &ReadView, now: Millis) -> Option<String> {
     })
 }
 
-/// Returns an alarm text if the certificate orders for a DNS name have failed repeatedly. One failure is
-/// enough if the certificate is missing, or is due for renewal and expires within a day after the next
-/// attempt. The alarm ends once that attempt is an hour overdue, as when ACME was switched off.
+/// Returns an alarm text if ordering a DNS name's certificate has failed repeatedly. One failure is
+/// enough if the certificate is missing, or if it is due for renewal and expires less than a day after
+/// the next retry. There is no alarm once that retry is an hour overdue, which suggests that ACME was
+/// switched off.
 ///
-/// If `is_paused`, as in a restored copy of the shop, returns a text only if the certificate is due for
-/// renewal and has not expired.
+/// `is_paused` means that no certificates are ordered, as in a restored copy of the shop. Then there is
+/// an alarm only while the certificate is due for renewal and has not expired.
 fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<String> {
     let certificate = entry.certificate.as_ref();
     let end = certificate.map_or_else(
@@ -75,8 +76,8 @@ fn renewal_problem(entry: &ListedName, is_paused: bool, now: Millis) -> Option<S
             None
         };
     }
-    // Compare the expiry with the next attempt and not only with `now`, because the authority may have
-    // asked for a long wait.
+    // Compare the certificate's expiry with the time of the next renewal attempt, and not only with
+    // `now`. That attempt may be far off if the certificate authority has asked for a long wait.
     let is_urgent = certificate.is_none_or(|it| {
         it.renews_at() <= now && it.expires_at < now.max(entry.next_at).plus(24 * HOUR_MS)
     });

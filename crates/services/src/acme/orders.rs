@@ -1,8 +1,8 @@
-//! The leader orders a certificate for each of the shop's DNS names when one is due.
+//! The leader orders a TLS certificate for each of the shop's DNS names when one is due.
 //!
-//! It first probes that the name is reachable, because the certificate authority allows only a few
-//! failed orders. A failed probe delays an order only for a while: some networks do not let a host reach
-//! its own public address.
+//! The certificate authority allows only a few failed orders, so the leader first sends a test request
+//! (a probe) to check that the name is reachable. If probes keep failing, it orders anyway after a
+//! while, because some networks do not let a host reach its own public address.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -48,10 +48,12 @@ pub(super) struct Orders<'a> {
 }
 
 impl Orders<'_> {
-    /// Orders each certificate when it is due, while this node is the leader and has loaded the
-    /// keyring. Orders none below the level of `Feature::Acme`, and only the first name's below
-    /// that of `Feature::Names`. From that level on, also creates the list of domain names if it is
-    /// missing. Never returns.
+    /// Orders each TLS certificate when it is due, while this node is the leader and has loaded the
+    /// keyring. Never returns.
+    ///
+    /// Orders nothing until the cluster's feature level includes `Feature::Acme`. Without
+    /// `Feature::Names`, orders only the first domain name's certificate. With it, also creates the
+    /// stored list of domain names if that is missing.
     pub(super) async fn run(&self) {
         let mut has_warned = false;
         // For each DNS name, when its certificate order began to wait for the name's IP addresses to
@@ -102,9 +104,9 @@ impl Orders<'_> {
         entry.next_at <= self.node.log_time() || (is_of_other_authority && is_untried)
     }
 
-    /// Returns the DNS name's entry if its certificate order is due, or if the name has no valid
-    /// certificate and the order is only waiting for its IP addresses to answer a probe. Returns `None`
-    /// on a follower, and while ordering is paused.
+    /// Returns the DNS name's entry if a certificate should be ordered for it. That is so if the order
+    /// is due, or if the name has no valid certificate and the order was put off because the name's IP
+    /// addresses did not answer. Returns `None` on a follower, and while ordering is paused.
     fn pending(&self, name: &str) -> Option<ListedName> {
         let entry = self
             .names()
@@ -140,8 +142,8 @@ impl Orders<'_> {
                 Err(error) => self.finish(name, Err(error)).await,
             };
         };
-        // The probe expects a response with this node's copy of the ACME account's thumbprint, so wait
-        // until that copy matches the current account.
+        // The reachability probe below checks the response against this node's cached thumbprint of the
+        // ACME account, so wait until the cached value is that of the current account.
         if self.site.thumbprint().as_ref() != Some(&account.thumbprint) {
             return Progress::Waiting;
         }
@@ -155,8 +157,8 @@ impl Orders<'_> {
                 return Progress::Idle;
             }
             if waited <= self.probe_wait_limit(&entry, &probe) {
-                // Report only a problem that lasts, because probes also fail for a moment while the
-                // nodes apply a new ACME account.
+                // Report a failing reachability probe only if the failure lasts. Probes also fail
+                // briefly after a new ACME account is registered, until all nodes have learned of it.
                 if waited > RENEWAL_WAIT && entry.problem.as_ref() != Some(problem) {
                     tracing::warn!("the certificate for {name} is not ordered yet: {problem}");
                     self.record(name, OrderStep::Waiting(problem.clone())).await;
@@ -178,14 +180,16 @@ impl Orders<'_> {
         self.finish(name, result).await
     }
 
-    /// Returns how long to wait for a failing probe to succeed before ordering the certificate
-    /// anyway. The wait is `RENEWAL_WAIT` if the name has a valid certificate, or if the probe is
-    /// inconclusive and any name has a certificate. Otherwise it is `EXPIRED_WAIT` for an expired
-    /// certificate, and `FIRST_WAIT` for none.
+    /// Returns how long to keep probing an unreachable DNS name before ordering its certificate anyway.
+    ///
+    /// That is `RENEWAL_WAIT` if the name has a valid certificate. It is also `RENEWAL_WAIT` if the
+    /// probe is inconclusive and any of the shop's names has a certificate. Otherwise it is
+    /// `EXPIRED_WAIT` if the name's certificate has expired, and `FIRST_WAIT` if it has none.
     fn probe_wait_limit(&self, entry: &ListedName, probe: &NameProbe) -> Duration {
         let names = self.names();
-        // If a certificate was issued before, the authority can reach the shop's addresses even where
-        // this node cannot, so an inconclusive probe is not worth a long wait.
+        // An earlier certificate shows that the certificate authority can reach the shop, even if this
+        // node cannot reach the shop's public addresses itself. In that case, do not wait long for the
+        // reachability probe to give a clear result.
         let is_blind = names.all.iter().any(|it| it.certificate.is_some())
             && probe.is_inconclusive(&names, self.node.id());
         match entry.certificate {
@@ -211,7 +215,8 @@ impl Orders<'_> {
             Err(error) if error.drops_account => {
                 tracing::warn!("the account is replaced, because {}", one_line(&error.problem));
                 let account = self.register().await?;
-                // The other nodes answer challenges for the new account only once they have applied it.
+                // Give the other nodes time to learn of the new ACME account. Until then, they cannot
+                // answer its challenges.
                 sleep(RENEWAL_WAIT).await;
                 send(&account).await
             }

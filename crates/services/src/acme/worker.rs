@@ -62,8 +62,9 @@ async fn follow(node: &Node, keyring: &KeyLoader, site: &Site, certificates: &Ce
 fn follow_names(node: &Node, site: &Site) -> Option<Arc<ShopNames>> {
     let (names, acme) = node.read(|rows| (site.names(rows), rows.get::<Acme>(()))).ok()?;
     let thumbprint = acme.and_then(|it| Some(it.account.as_ref()?.thumbprint.clone()));
-    // Without an ACME account, as after a restore, there is no thumbprint. Reachability probes still
-    // need a response that only this shop gives, so use a hash of the cluster's id.
+    // Reachability probes recognize this shop by the thumbprint of its ACME account. If there is no
+    // account, as after a restore, use a hash of the cluster's id instead, which is also unique to this
+    // shop.
     let of_cluster = || hex::encode(Sha256::digest(node.cluster_uuid()));
     names.inspect(|names| site.serve(names, thumbprint.unwrap_or_else(of_cluster)))
 }

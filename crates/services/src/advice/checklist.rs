@@ -1,7 +1,7 @@
-//! The checklist for going live: what is missing, and where to set it.
+//! The checklist for going live: which settings are missing, and where to set them.
 //!
-//! It is computed, never stored. Payments and mail are judged by the settings of the node that is
-//! asked, since all nodes need the same.
+//! The checklist is computed on request and never stored. For payments and mail it checks only the
+//! settings of the node that handles the request, since all nodes need the same settings.
 
 use firstcome_api_types::diagnosis::{ChecklistFinding, ChecklistItem};
 use firstcome_domain::kernel::identity::LimitBy;

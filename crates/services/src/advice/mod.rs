@@ -35,8 +35,9 @@ pub fn on_cluster(cluster: &ClusterStatus) -> Vec<String> {
     advice
 }
 
-/// Returns advice to turn on `storage.repair` on the members that could use it. Gives none until the
-/// upgrade is finalized, because the setting would prevent a node's downgrade.
+/// Returns advice to turn on `storage.repair` on the members that have it off. Returns `None` until the
+/// upgrade to a release with self-repair is finalized, because a node with that setting could not be
+/// downgraded.
 pub fn on_repair(cluster: &ClusterStatus, disks: &[(String, DiskReport)]) -> Option<String> {
     let without = disks.iter().filter(|(_, it)| it.repairs == Some(false));
     let names = without.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");

@@ -43,13 +43,14 @@ pub fn use_name(rows: &ReadView, name: &str) -> Option<Command> {
 
 const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 
-/// Generates the commands that make a restored shop safe. They end sessions and revoke API keys, because
-/// some may have been ended after the backup. They pause open sales and take products with general stock
-/// off sale, because more units may have been sold. They also hold back mails and provider calls, which
-/// may already have been carried out or cancelled.
+/// Generates the commands that make a shop safe after a restore from a backup. The commands end all
+/// sessions and revoke all API keys, because some may have been revoked after the backup was made. They
+/// pause open sales, and take products that have their own stock off sale, because more units may have
+/// been sold since. They also suspend queued mails and calls to payment providers, which may already
+/// have been carried out or cancelled.
 ///
-/// From feature level 2 on, this hold also keeps units that are freed later from being sold. At level 1
-/// it does not, so every product is taken off sale.
+/// From feature level 2 on, that suspension also prevents the sale of units that become available later.
+/// At level 1 it does not, so every product is taken off sale.
 #[derive(Clone, Copy, Debug)]
 pub struct AfterRestore {
     /// The command that pauses outgoing mails and provider calls. `None` once it has been issued.
@@ -92,8 +93,9 @@ impl Next {
 }
 
 impl AfterRestore {
-    /// Creates the generator of the commands that make a shop safe after a restore from `source`.
-    /// Those commands keep the credentials of external services only if `purpose` is the real shop.
+    /// Creates the generator of the commands that make a shop safe after a restore from `source`. The
+    /// commands delete the stored credentials of external services, unless `purpose` says that the
+    /// restored shop is the real one and not a copy.
     pub fn new(source: RestoreSource, purpose: RestorePurpose, origin: Origin) -> Self {
         Self {
             hold: Some(EffectsHold { source }),
@@ -104,9 +106,9 @@ impl AfterRestore {
         }
     }
 
-    /// Returns the next batch of commands that make a restored shop safe: they hold effects, end
-    /// sessions, revoke API keys, pause sales and discontinue products. Returns an empty list when
-    /// done.
+    /// Returns the next batch of commands that make a restored shop safe. They suspend outgoing mails
+    /// and calls to payment providers, end sessions, revoke API keys, pause sales and take products off
+    /// sale. Returns an empty list when done.
     pub fn next(&mut self, rows: &ReadView) -> Vec<Command> {
         if let Some(hold) = self.hold.take() {
             return [by_staff(Action::EffectsHold(hold))]
@@ -166,11 +168,12 @@ impl AfterRestore {
         let Origin { incarnation, revision, now, gives_up_the_rest } = self.origin;
         let ahead_ms = rows.get::<TestClock>(()).map_or(0, |clock| clock.ahead_ms);
         let lost_until = now.plus(ahead_ms).max(rows.applied().now);
-        // If the node's data was once rolled back, the entries that it logged afterwards are not part of
-        // the history in the backup bucket, so the restore point must not include them.
+        // If this data was once rolled back to an older state, `shared_until` is the last log index that
+        // it has in common with the log in the backup bucket. The restore point must not be later,
+        // because the two logs differ from there on.
         let shared_until = rows.get::<StaleData>(()).and_then(|it| it.shared_until);
-        // A recovery from a surviving node continues the same shop, so a rehearsal copy remains a
-        // rehearsal copy.
+        // A cluster that is recovered from a surviving node is still the same shop. So if it was a test
+        // copy for a rehearsal, it stays one.
         let stays_copy = source == RestoreSource::Survivor && is_rehearsal(rows);
         let point = RestorePoint {
             base: Some((incarnation, shared_until.map_or(revision, |it| it.min(revision)))),
@@ -186,10 +189,11 @@ impl AfterRestore {
         Some(command)
     }
 
-    /// Returns the commands that drop the old invitations and ACME account, and record the
-    /// restore's purpose. Unless this is the real shop, they also drop the stored credentials of
-    /// external services. For a rehearsal, they also stop certificate orders and disable webhooks.
-    /// Commands that the restored feature level lacks are left out.
+    /// Returns the commands that delete the restored cluster's invitations for new hosts and its ACME
+    /// account, and record why it was restored. If it is a copy and not the real shop, they also delete
+    /// the stored credentials of external services. In a copy for a rehearsal, they also stop
+    /// certificate orders and disable webhooks. Commands that the restored data's feature level does not
+    /// support are left out.
     fn disconnect(&self, rows: &ReadView) -> Vec<Command> {
         let purpose = self.purpose;
         let level = rows.level();
@@ -227,8 +231,8 @@ fn is_restored(node: &Node) -> bool {
     !matches!(node.read(|rows| rows.get::<Restored>(())), Ok(None))
 }
 
-/// Returns whether admins may be mailed about alarms. While a restored shop is on hold, that is
-/// allowed only if it is the real shop and not a copy.
+/// Returns whether admins may be mailed about alarms. A restored shop that has not been reopened yet may
+/// send such mails only if it was restored as the real shop, and not as a copy.
 pub(crate) fn may_mail_alarms(node: &Node) -> bool {
     let purpose = || node.read(|rows| rows.get::<RestorePurpose>(())).ok().flatten();
     !is_restored(node) || purpose().as_deref() == Some(&RestorePurpose::RealShop)

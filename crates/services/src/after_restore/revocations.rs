@@ -1,6 +1,7 @@
-//! Revocations made after the restore point, which the restore must not undo: erased users, rights
-//! of blocked or demoted users, old second factors, webhooks, and keys. Grants made after that
-//! point are not reapplied.
+//! Repeats the revocations that were made after the point in time to which a shop is restored, so that
+//! the restore does not undo them. These are erasures, blocks and demotions of users, and the removal or
+//! replacement of second factors, webhooks and keys. Rights that were granted after that point are not
+//! granted again.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -29,8 +30,8 @@ use super::second_factors::{self, SecondFactors};
 #[derive(Debug, Default)]
 pub struct Revocations {
     erased: BTreeSet<UserId>,
-    /// Users whose erasure was requested after the restore point, but may have been refused, judging by
-    /// the restored state. They are blocked instead of erased.
+    /// Users whose erasure was requested after the restore point, but for whom the restored data
+    /// suggests that the request may have been refused. They are blocked instead of erased.
     doubtful: BTreeSet<UserId>,
     blocked: BTreeSet<UserId>,
     /// The last secret of each webhook, or `None` if the webhook was removed.
@@ -99,8 +100,8 @@ impl Revocations {
         let done = later.done.iter().map(|action| (action, true));
         for (action, is_done) in done.chain(later.asked.iter().map(|action| (action, false))) {
             match action {
-                // An erasure cannot be undone, unlike the other revocations. So if it may have been
-                // refused originally, only block the user.
+                // If it is not certain that the original request to erase this user succeeded, only
+                // block the user. Unlike the other revocations, an erasure cannot be undone.
                 Action::UserErase(erase) if !is_done && !may_be_erased(rows, erase.id) => {
                     all.doubtful.insert(erase.id);
                 }

@@ -1,7 +1,9 @@
-//! Reapplies the changes to second factors that were made after the restore point.
+//! Reapplies the changes to users' second factors (two-factor authentication) that were made after the
+//! restore point.
 //!
-//! An old state would bring back a lost phone and used recovery codes, and let a password alone open
-//! an account that has been protected since. So each factor gets its last state.
+//! Otherwise a restore would make a lost phone's authenticator and used recovery codes valid again, and
+//! would remove a second factor that was set up later. So each second factor is set to its latest known
+//! state.
 
 use std::collections::BTreeMap;
 

@@ -29,14 +29,16 @@ const CERTIFICATE_NOTICE_MS: i64 = 14 * 24 * 3_600_000;
 const RESTART_WINDOW_MS: i64 = 10 * 60_000;
 
 const AT_ONCE: Duration = Duration::ZERO;
-/// How long an alarm about overdue work must last before it is mailed. This gives the leader time to do
-/// or retry work that was already overdue when it took over, as after a restart of the whole shop, or
-/// that became overdue when the test clock advanced. The mail is still queued within 10 s.
+/// How long an alarm about overdue work must last before it is mailed. Work can already be overdue when
+/// a leader takes over, as after a restart of the whole shop, or become overdue when the test clock is
+/// advanced. This delay lets the leader do or retry such work first. It is short enough that the alarm
+/// mail is still queued within 10 s.
 const CATCH_UP_TIME: Duration = Duration::from_secs(4);
 /// How long an alarm that a restart can cause must last before it is mailed. This is longer than a node
 /// takes to restart, or a typical host to reboot.
 pub(super) const RESTART_TIME: Duration = Duration::from_mins(2);
-/// A delay for alarm mails that is longer than a node stays drained for ordinary maintenance.
+/// A delay for alarm mails that outlasts ordinary maintenance, during which a node is drained (taken out
+/// of service).
 const MAINTENANCE_TIME: Duration = Duration::from_mins(30);
 /// A delay for alarm mails that is longer than a rolling upgrade takes.
 const UPGRADE_TIME: Duration = Duration::from_hours(1);
@@ -59,8 +61,8 @@ pub(super) struct Check {
     /// What to do, as a sentence without its full stop.
     pub(super) remedy: &'static str,
     pub(super) page: &'static str,
-    /// How long the alarm must last before it is mailed. An alarm that an ordinary restart or upgrade
-    /// raises must outlast that.
+    /// How long the alarm must last before it is mailed. If an ordinary restart or upgrade raises this
+    /// alarm, the delay must be longer than the restart or upgrade takes.
     pub(super) mail_after: Duration,
 }
 
@@ -145,8 +147,8 @@ pub(super) const CHECKS: &[Check] = &[
         name: "no_quorum",
         cause: "The node knows no leader that can commit changes, so nobody can buy",
         test: Test::Cluster(|cluster, now| {
-            // An unverified clock and a cloned host have their own entries in this table, each with its
-            // own remedy.
+            // Raise nothing here if a member cannot verify its clock, or if a host is a clone. Those two
+            // causes have their own entries in this table, each with its own remedy.
             if have_undecided_clock(cluster) || is_clone(cluster) {
                 return None;
             }
@@ -245,8 +247,8 @@ pub(super) const CHECKS: &[Check] = &[
     Check {
         name: NAME_UNREACHABLE,
         cause: "A DNS record leads to an address that does not answer, while a member is down or drained",
-        // The address may be unreachable only because a member is down or drained, which raises a
-        // separate alarm.
+        // This entry matches only an unconfirmed DNS fault: the address may not answer just because its
+        // node is down or out of service, which raises a separate alarm.
         test: Test::Rows(|rows, _| names::fault(rows, false)),
         remedy: NAME_REMEDY,
         page: NAME_PAGE,
@@ -652,8 +654,8 @@ fn is_clone(cluster: &ClusterStatus) -> bool {
 }
 
 /// Returns an alarm text if no node has made the last two scheduled backups. Returns `None` if no
-/// backups are scheduled, or if there are other members and they were not polled, because the
-/// leader leaves backups to the followers.
+/// backups are scheduled. Also returns `None` if `cluster` describes only this node of several: one
+/// node's report is not enough, because the leader leaves backups to the followers.
 fn stale_backups(cluster: &ClusterStatus, now: Millis) -> Option<String> {
     let stale_at = reports(cluster).filter_map(|report| report.notes.backup_stale_at).max()?;
     let knows = !cluster.is_local || cluster.members.len() == 1;

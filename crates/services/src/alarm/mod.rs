@@ -76,8 +76,8 @@ impl Raised {
     }
 }
 
-/// Reduces a text to one short, printable line, as the rule that stores an alarm requires. The text
-/// may quote paths and other servers' replies. A blank result becomes `?`.
+/// Reduces a text, which may quote paths and other servers' replies, to one short line of printable
+/// characters. The command that stores an alarm accepts only such text. A blank result becomes `?`.
 fn one_line(text: &str) -> String {
     let printable = |c: char| if c.is_ascii_graphic() || c.is_alphanumeric() { c } else { ' ' };
     let line: String = text.chars().map(printable).take(TEXT_CHARS_MAX).collect();
@@ -89,9 +89,10 @@ pub fn raised(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Alarm> {
     find(node, cluster, now).iter().map(Raised::to_alarm).collect()
 }
 
-/// Adds or removes the `name_unreachable` alarm according to this node's latest probe of the shop's DNS
-/// names. That result may not be stored yet, and cannot be stored without a leader. A successful probe
-/// does not clear a confirmed fault in the database.
+/// Updates the `name_unreachable` alarm in `alarms` from `findings`, this node's latest check of whether
+/// the shop's DNS names are reachable. The database may not have that result yet, and cannot store it
+/// without a leader. If the database records a confirmed fault, the alarm stays even if this node's
+/// check succeeded.
 pub fn apply_probe(alarms: &mut Vec<Alarm>, node: &Node, findings: &Findings) {
     let is_confirmed = node.read(|rows| names::fault(rows, true)).is_ok_and(|it| it.is_some());
     // Keep a confirmed alarm even if this node's probe succeeded. The leader may see a fault that this
@@ -127,7 +128,7 @@ fn find(node: &Node, cluster: &ClusterStatus, now: Millis) -> Vec<Raised> {
 }
 
 /// Runs all alarm checks and returns those that found a problem. `on_rows` runs a test against the
-/// database. For a local status, other members are skipped.
+/// database. If `cluster` holds only this node's own status, the other members are not checked.
 fn run_checks(
     cluster: &ClusterStatus,
     now: Millis,

@@ -1,8 +1,8 @@
-//! The leader watches the alarms of all members, and proposes a mail to the admins when one is due.
+//! The leader watches the alarms of all members, and queues a mail to the admins when one is due.
 //!
-//! The replicated state records which alarms were mailed. Only the leader's memory holds how long an
-//! alarm has been raised or cleared, so a new leader starts timing again. That may delay a mail, but
-//! never repeats one.
+//! The replicated state records which alarms were mailed. How long an alarm has been on or off is kept
+//! only in the leader's memory, so a new leader restarts those timers. A change of leader can therefore
+//! delay a mail, but never repeats one.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -36,9 +36,9 @@ struct History {
     last_seen: BTreeMap<u64, Millis>,
 }
 
-/// Polls the members while this node is the leader, and proposes the alarm and all-clear mails that
-/// are due. Idles without `Feature::AlarmMail`, a mail transport or an active admin, and in a
-/// restored copy that is on hold. Never returns.
+/// Polls the members while this node is the leader, and queues the mails that are due about alarms that
+/// have begun or ended. Does nothing without `Feature::AlarmMail`, a mail transport or an active admin,
+/// or in a restored copy of the shop that has not been reopened. Never returns.
 pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
     let mut history = History::default();
     loop {
@@ -70,10 +70,10 @@ pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
 }
 
 impl History {
-    /// Updates the history with the alarms that are `raised` now, and returns the mails that are
-    /// due: a warning, at most daily, for each alarm that has lasted long enough, and an all-clear
-    /// for each alarm in `mailed` that has been gone long enough. The alarms of an unreachable
-    /// member do not count as gone.
+    /// Updates the alarms' timers from those that are `raised` now, and returns the mails that are due.
+    /// An alarm that has lasted long enough gets a warning mail, at most once a day. An alarm in
+    /// `mailed` that has been gone long enough gets a mail saying that it has ended. The alarms of an
+    /// unreachable member do not count as gone.
     fn due(
         &mut self,
         raised: &[Raised],

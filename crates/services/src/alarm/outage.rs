@@ -1,8 +1,9 @@
-//! The one alarm mail that a node sends by itself, when the outbox cannot work: there is no leader,
-//! the node is a clone, or writes have stopped.
+//! The emergency mail that a node sends directly when the replicated mail queue cannot work: there is no
+//! leader, the node is a clone, or writes have stopped.
 //!
-//! It goes straight to the relay, with the admins and the connection that the node last applied. A file
-//! in the data directory limits it to once a day, also across restarts.
+//! The mail goes straight to the SMTP relay, using the list of admins and the relay settings in the
+//! node's own copy of the data. A file in the data directory limits it to one a day, even across
+//! restarts.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;
@@ -27,8 +28,8 @@ const PERIOD: Duration = Duration::from_secs(1);
 /// The pause after an attempt that reached no admin.
 const RETRY_PAUSE: Duration = Duration::from_secs(30);
 
-/// How long a node that has lost its files waits without a leader before it mails the admins. If it is
-/// still running by then, it may hold the last copy of the data.
+/// How long a node that has lost its data files waits for a leader before it mails the admins. Such a
+/// node may hold the last copy of the data for as long as it keeps running.
 const QUARANTINE_TIME: Duration = Duration::from_secs(10);
 
 /// The worker that mails the admins directly during an outage.
@@ -49,11 +50,13 @@ impl OutageMail {
         Self { node, keyring, mailer, file: data_dir.join(FILE) }
     }
 
-    /// Mails the admins directly, at most once a day, when an outage stops the outbox. That is the case
-    /// if the cluster has had no working leader for `RESTART_TIME`, if this node is a clone, or if it
-    /// leads while its state hash is disputed.
+    /// Mails the admins directly, at most once a day, when an outage stops the replicated mail queue.
+    /// That is the case if the cluster has had no working leader for `RESTART_TIME`, if this node is a
+    /// clone, or if it is the leader and the nodes' copies of the data differ with no majority for any
+    /// of them.
     ///
-    /// Retries until a mail is accepted. A restored copy that is on hold sends nothing. Never returns.
+    /// Retries until a mail is accepted. A restored copy of the shop sends nothing until it is reopened.
+    /// Never returns.
     pub(crate) async fn run(self) {
         let stored = tokio::fs::read_to_string(&self.file).await.unwrap_or_default();
         let mut mailed_at = stored.trim().parse().ok().map(Millis::new);
@@ -84,8 +87,9 @@ impl OutageMail {
         }
     }
 
-    /// Returns whether this node cannot write to the outbox because it is a clone, or leads while its
-    /// data is outdated or its state hash is disputed. An ordinary restart causes none of these.
+    /// Returns whether this node cannot queue mail in the replicated outbox. That is so if it is a
+    /// clone, or if it is the leader and either its data is outdated or the nodes' copies of the data
+    /// differ with no majority for any of them. An ordinary restart causes none of these.
     fn is_outbox_stopped(&self, cluster: &ClusterStatus) -> bool {
         cluster.members.iter().filter(|it| it.id == cluster.node_id).any(|own| {
             let is_disputed = own.report.as_ref().is_some_and(|it| it.is_disputed);

@@ -1,5 +1,6 @@
-//! Mails the admins that this node has repaired its damaged data, because the damage alarm may have
-//! ended before the leader saw it. If that alarm was mailed after all, the rules drop this second mail.
+//! Mails the admins after this node has repaired its damaged data. They might not hear of the damage
+//! otherwise, because the `data_damaged` alarm can end before the leader sees it. If the leader did mail
+//! that alarm, this mail is dropped as a duplicate.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -23,8 +24,8 @@ pub(crate) async fn report_repair(node: Node, mailer: Arc<Mailer>) {
     let check = CHECKS.iter().find(|it| it.name == DATA_DAMAGED).expect("it is in the table");
     loop {
         let finished = node.finished_repair();
-        // Give the mailer a moment to load its connection settings from the rows that the node has
-        // just received.
+        // Give the mailer a moment to load its SMTP settings from the data that this node has just
+        // received in the repair.
         tokio::time::sleep(PERIOD).await;
         let Some(reason) = finished else { continue };
         let detail = format!("it has repaired itself, after it found this: {reason}");

@@ -1,7 +1,8 @@
-//! Decides which log entries count as changes, which justify an upload to the backup bucket.
+//! Decides which Raft log entries count as real changes, and so justify an upload to the backup bucket.
 //!
-//! Every start of a node adds entries to the log. If those were uploaded, merely booting a clone would
-//! take the bucket over from the original. So a leader uploads nothing before the first real change.
+//! Every start of a node adds entries to the log. If those were uploaded, merely booting a cloned host
+//! would displace the original host as the bucket's writer. So a leader uploads nothing before the first
+//! real change.
 
 use std::io;
 

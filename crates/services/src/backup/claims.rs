@@ -16,8 +16,9 @@ use super::shop_files::ShopFiles;
 
 const CONTENT: &str = "This file says which history of the shop is current. Do not delete it.\n";
 
-/// A file in the backup bucket which declares `incarnation` to be the shop's current history. Each
-/// restore or recovery starts a new incarnation. The greatest claim wins.
+/// A file in the backup bucket which declares that `incarnation` is the live instance of the shop. Each
+/// restore or recovery of the cluster starts a new incarnation. If there are several such files, the one
+/// with the highest `number` wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Claim {
     /// Counts up from 1.
@@ -26,8 +27,8 @@ pub struct Claim {
     pub incarnation: u32,
 }
 
-/// All of a shop's claim files in the backup bucket. They say which history of the shop is current, and
-/// which leader uploads its log.
+/// All of a shop's claim files in the backup bucket. These marker files say which instance of the shop
+/// is the live one after a restore or recovery, and which leader may upload its log.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 pub struct Claims {
     /// The claims that declare an incarnation of the cluster to be the current one, in ascending order.
@@ -56,8 +57,9 @@ impl Claims {
         self.histories.last().map(|claim| claim.incarnation)
     }
 
-    /// Returns whether the incarnation `own` is current, unclaimed or superseded. An open shop writes a
-    /// claim on its own initiative only once, so two shops never keep taking the bucket from each other.
+    /// Returns whether the bucket's claim files mark the cluster incarnation `own` as current, unclaimed
+    /// or superseded. An incarnation whose claim was outranked counts as superseded. So a running shop
+    /// claims the bucket by itself only once, and two shops never keep taking it from each other.
     pub(crate) fn state_of(&self, own: u32) -> ClaimState {
         let Some(current) = self.current() else { return ClaimState::Unclaimed };
         let has_claimed = self.histories.iter().any(|claim| claim.incarnation == own);

@@ -11,11 +11,11 @@ use xxhash_rust::xxh3::Xxh3;
 
 use super::{Chunks, run_blocking};
 
-/// The largest headroom above the configured free-space reserve. Old backups are deleted once free space
-/// is within the headroom, so that other writes do not use up the reserve first.
+/// Old backups are deleted when free disk space falls below the configured reserve plus some headroom,
+/// so that other writes do not use up the reserve first. This is the upper limit of that headroom.
 const HEADROOM_BYTES_MAX: u64 = 256 << 20;
-/// The largest safety margin above the configured free-space reserve. Writing a backup fails once free
-/// space is within the margin, so that other writes do not use up the reserve first.
+/// Writing a backup fails when free disk space falls below the configured reserve plus a safety margin,
+/// so that other writes do not use up the reserve first. This is the upper limit of that margin.
 const MARGIN_BYTES_MAX: u64 = 4 << 20;
 /// The magic numbers of NFS, SMB (three versions), Ceph and FUSE in `statfs(2)`.
 const NETWORK_FILE_SYSTEMS: [i128; 6] =
@@ -69,8 +69,9 @@ impl Directory {
         .await
     }
 
-    /// Returns the file names of the backups, except those of other clusters. Such a backup may be all
-    /// that is left of an earlier shop on this host.
+    /// Returns the file names of the backups in this directory. Backups of other clusters are left out
+    /// to keep them from being deleted, because they may be all that is left of an earlier shop on this
+    /// host.
     pub(super) async fn list(&self, cluster_uuid: &str) -> io::Result<Vec<String>> {
         let dir = self.path.clone();
         let own = cluster_uuid.to_owned();

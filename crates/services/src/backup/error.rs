@@ -18,8 +18,9 @@ const TEMPORARY_CODES: [&str; 8] = [
     "ThrottlingException",
 ];
 
-/// A request to a bucket has no usable response. That says nothing about the bucket's content, and a
-/// write may still have taken effect. Signed URLs are credentials, so no error contains one.
+/// The error of a bucket request that got no usable response. It says nothing about the bucket's
+/// content, and a write may still have taken effect. It never contains a signed URL, because those are
+/// credentials.
 #[derive(Clone, Debug, thiserror::Error)]
 pub enum BucketError {
     /// The server has responded with an error, or with something that cannot be parsed.
@@ -70,7 +71,8 @@ impl BucketError {
     }
 }
 
-/// A step that involves both this node and a destination of backups has failed.
+/// The error of a backup operation, which can come from this node or from the directory or bucket that
+/// stores the backups.
 #[derive(Debug, thiserror::Error)]
 pub enum BackupError {
     /// A request to the bucket has failed.

@@ -1,8 +1,9 @@
-//! Delays calls to external services until the backup bucket has the log entry that caused them, and has
-//! confirmed that no other copy of the shop has taken over. One such upload and check is called a round.
+//! Delays each call to an external service until the leader has uploaded the log entry that caused it to
+//! the backup bucket, and has checked there that no other copy of the shop has taken over. One such
+//! upload and check is called a round.
 //!
-//! Workers ask the gate before they take a connection or a permit. So all waiting calls share one round,
-//! and the calls that it clears then go out at their usual rate.
+//! Workers wait here before they take a network connection or a concurrency permit. So one round
+//! releases all waiting calls, which then go out at their usual rate.
 
 use std::time::Duration;
 
@@ -16,9 +17,9 @@ use parking_lot::Mutex;
 use tokio::sync::{Notify, watch};
 use tokio::time::{Instant, timeout};
 
-/// How long external calls stay allowed after the leader has uploaded the log and checked that no other
-/// copy of the shop has taken over. Twice the duration of that upload and check is added. In a busy
-/// shop, the next upload finishes within this time.
+/// How long calls to external services stay allowed after the leader has uploaded the log to the backup
+/// bucket, and checked that no other copy of the shop has taken over. The time is extended by twice the
+/// duration of that upload and check. In a busy shop, the next upload finishes before it runs out.
 const FRESH_TIME: Duration = Duration::from_secs(2);
 /// How often a waiting call checks whether its node still leads.
 const RECHECK_TIME: Duration = Duration::from_millis(500);
@@ -45,8 +46,8 @@ pub struct BucketGate {
 
 #[derive(Clone, Copy, Default, Debug)]
 struct State {
-    /// The revision up to which the log was last uploaded, and until when that upload keeps allowing
-    /// external calls.
+    /// The log index up to which the log was last uploaded to the backup bucket, and the time until
+    /// which external calls caused by those entries may go out.
     covered: Option<(Revision, Instant)>,
     /// Whether external calls go ahead without waiting, because the bucket is slow or failing.
     is_bypassed: bool,
@@ -82,8 +83,9 @@ impl BucketGate {
         self.state.borrow().is_bypassed || armed(Bug::CallBeforeUpload)
     }
 
-    /// Records that an allowed external call is made at the log time `now`. Counts it as unprotected if
-    /// the gate is bypassed and no recent upload covers the log entry `cause`.
+    /// Records that a call to an external service is being made at the log time `now`. Counts the call
+    /// as unprotected if waiting for the backup bucket is suspended, and no recent upload includes
+    /// `cause`, the log entry that caused the call.
     pub(crate) fn enter(&self, rows: &ReadView, cause: Revision, now: Millis) {
         let is_bypassed = self.state.borrow().is_bypassed;
         if is_bypassed && self.lacks(rows, cause) {
@@ -137,8 +139,9 @@ impl BucketGate {
         self.wanted.notified().await;
     }
 
-    /// Records that the log was uploaded and confirmed up to `revision`, which took `duration`. For a
-    /// short time, this allows the external calls caused by those entries.
+    /// Records that the backup bucket is confirmed to have the log up to `revision`, after an upload and
+    /// check that took `duration`. Calls to external services that were caused by those log entries are
+    /// then allowed for a short time.
     pub(super) fn cover(&self, revision: Revision, duration: Duration) {
         let until = Instant::now() + FRESH_TIME + 2 * duration.min(2 * FRESH_TIME);
         self.state.send_modify(|state| state.covered = Some((revision, until)));

@@ -24,8 +24,9 @@ const PERIOD: Duration = Duration::from_millis(50);
 const RETRY_TIME: Duration = Duration::from_millis(200);
 /// How long a node that stops waits for its last upload.
 const FLUSH_TIME: Duration = Duration::from_secs(5);
-/// A stopping node still uploads the end of the log if it was the leader within this time. It hands over
-/// its leadership before it stops, and the successor may be stopping too.
+/// A node that shuts down still uploads the end of the log if it was the leader at most this long ago.
+/// It has handed over its leadership by then, but cannot rely on the new leader, which may be shutting
+/// down too.
 const HANDOVER_TIME: Duration = Duration::from_mins(1);
 
 /// What a node remembers of its latest term as leader, for the final log upload at shutdown.
@@ -57,8 +58,9 @@ impl Backups {
             } else if let Some(term) = node.leading_term()
                 && self.is_bucket_configured()
             {
-                // This node does not use the cluster's shared bucket, so it may run timers and effects
-                // without first comparing its data with that bucket.
+                // This node's settings name their own bucket instead of the cluster's shared one. So as
+                // the leader it may run timers, send mails and call payment providers at once, without
+                // first comparing its data with the shared bucket.
                 node.clear_leader(term);
             }
             node.pause(PERIOD, |_| false).await;
@@ -101,8 +103,9 @@ impl Backups {
         if let Some(closing) = closing {
             self.close(node, &bucket, closing).await;
         } else if node.leading_term() == Some(term) {
-            // The bucket's settings have changed. Upload that change to the old bucket, or a restore
-            // from it would mistake the end of its log for the shop's latest state.
+            // This node still leads, so the cluster has switched to other bucket settings. Upload the
+            // log entry of that switch to the old bucket. Otherwise a restore from the old bucket would
+            // mistake the end of its log for the shop's latest state.
             self.try_to_upload_rest(node, &bucket, STEP_TIME).await;
         }
     }
@@ -163,8 +166,9 @@ impl Backups {
         }
     }
 
-    /// Deletes this node's writer claim from the bucket after a failed takeover, because the leader that
-    /// has been uploading waits while that claim is pending.
+    /// Deletes the file with which this node claimed the right to upload the log to the bucket, if it
+    /// failed to take over the uploads. The leader that has been uploading so far waits while that claim
+    /// is pending.
     async fn retract_writer_claim(&self, node: &Node, bucket: &SharedBucket) {
         let tenure = *self.tenure.lock();
         if let Some(writer) = tenure.writer
@@ -252,7 +256,8 @@ impl Backups {
         tracing::error!(error, "{bucket:?} may lack the newest changes");
     }
 
-    /// Uploads what the bucket lacks, unless another process has taken over. This needs no quorum.
+    /// Uploads the log entries that the backup bucket lacks, unless another process has taken over the
+    /// uploads. Works without a Raft quorum.
     async fn upload_rest(&self, node: &Node, bucket: &SharedBucket) -> Result<(), BackupError> {
         let Some((listing, mut uploaded)) = list_if_behind(node, bucket).await? else {
             return Ok(());
@@ -269,8 +274,8 @@ impl Backups {
             return self.upload_log(node, bucket, tenure.writer, &mut uploaded).await;
         }
 
-        // The first change was logged just before shutdown, so this leader has not yet claimed the right
-        // to upload the log to the bucket.
+        // This leader has not yet claimed the right to upload the log to the bucket, because it had
+        // nothing to upload until just before shutdown.
         let writer = self.next_writer(node, &listing, tenure.term);
         if let Some(writer) = writer {
             bucket.claim_as_writer(node, writer).await?;
@@ -283,8 +288,8 @@ impl Backups {
     }
 }
 
-/// Lists the bucket, and returns the listing and its last revision if the bucket is behind this node and
-/// does not conflict with it.
+/// Lists the backup bucket's files, and returns the listing with the index of the last log entry in the
+/// bucket. Returns `None` unless the bucket's log is behind this node's and does not conflict with it.
 async fn list_if_behind(
     node: &Node,
     bucket: &SharedBucket,

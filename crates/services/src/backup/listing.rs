@@ -35,14 +35,15 @@ pub(crate) enum Conflict {
     Diverged(String),
 }
 
-/// What the backup bucket holds for a node's incarnation: the claim files, the newest backup, and the
-/// last log files.
+/// A listing of the backup bucket: the claim files, which say who may write to it, and the newest backup
+/// and last log files of the node's incarnation. Each restore or recovery of the cluster starts a new
+/// incarnation.
 pub(super) struct BucketListing {
     pub(super) claims: Claims,
     /// The node's incarnation, a number that changes with each restore or recovery of the cluster.
     incarnation: u32,
-    /// Whether the bucket has backups from a later incarnation. This matters only if no incarnation has
-    /// written a claim file yet.
+    /// Whether the bucket has backups from a cluster that was restored or recovered after this node's.
+    /// This is used only if the bucket has no claim file yet that says which cluster is the current one.
     has_later_backups: bool,
     /// The backup with the highest revision among those of the node's incarnation.
     pub(super) backup: Option<ListedBackup>,
@@ -95,8 +96,8 @@ impl BucketListing {
         self.claims.state_of(self.incarnation)
     }
 
-    /// Returns the greatest fencing token for this incarnation, among both the writer claims and the
-    /// uploaded log files.
+    /// Returns the greatest fencing token that a leader has used for uploading this cluster
+    /// incarnation's log. Looks at both the claim files and the uploaded log files.
     pub(super) fn writer(&self) -> Option<Writer> {
         self.claims.writer_of(self.incarnation).max(self.last_uploader())
     }
@@ -152,12 +153,13 @@ impl SharedBucket {
         BucketListing::of(self, node).await?.conflict(node).await
     }
 
-    /// Returns whether a scheduled backup that reaches `revision` should be uploaded. Fails if the
+    /// Returns whether a scheduled backup of the state at `revision` should be uploaded. Fails if the
     /// bucket has a later state of the shop, which the leader may not have noticed yet.
     ///
-    /// A backup must match the log in the bucket, and a clone's backup may not. So if `awaits_log` is
-    /// set, this waits for the leader to upload the log up to `revision`. The leader uploads nothing if
-    /// nothing has changed since it started, and then the bucket needs no backup either.
+    /// A backup must be consistent with the log in the bucket, and one from a cloned host might not be.
+    /// So if `awaits_log` is set, this first waits for the leader to upload the log up to `revision`.
+    /// Returns `false` if nothing has changed since the end of the bucket's log: the leader then uploads
+    /// nothing, and no backup is needed either.
     pub(super) async fn takes_backup(
         &self,
         node: &Node,
@@ -173,8 +175,8 @@ impl SharedBucket {
             if listing.claim_state() == ClaimState::Superseded {
                 return Err(BackupError::Outdated);
             }
-            // Back up anyway: a node without a leader cannot compare revisions, but it may hold the
-            // last copy.
+            // Allow the backup without comparing this node's log with the bucket's. A node without a
+            // leader cannot make that comparison, but it may hold the last copy of the data.
             if !node.may(Activity::Serve) {
                 return Ok(true);
             }

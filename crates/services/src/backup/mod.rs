@@ -134,8 +134,8 @@ pub struct Backups {
     /// If the shared bucket needs a backup at once, the revision that the backup must reach.
     wanted_revision: Mutex<Option<u64>>,
     tenure: Mutex<Tenure>,
-    /// Whether this process still has to compare the restored shop with its history from before the
-    /// restore. From feature level 7 on, the replicated state records that instead.
+    /// Whether this process still has to check the backup bucket for orders that a restore has lost.
+    /// From feature level 7 on, the replicated state records that instead.
     pub(crate) owes_comparison: AtomicBool,
 }
 
@@ -170,7 +170,8 @@ impl Backups {
         }
     }
 
-    /// Returns the gate at which calls to the outside world wait for the bucket.
+    /// Returns the gate that delays calls to external services until the backup bucket has the log
+    /// entries that caused them.
     pub const fn gate(&self) -> &Arc<BucketGate> {
         &self.gate
     }
@@ -181,9 +182,11 @@ impl Backups {
         node.set_unconfirmed(!self.is_bucket_configured());
     }
 
-    /// Records that the leader is about to write the claim file that marks a restored shop as current,
-    /// which should have happened at the reopening. Below feature level 7, the missing file is the only
-    /// sign that the reopening also skipped the comparison with the shop's earlier history.
+    /// Notes that a restored shop still has to be compared with the backup bucket, to find lost orders.
+    /// The leader calls this before it writes a missing claim file, which marks the restored shop as the
+    /// current one. Reopening the shop should have written that file, so its absence shows that the
+    /// comparison was skipped too. Does nothing from feature level 7 on, where the replicated state
+    /// records a skipped comparison.
     fn note_late_claim(&self, node: &Node) {
         if !node.level().has(Feature::ReopeningProgress) {
             self.owes_comparison.store(true, Ordering::Relaxed);
@@ -260,8 +263,8 @@ impl Backups {
         node.set_condition(BACKUP_FAILED, served().find_map(|it| it.failure.clone()));
     }
 
-    /// Sets or clears the backup bucket of the cluster's connection. The bucket is ignored if this
-    /// node's settings name their own.
+    /// Sets or clears the backup bucket that is configured for the whole cluster. Does nothing if this
+    /// node's own settings name a bucket.
     pub(crate) fn connect(&self, bucket: Option<SharedBucket>) {
         if !self.is_bucket_configured() {
             self.connected.send_replace(bucket.map(Arc::new));
@@ -279,8 +282,9 @@ impl Backups {
         self.connected.borrow().clone()
     }
 
-    /// Returns the bucket that this node uses, and its index in `progress`. A bucket in the node's
-    /// settings wins over the cluster's connection. Returns `None` if there is neither.
+    /// Returns the backup bucket that this node uses, and its index in `progress`. A bucket in the
+    /// node's own settings overrides the one configured for the whole cluster. Returns `None` if there
+    /// is neither.
     fn bucket(&self) -> Option<(Bucket, usize)> {
         match &self.configured {
             Some(Store::Bucket(bucket)) => Some((Bucket::clone(bucket), 0)),
@@ -326,9 +330,9 @@ impl Backups {
         Some(self.bucket()?.0.test().await)
     }
 
-    /// Returns whether backups go only to a local disk, with `backup.retention` set, as `init` and
-    /// `join` configure them. Returns `false` without that setting: such a directory was chosen by
-    /// the operator, and may be copied elsewhere.
+    /// Returns whether backups go only to a local disk and `backup.retention` is set, which is the
+    /// default setup from `init` and `join`. Without `backup.retention`, returns `false`: the operator
+    /// then chose the directory, and may be copying it to another machine.
     pub fn stay_on_host(&self) -> bool {
         let is_local = self.progress.lock()[0].as_ref().is_some_and(|it| !it.is_remote);
         is_local && !self.options.retention.is_zero() && self.bucket().is_none()

@@ -1,8 +1,8 @@
-//! The names of scheduled backups.
+//! The file names of scheduled backups.
 //!
-//! A backup is `NODE.TIME.backup`, or `NODE.TIME.INCARNATION.backup` once its cluster was restored or
-//! recovered. An earlier incarnation has another history, so its backups protect nothing that was
-//! decided since, however new they are.
+//! A backup is named `NODE.TIME.backup`, or `NODE.TIME.INCARNATION.backup` once its cluster was restored
+//! or recovered. Each restore or recovery starts a new incarnation. A backup of an earlier incarnation
+//! contains none of the current one's changes, however recent its time is.
 
 use std::time::Duration;
 

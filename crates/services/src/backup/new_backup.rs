@@ -15,8 +15,8 @@ pub(crate) struct NewBackup {
 }
 
 impl NewBackup {
-    /// Opens a backup of the node. If the node cannot sell, the id carries the time of its last
-    /// applied entry instead of the current time.
+    /// Opens a new backup of the node for reading. If the node cannot serve requests, the backup's id
+    /// has the time of the node's last applied log entry instead of the current time.
     pub(crate) async fn of(node: &Node) -> Result<Self, BackupError> {
         let mut backup = node.backup().await?;
         let revision = backup.revision();

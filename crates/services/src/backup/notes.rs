@@ -1,6 +1,6 @@
-//! The notes that nodes exchange about the backup bucket: that it has responded, and when an external
-//! call went ahead without waiting for it. A node publishes these along with its settings, and forgets
-//! them when it stops.
+//! Status values (notes) that nodes exchange about the backup bucket: whether the bucket has responded,
+//! and when a call to an external service last went out without waiting for the log upload. A node
+//! publishes them together with its settings, and keeps them only in memory.
 
 use std::time::Duration;
 
@@ -18,18 +18,20 @@ const ANSWERED: &str = "bucket_has_answered";
 const UNPROTECTED_AT: &str = "bucket_bypassed_at";
 const PERIOD: Duration = Duration::from_secs(1);
 
-/// Lets all refunds go out, on this node and then on its peers, until the whole shop is stopped.
+/// Allows automatic refunds on this node, and tells its peers to do the same. This lasts until all nodes
+/// are stopped.
 ///
-/// Automatic refunds are held until the backup bucket has responded. These hosts may have been given up
-/// as lost and the shop restored elsewhere, and an order that has expired here may have been shipped
-/// there.
+/// After a start, automatic refunds wait until the backup bucket has responded, because the shop may
+/// have been restored on other hosts while these were thought lost. An order that has expired here may
+/// have been shipped there, and must then not be refunded.
 pub fn release_refunds(node: &Node) {
     node.set_unconfirmed(false);
     node.describe_setting(ANSWERED, Some("yes".to_owned()));
 }
 
-/// Publishes this node's notes about the bucket, and releases its held refunds once any peer reports
-/// that the bucket has responded. That carries the release across rolling restarts. Never returns.
+/// Publishes this node's status values about the backup bucket to its peers. Also allows automatic
+/// refunds on this node once any peer reports that the bucket has responded, so that a rolling restart
+/// does not block refunds again. Never returns.
 pub(super) async fn exchange(node: &Node, gate: &BucketGate) {
     loop {
         publish(node, gate);
@@ -49,7 +51,8 @@ fn publish(node: &Node, gate: &BucketGate) {
     }
 }
 
-/// Returns advice that says when a call last went ahead without the bucket, if any member has made one.
+/// Returns a warning with the last time at which any member called an external service without waiting
+/// for the log upload to the backup bucket. Returns `None` if no member has done so.
 pub(super) async fn advice_on_unprotected_calls(node: &Node, gate: &BucketGate) -> Option<String> {
     publish(node, gate);
     let members = node.poll_settings().await;

@@ -23,11 +23,12 @@ pub(super) struct Policy {
     pub(super) expired_before: Option<Millis>,
 }
 
-/// Returns the backups of one node that the policy does not keep, oldest first. `newest` is always
-/// kept, whatever the timestamps say. So are backups of later incarnations, which an old node that
-/// still runs must not delete. Otherwise at most `policy.keep` remain. With
-/// `policy.expired_before`, older backups are surplus, and all but the latest `RECENT` are thinned
-/// out to one a day.
+/// Returns which of one node's backups to delete, oldest first.
+///
+/// `newest` is always kept, whatever the timestamps say. So are backups from a cluster that was restored
+/// or recovered later, which an old node that still runs must not delete. Apart from those later ones,
+/// at most `policy.keep` backups remain. If `policy.expired_before` is set, backups from before that
+/// time are deleted, and of the rest only the latest `RECENT` and one per day are kept.
 pub(super) fn surplus(mut all: Vec<BackupId>, newest: BackupId, policy: Policy) -> Vec<BackupId> {
     all.retain(|id| *id != newest && id.incarnation <= newest.incarnation);
     all.sort();
@@ -45,9 +46,10 @@ pub(super) fn surplus(mut all: Vec<BackupId>, newest: BackupId, policy: Policy) 
     all
 }
 
-/// Returns whether a file is an expired backup of a former member, which no other node would delete.
-/// Only node names such as `n3`, which `init` and `join` assign, are considered, because other files may
-/// belong to anybody. Backups from an incarnation later than `incarnation` are excluded.
+/// Returns whether `file` is an expired backup of a node that has left the cluster, and so can no longer
+/// delete it. Only node names such as `n3`, which `init` and `join` assign, are considered, because
+/// other files may belong to anybody. Returns `false` for a backup from a later restore or recovery than
+/// `incarnation`.
 pub(super) fn is_left_behind(
     file: &str,
     members: &[&str],

@@ -54,9 +54,9 @@ pub(super) struct Schedule<'a> {
 
 impl Schedule<'_> {
     /// Makes each backup when it is due and `may_back_up` allows it, and deletes old backups as the
-    /// retention settings and the free disk space require. A failed backup is retried after a tenth
-    /// of `backup.every`. A node that cannot sell does not save the same state twice. Passes the
-    /// current progress to `report` regularly. Never returns.
+    /// retention settings and the free disk space require. A failed backup is retried after a tenth of
+    /// `backup.every`. A node that cannot serve requests, as without a leader, does not back up the same
+    /// state twice. Passes the current progress to `report` regularly. Never returns.
     pub(super) async fn run(&self, report: impl Fn(&Progress)) {
         let Self { node, store, options, wanted_revision } = *self;
         // Report progress before listing, because listing an unreachable bucket takes a long time.
@@ -74,9 +74,9 @@ impl Schedule<'_> {
             // Without a leader the state does not change. Backing it up again would make old data look
             // recent.
             let is_saved = !node.may(Activity::Serve) && saved_time == Some(node.applied().now);
-            // Back up at once, ahead of the schedule, if this node has lost its files, because it may
-            // hold the last copy. Do the same after a gap in the log archive, because no earlier backup
-            // can be replayed across the gap.
+            // Two cases need a backup at once, ahead of the schedule. If this node has lost its data
+            // files, the running process may hold the last copy of the data. If the archived log has a
+            // new gap, the entries after the gap cannot be replayed onto any earlier backup.
             let gaps = node.archive_gaps();
             let is_wanted = wanted_revision.lock().is_some();
             let is_due = self.is_due(&progress)
@@ -121,7 +121,8 @@ impl Schedule<'_> {
                     }
                 }
             }
-            // The leader makes no backups, but those from its time as a follower must expire too.
+            // Delete expired backups even when no new one was made. A leader normally makes no backups,
+            // but still has those from its time as a follower.
             if !options.retention.is_zero()
                 && Instant::now() >= prune_at
                 && node.may(Activity::Serve)
@@ -181,12 +182,12 @@ impl Schedule<'_> {
         Instant::now() >= progress.due_at || progress.made_at.is_some_and(is_old)
     }
 
-    /// Returns whether this node may make a backup now, and waits for it to catch up with the leader, if
-    /// there is one.
+    /// Returns whether this node may make a backup now. If there is a leader, first waits for this node
+    /// to catch up with it.
     ///
-    /// A leader with followers makes a backup only if one is needed at once (`is_wanted`). A suspected
-    /// clone makes none, and neither does a member that has no current data or cannot catch up, because
-    /// its backup would count as fresh and displace a good one.
+    /// A leader with followers makes a backup only if one is needed at once (`is_wanted`). A node that
+    /// may be a clone, has no current data or cannot catch up makes none, because its backup would count
+    /// as fresh and displace a good one.
     async fn may_back_up(&self, is_wanted: bool) -> bool {
         let node = self.node;
         let leads_others =
@@ -205,9 +206,9 @@ impl Schedule<'_> {
         }
     }
 
-    /// Returns the reason why no backup may be deleted now: this node may be a clone, it lacks the
-    /// order archive, or the shop is on hold after a restore. Returns `None` if deleting is
-    /// allowed.
+    /// Returns the reason why no backup may be deleted now, or `None` if deleting is allowed. The
+    /// reasons are that this node may be a clone, that it lacks the archive of old orders so that its
+    /// new backups are incomplete, or that the shop has not been reopened after a restore.
     fn why_all_are_kept(&self) -> Option<&'static str> {
         if !self.node.may(Activity::DeleteBackups) {
             let is_clone = self.node.is_in(Mode::Cloned);
@@ -236,8 +237,9 @@ impl Schedule<'_> {
     /// `saved` and `backup.retention` is set, also deletes the expired backups of former members.
     async fn remove_surplus(&self, saved: Option<BackupId>) -> Result<(), BackupError> {
         let Self { node, store, options, .. } = *self;
-        // Former members' names begin with `n`. Filter by that prefix only if this node's name does too,
-        // so that one listing has both their backups and this node's.
+        // One listing must cover this node's backups and those of former members, whose names begin with
+        // `n`, such as `n3`. So narrow the listing to that prefix only if this node's name begins with
+        // `n` too.
         let prefix = if node.name().starts_with('n') { "n" } else { "" };
         let all = store.names(node, prefix).await?;
         let mut names = BTreeMap::new();

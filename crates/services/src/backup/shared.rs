@@ -32,8 +32,8 @@ pub(crate) struct SharedBucket {
     /// Whether all of this shop's backups in the bucket have the cluster's id in their names. See
     /// [`BucketLogin::has_only_new_names`].
     has_only_new_names: bool,
-    /// The previous bucket, if the shop moved away from it while it was closed after a restore. See
-    /// [`BucketLogin::left`].
+    /// The previous backup bucket, if the shop switched to this one between a restore and its reopening.
+    /// See [`BucketLogin::left`].
     left: Option<Arc<Self>>,
     keys: Arc<Keys>,
     /// When this node last downloaded a backup to verify it.
@@ -96,8 +96,8 @@ impl SharedBucket {
         Ok(self.files().claims(Some(&self.ring()?.own.fairness)).await?)
     }
 
-    /// Writes a claim file that outranks all of `claims`, which makes the incarnation of `node` the
-    /// current one.
+    /// Marks the cluster of `node` as the live instance of the shop, by writing a claim file to the
+    /// bucket with a higher number than any in `claims`.
     pub(crate) async fn claim_history(
         &self,
         node: &Node,
@@ -108,9 +108,10 @@ impl SharedBucket {
         Ok(self.files().put_claim(&name).await?)
     }
 
-    /// Deletes the claim files and backups of the incarnation of `node`, a restored shop that has never
-    /// opened. Either could make a host from before the restore close its shop, or mislead the next
-    /// restore.
+    /// Deletes the claim files and backups that the cluster of `node` has written to the bucket since it
+    /// was restored. This is for a restored shop that has never opened. If left in place, those files
+    /// could make a host from before the restore think that it was replaced and close its shop, or
+    /// mislead the next restore.
     pub(crate) async fn retract_history_claim(&self, node: &Node) -> Result<(), BackupError> {
         let own = node.incarnation();
         let files = self.files();

@@ -128,8 +128,9 @@ impl ShopFiles<'_> {
     ) -> Result<Vec<FileName>, BucketError> {
         let is_far_enough = |file: &FileName| *file.revisions.start() > limit;
         let mut files = Vec::new();
-        // File names begin with their first revision, so list from further and further back until
-        // `revision` is covered.
+        // A log file's name begins with the index of its first entry, so the file that contains
+        // `revision` may sort before it. Start the listing further and further back until that file is
+        // included.
         for distance in SEARCH_DISTANCES {
             let start = revision.saturating_sub(distance);
             let after = format!("{}{start:020}", self.log_folder(incarnation));

@@ -56,8 +56,8 @@ async fn pass(backups: &Backups, node: &Node, bucket: &SharedBucket) -> Result<(
 
     let limit = node.log_time().plus(-millis(backups.options.log_keep));
     expire_log(backups, bucket, (own, saved), limit).await?;
-    // Delete old writer claims: each leadership leaves one behind, and all of them are listed after
-    // every upload.
+    // Delete the files with which earlier leaders claimed the right to upload the log. Each leader
+    // leaves one behind, and they would lengthen the listing of claim files that follows every upload.
     if let Some(writer) = log.iter().filter_map(|file| file.writer).max() {
         for (incarnation, earlier) in bucket.claims().await?.writers {
             if (incarnation, earlier) < (own, writer) {
@@ -68,9 +68,12 @@ async fn pass(backups: &Backups, node: &Node, bucket: &SharedBucket) -> Result<(
     Ok(())
 }
 
-/// Deletes the log files that are older than `limit`, for all incarnations of the cluster. `saved` is
-/// the revision of the newest backup of this node's incarnation `own`. Expired files after that revision
-/// are kept, because a restore from that backup needs them, and a new backup is requested.
+/// Deletes the bucket's log files that are older than `limit`, including those from before a restore or
+/// recovery.
+///
+/// `own` is this cluster's incarnation, and `saved` is the log index of its newest backup. An expired
+/// file with later entries is kept, because a restore from that backup needs it. In that case a new
+/// backup is requested.
 async fn expire_log(
     backups: &Backups,
     bucket: &SharedBucket,

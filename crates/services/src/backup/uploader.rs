@@ -30,15 +30,15 @@ const WANTED_INTERVAL: Duration = Duration::from_millis(100);
 /// The minimum time from the start of one log upload to the start of the next, if the log has grown but
 /// no external call is waiting.
 const CHANGE_INTERVAL: Duration = Duration::from_secs(1);
-/// How often an idle shop lists the bucket's claim files, to learn whether another shop has replaced it.
-/// Storage providers charge for each listing.
+/// How often an idle shop lists the bucket's claim files, which show whether a restored copy has
+/// replaced it. The interval is long because storage providers charge for each listing.
 const IDLE_INTERVAL: Duration = Duration::from_mins(2);
-/// How long a rival leader with a greater fencing token may take from claiming it to uploading its first
-/// file. After that, the rival is considered dead.
+/// How long to wait for another leader that has claimed the bucket with a greater fencing token to
+/// upload its first log file. After this time, that leader is considered dead.
 const RIVAL_TIME: Duration = STEP_TIME.saturating_mul(3);
 
-/// Uploads the log to one bucket during one leadership. Its methods fail only if the shop must close,
-/// and retry all other errors.
+/// Uploads the Raft log to one backup bucket during one term as leader. Its methods retry after errors,
+/// and fail only if the bucket conflicts with this node's data, in which case the shop must close.
 pub(super) struct Uploader<'a> {
     pub(super) backups: &'a Backups,
     pub(super) node: &'a Node,
@@ -53,18 +53,19 @@ struct Position {
     writer: Option<Writer>,
     /// The revision up to which the log does not need to be uploaded. The next upload starts after it.
     uploaded: u64,
-    /// The last uploaded revision for which a later listing of the bucket confirmed that this leader was
-    /// still the log writer.
+    /// The index of the last log entry whose upload is confirmed. An upload is confirmed once a later
+    /// listing of the bucket shows that no other leader has taken over the uploads.
     confirmed: u64,
     /// Whether the bucket had a backup of this incarnation when this leader took over the uploads.
     had_backup: bool,
-    /// Whether this leader has seen or written its incarnation's claim file since it took over the
-    /// uploads.
+    /// Whether this leader, since it took over the uploads, has seen or written the bucket's claim file
+    /// that marks its cluster as the current one.
     has_seen_claim: bool,
 }
 
 impl Uploader<'_> {
-    /// Checks that this node's data is current, and then lets timers and refunds run.
+    /// Checks that the backup bucket has no newer data than this node, and then allows this leader to
+    /// run timers and refunds. Returns the listing of the bucket.
     pub(super) async fn compare(&self) -> Result<BucketListing, Conflict> {
         let listing = self.list_until_quick(self.applied()).await?;
         self.node.clear_leader(self.term);
@@ -131,9 +132,10 @@ impl Uploader<'_> {
         }
     }
 
-    /// Takes over as the bucket's log writer by claiming the greatest fencing token, and returns where
-    /// uploading continues. If this leader has just lost that role, `confirmed` is the last revision
-    /// that it had confirmed as uploaded.
+    /// Makes this leader the one that uploads the log, by claiming the bucket with a greater fencing
+    /// token than any other. Returns the position from which to upload. If this leader is taking the
+    /// uploads back from another, `confirmed` is the index of the last log entry that it had confirmed
+    /// as uploaded.
     async fn take_over(
         &self,
         mut listing: BucketListing,
@@ -150,8 +152,9 @@ impl Uploader<'_> {
                 break writer;
             }
         };
-        // Upload the unconfirmed revisions again, because a late upload by the rival leader would
-        // invalidate the files that hold them.
+        // Upload the log entries after `confirmed` again. This leader may have uploaded them while
+        // another leader held a greater fencing token, and a late upload by that leader would invalidate
+        // those files.
         let uploaded = listing.end().map_or_else(|| self.applied(), |end| end.min(confirmed));
         let had_backup = listing.backup.is_some();
         if !had_backup {
@@ -172,9 +175,11 @@ impl Uploader<'_> {
         Ok(())
     }
 
-    /// Lists the bucket repeatedly while a rival leader has claimed a fencing token greater than `own`
-    /// but uploaded nothing. Such a rival withdraws its claim if the bucket has log files that it lacks,
-    /// and otherwise uploads a file. External calls keep waiting meanwhile.
+    /// Waits, for at most `RIVAL_TIME`, while another leader has claimed the bucket with a greater
+    /// fencing token than `own` but has uploaded nothing. Returns the latest listing of the bucket.
+    ///
+    /// The other leader will either upload a file, or withdraw its claim if the bucket has log entries
+    /// that it lacks. Calls to external services stay blocked in the meantime.
     async fn await_rival(&self, own: Option<Writer>, near: u64) -> Result<BucketListing, Conflict> {
         let deadline = Instant::now() + RIVAL_TIME;
         loop {
@@ -189,8 +194,8 @@ impl Uploader<'_> {
         }
     }
 
-    /// Repeatedly uploads the new log entries and then checks the bucket's claim files. Returns once
-    /// those show that this leader must take over again.
+    /// Repeatedly uploads the new log entries, and then reads the bucket's claim files, which say who
+    /// may upload. Returns once those files show that this leader must claim the bucket again.
     async fn run_rounds(&self, position: &mut Position) -> Result<(), Conflict> {
         loop {
             let began = Instant::now();
@@ -211,8 +216,8 @@ impl Uploader<'_> {
             }
             position.confirmed = position.uploaded;
 
-            // Claim the bucket for this incarnation only once it has a backup there, so that a claim
-            // never points to data that cannot be restored.
+            // Mark this cluster as the current one in the bucket only once the bucket has a backup of
+            // it, so that the claim file never points to data that cannot be restored.
             let wanted_backup = *self.backups.wanted_revision.lock();
             if state == ClaimState::Current {
                 position.has_seen_claim = true;
@@ -235,9 +240,10 @@ impl Uploader<'_> {
         }
     }
 
-    /// Returns whether this leader may keep uploading. It must take over again if another leader has a
-    /// greater fencing token, if its incarnation's claim file was deleted, or if the feature level now
-    /// requires a token.
+    /// Returns whether this leader may keep uploading the log without claiming the bucket again. Returns
+    /// `false` if another leader has a greater fencing token, or if the claim file that marked this
+    /// cluster as current was deleted. Also returns `false` if this leader has no fencing token and the
+    /// cluster's feature level now requires one.
     fn may_go_on(&self, claims: &Claims, position: &Position) -> bool {
         let own = self.node.incarnation();
         if position.has_seen_claim && claims.state_of(own) == ClaimState::Unclaimed {
@@ -255,15 +261,17 @@ impl Uploader<'_> {
             .await
     }
 
-    /// Waits until an external call needs an upload, the log has grown beyond `covered`, or the claim
-    /// files are due to be listed again. `began` is when the latest upload started, and `wanted` is the
-    /// revision of the backup that was outstanding then.
+    /// Waits until the next round of uploading is due: a call to an external service is waiting for an
+    /// upload, the log has grown beyond `covered`, or it is time to list the bucket's claim files again.
+    ///
+    /// `began` is when the latest upload started. `wanted` is the log index for which a backup had been
+    /// requested at that time, if any.
     async fn wait_for_work(&self, began: Instant, covered: Revision, wanted: Option<u64>) {
         let backups = self.backups;
         let grown = async {
             sleep_until(began + CHANGE_INTERVAL).await;
-            // An incarnation's first claim file is written only after its first backup, so wake up when
-            // a backup finishes too.
+            // Also wake up when a requested backup finishes. The claim file that marks this cluster as
+            // the current one can be written only after its first backup.
             let has_work = || {
                 *backups.wanted_revision.lock() != wanted
                     || (backups.options.upload_log && self.node.applied().revision > covered)
@@ -279,9 +287,9 @@ impl Uploader<'_> {
         }
     }
 
-    /// Lists the bucket, and repeats that for as long as the listing is slow and there is nothing to
-    /// upload. After a slow response, external calls stop waiting for the bucket, and only a quick
-    /// response makes them wait again.
+    /// Lists the backup bucket, and repeats that for as long as the listing is slow and there is nothing
+    /// to upload. A slow response lets calls to external services go out without waiting for the bucket,
+    /// and only a quick response ends that, so this keeps trying for a quick one.
     async fn list_until_quick(&self, mut near: u64) -> Result<BucketListing, Conflict> {
         loop {
             self.watchdog.begin_step();

@@ -37,8 +37,8 @@ pub(super) struct Watchdog<'a> {
 
 #[derive(Default)]
 struct Trouble {
-    /// When the bucket's trouble began: the start of the first overdue operation since everything last
-    /// finished in time.
+    /// When the bucket became slow or began to fail. This is the start time of the first operation that
+    /// was overdue, and it is cleared once a whole round of operations finishes in time.
     since: Option<Instant>,
     /// Whether any operation was overdue in the current round of uploading the log and listing the claim
     /// files.

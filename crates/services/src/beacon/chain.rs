@@ -31,8 +31,9 @@ pub fn quicknet() -> Chain {
 
 /// Returns whether `signature` is the beacon's valid BLS signature for `round`.
 ///
-/// A round has exactly one: the compressed point, in 48 bytes. The randomness is the hash of these
-/// bytes, so a second encoding of the same point would give a second, different draw.
+/// Only one encoding of the signature is accepted: the compressed point, in 48 bytes. A draw's
+/// randomness is the hash of these bytes, so accepting a second encoding of the same point would allow a
+/// second, different result.
 pub fn verify(public_key: &[u8], round: u64, signature: &[u8]) -> bool {
     let point = Signature::sig_validate(signature, true).ok();
     let point = point.filter(|point| point.compress() == signature);

@@ -1,7 +1,9 @@
-//! The client of a drand beacon: public randomness that nobody knows before its time.
+//! The client of a drand beacon, which publishes signed random values on a fixed schedule. Nobody knows
+//! a value before it is published.
 //!
-//! Relays are not trusted. All are asked at once, each at its own pace, and the first signature that
-//! verifies under the sale's key counts. So a relay that lies or hangs delays nothing while another works.
+//! The values are fetched from servers called relays, which are not trusted. All relays are polled
+//! concurrently and independently, and the first signature that is valid for the beacon key stored with
+//! the sale is used. So a relay that lies or hangs causes no delay as long as another one works.
 
 mod chain;
 mod options;

@@ -63,9 +63,9 @@ impl BeaconOptions {
         }
     }
 
-    /// Returns the key of the first invalid or inconsistent beacon setting and the reason, or
-    /// `None` if all are valid. With a wrong schedule, a draw could use randomness that is public
-    /// before its entries are frozen.
+    /// Returns the name of the first invalid or inconsistent beacon setting and the reason, or `None` if
+    /// all are valid. The beacon's start time and period must be right, or a draw could use a random
+    /// value that is published before its list of entrants is final.
     pub fn contradiction(&self) -> Option<(&'static str, String)> {
         const MIXED: &str = "does not fit beacon.public_key: set beacon.chain_hash, \
             beacon.public_key, beacon.genesis_time and beacon.period to those of one chain";

@@ -132,8 +132,8 @@ pub(super) fn server_config(
         config.session_storage = Arc::new(NoServerSessionStorage {});
         config.send_tls13_tickets = 0;
     } else {
-        // Use stateless session tickets, because the default session cache is far too small for a crowd.
-        // One ticket is enough for a browser, which opens one connection.
+        // Use stateless TLS session tickets, because the default session cache is far too small for a
+        // large number of visitors. Send only one ticket, since a browser opens only one connection.
         config.ticketer = aws_lc_rs::Ticketer::new()
             .map_err(|error| format!("tls.api: cannot make a key for session tickets: {error}"))?;
         config.send_tls13_tickets = 1;

@@ -1,7 +1,8 @@
-//! The certificates of a node, for clients and for peers, read again when their files change.
+//! A node's TLS certificates for clients and for peers, which are reloaded when their files change.
 //!
-//! Unusable files change nothing in a running node, because the certificate may have been replaced
-//! before its key, or the reverse. The node's report gives the reason until they are usable.
+//! If the new files are unusable, a running node keeps its old certificates, because only one of the
+//! certificate and its key may have been replaced so far. The node's status report shows the error until
+//! the files are usable.
 
 mod by_name;
 mod files;

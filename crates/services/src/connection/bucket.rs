@@ -26,8 +26,8 @@ impl Connections {
         set(&mut login.key_id, change.key_id.as_deref());
         set(&mut login.secret, change.secret_key.as_ref().map(AsRef::as_ref));
 
-        // When moving back to the previous bucket, drop its remembered credentials: the new access key
-        // replaces them.
+        // `login.left` remembers the settings of the previous bucket. When moving back to that bucket,
+        // forget them, because the new access key replaces the remembered one.
         login.left.take_if(|(_, left)| left.has_url(&login.url));
 
         let level = self.node.level();
@@ -70,8 +70,9 @@ impl Connections {
         Ok((login, warnings))
     }
 
-    /// Remembers the previous bucket if a restored shop switches buckets before it reopens, because the
-    /// hosts from before the restore used that one. Forgets it once the shop is open.
+    /// Records the current bucket settings in `login.left` if the bucket changes between a restore and
+    /// the reopening of the shop, because the hosts from before the restore used that bucket. Clears
+    /// `login.left` once the shop is open.
     fn keep_old_bucket(
         &self,
         mut login: BucketLogin,

@@ -1,5 +1,6 @@
-//! Turns a request into the command that changes a connection. Nothing is proposed that has not
-//! passed its test.
+//! Turns a request to change the settings of an external service (a payment provider, the mail relay or
+//! the backup bucket) into a command. New settings are tested against the service before the command is
+//! proposed.
 
 use firstcome_api_types::connection::ConnectionChange;
 use firstcome_domain::command::{ConnectionRemove, ConnectionSet};
@@ -70,10 +71,12 @@ impl From<Failure> for ChangeError {
 }
 
 impl Connections {
-    /// Merges a change into a service's stored settings, tests them against that service, and
-    /// returns the command that stores them encrypted. Fails if a field is invalid or the test
-    /// fails. Payment keys that cannot find the newest payment are refused unless the change sets
-    /// `new_account`. For SMTP, also mails the admins through the old relay.
+    /// Merges a change into an external service's stored settings, tests them against that service, and
+    /// returns the command that stores them encrypted. Fails if a field is invalid or the test fails.
+    ///
+    /// New API keys for a payment provider are refused if the shop's newest payment cannot be looked up
+    /// with them, unless the change sets `new_account`. For SMTP, also notifies the admins of the change
+    /// through the old relay.
     pub async fn prepare(
         &self,
         service: Service,
@@ -132,11 +135,12 @@ impl Connections {
         Ok(ConnectionRemove { service, told: self.notify_through_old_relay(service).await })
     }
 
-    /// Tests new provider keys by looking up the newest payment made after `since`, if there is one.
+    /// Tests new API keys for a payment provider by using them to look up the newest payment made after
+    /// `since`, if there is one.
     ///
-    /// If `may_differ` is false, fails if the keys cannot find that payment, and otherwise returns
-    /// `None`. If it is true, the keys may belong to another account, and the result is the number of
-    /// refundable payments that they cannot access.
+    /// `may_differ` says whether the keys may belong to another account at the provider. If so, returns
+    /// the number of refundable payments that they cannot access. If not, fails if the payment is not
+    /// found, and otherwise returns `None`.
     async fn test_keys(
         &self,
         (provider, account): (Provider, &Account),
@@ -231,8 +235,9 @@ fn changed_keys(
         read => read.map(str::to_owned).map_err(|why| Invalid::new(pointer, &why)),
     };
     if provider == Provider::External {
-        // A different shop must not be sent the old shop's password. Such a password contains
-        // spaces, so it is not validated as a key.
+        // If the URL of the seller's external shop changes, discard the stored password, so that it is
+        // never sent to a different shop. That password may contain spaces, so it is not validated like
+        // an API key.
         if change.api_url.as_ref().is_some_and(|url| url.trim() != keys.url) {
             keys.secret_key.clear();
         }
@@ -256,8 +261,8 @@ fn changed_keys(
     Ok(keys)
 }
 
-/// Returns the relay's settings with the fields of `change` applied. A new host first resets
-/// everything except the sender. An empty user name clears the old password.
+/// Returns the SMTP relay's settings with the fields of `change` applied. If the host changes, all old
+/// settings except the sender's address are discarded first. An empty user name clears the old password.
 fn changed_login(mut login: RelayLogin, change: &ConnectionChange) -> RelayLogin {
     // Another relay must not get the password of the old one.
     if change.host.as_ref().is_some_and(|host| host.trim() != login.host) {

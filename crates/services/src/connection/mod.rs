@@ -100,8 +100,9 @@ impl Connections {
         }
     }
 
-    /// Passes the stored connection `row` to its service, or clears it if `row` is `None`. Settings
-    /// in `cluster.toml` still take precedence. Fails without a change if `row` is invalid.
+    /// Configures an external service with the settings stored in `row`, or removes its configuration if
+    /// `row` is `None`. Settings in `cluster.toml` still take precedence. Fails and changes nothing if
+    /// `row` is invalid.
     fn switch(&self, service: Service, row: Option<&Connection>) -> Result<(), Invalid> {
         if let Some(provider) = service.provider() {
             let account = row.map(|row| self.providers.account_of(provider, &self.open(row)));
@@ -203,8 +204,9 @@ impl Connections {
         Ok(Vec::new())
     }
 
-    /// Tests a connection again after it was stored, because the nodes accept its webhook only now.
-    /// Returns the warnings of that test, or `None` if there is no webhook to test or the test failed.
+    /// Tests a payment provider's settings again after they were stored, because only then do the nodes
+    /// accept a test webhook from that provider. Returns the test's warnings, or `None` if there is no
+    /// webhook to test or the test failed.
     pub async fn test_stored(&self, service: Service) -> Option<Vec<String>> {
         let provider = service.provider().filter(|it| !self.providers.is_configured(*it))?;
         if !self.providers.can_test_webhook(&self.node, provider) {

@@ -1,4 +1,4 @@
-//! Header and claims of a token of an issuer, and what must hold for them.
+//! Parses and validates the header and claims of a JWT from an external identity provider.
 
 use std::time::Duration;
 
@@ -122,8 +122,9 @@ impl Claims {
             Audience::Named(name) => {
                 require(self.is_for(name), "The aud of the token is not the configured audience.")
             }
-            // Refuse a token with an `aud` claim if no audience is configured: it was issued to our
-            // client, but for another API (RFC 7519, section 4.1.3).
+            // If no audience is configured, refuse any token that has an `aud` claim. Even if it was
+            // issued to one of the configured clients, it is meant for another API (RFC 7519, section
+            // 4.1.3).
             _ if self.0.contains_key("aud") => {
                 Err(Refusal::Invalid("The token has an aud, and its issuer has no audience set."))
             }

@@ -1,8 +1,8 @@
-//! The keys of one issuer: a JSON Web Key Set, or a shared secret.
+//! The keys that verify one issuer's tokens: a JSON Web Key Set (JWKS), or a shared secret.
 //!
-//! The type of a key alone says which algorithm it verifies, and a set never holds a secret, so a
-//! public key cannot be used as one. Keys that are of no use here (other types, other curves, for
-//! encryption) are skipped; a set without any usable key is refused as a whole.
+//! Each key's type alone determines its algorithm, and a JWKS never supplies a shared secret, so a
+//! forged token cannot have a public key treated as an HMAC secret. Keys of unsupported types or curves,
+//! and encryption keys, are skipped. A JWKS without any usable key is rejected.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
@@ -85,7 +85,8 @@ impl IssuerKeys {
         if count > JWKS_KEYS_MAX {
             return Err(KeySetError::TooManyKeys(count));
         }
-        // Each is parsed alone, so that one key of a new type does not invalidate the others.
+        // Parse each key separately, so that one key of an unknown type does not make the whole key set
+        // invalid.
         let keys: Vec<Key> = found
             .into_iter()
             .filter_map(|key| usable(&serde_json::from_value(with_known_name(key)).ok()?))

@@ -82,8 +82,8 @@ pub struct Issuers {
     client: Option<HttpsClient>,
 }
 
-/// The issuer name used for external users that the seller's own server identifies, when no token issuer
-/// is configured.
+/// The placeholder issuer name for users from the seller's own login system, whose ids the seller's
+/// server passes in. It is used when no token issuer is configured.
 const OWN_ISSUER: &str = "self";
 
 /// One issuer and its current keys.
@@ -160,9 +160,10 @@ impl Issuers {
         Some(ExternalName { issuer: options.issuer.clone(), subject })
     }
 
-    /// Builds an external user's identity from a validated issuer and subject. `issuer` defaults to
-    /// the only configured one, or to the shop's own if there is none, and is required if there are
-    /// several. The error holds the invalid field and a message.
+    /// Validates an issuer name and a subject (the user's id at that issuer), and combines them into an
+    /// external user's identity. If `issuer` is `None`, uses the only configured issuer, or `OWN_ISSUER`
+    /// if none is configured, and fails if there are several. The error holds the name of the invalid
+    /// field and a message.
     pub fn customer(
         &self,
         issuer: Option<&str>,

@@ -14,17 +14,20 @@ pub struct IssuerOptions {
     pub issuer: String,
     /// Which of its tokens are meant for this cluster.
     pub audience: Audience,
-    /// The algorithms it signs with; only HS256 if its key is a secret, never HS256 otherwise.
+    /// The algorithms that the issuer signs tokens with. If its key is a shared secret, this must be
+    /// HS256 alone. Otherwise it must not include HS256.
     pub algorithms: Vec<IssuerAlgorithm>,
     /// Where its keys are.
     pub keys: KeySource,
     /// The claim that names the user, usually `sub`.
     pub subject_claim: String,
-    /// The claim that is the same for all accounts of one person, for `limit_by`.
+    /// The name of a token claim that has the same value for all accounts of one person. The `limit_by`
+    /// setting can use it to apply a purchase limit per person instead of per account.
     pub identity_claim: Option<String>,
 }
 
-/// How a token shows that it is meant for this cluster. An issuer also signs tokens for others.
+/// How to check that a token is meant for this shop. This is needed because the same issuer also signs
+/// tokens for other applications.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Audience {
     /// The token's `aud` claim contains this name.

@@ -1,9 +1,9 @@
-//! Refreshes the keys of an issuer in the background.
+//! Refreshes a token issuer's verification keys in the background.
 //!
-//! A key file is read again when it changes, and every hour. A key URL is fetched at start, every
-//! hour, and when a token names a key that is not there, but at most once a minute, so that made-up
-//! tokens cost the shop's identity provider nothing. What cannot be read or fetched changes
-//! nothing: the current keys stay in use.
+//! A key file is read again when it changes, and every hour. A key URL is fetched at start, every hour,
+//! and when a token names an unknown key. It is fetched at most once a minute, so that forged tokens
+//! cannot flood the identity provider with requests. If reading or fetching fails, the current keys stay
+//! in use.
 
 use std::fs::{self, File, Metadata};
 use std::io::{self, Write as _};
@@ -145,9 +145,9 @@ where
     }
 }
 
-/// Parses a fetched key set, writes it to the cache file, and then replaces the issuer's keys with
-/// it. In this order, a token that was accepted once is still accepted after a crash. A failed
-/// write is only logged.
+/// Parses a fetched key set, writes it to the cache file, and then makes it the issuer's keys. The file
+/// is written first, so that a token accepted with the new keys is still accepted after a crash. A
+/// failed write is only logged.
 fn take(issuer: &Issuer, kept: &KeyCache, bytes: &[u8]) -> Result<(), KeySetError> {
     let ring = IssuerKeys::parse_jwks(bytes, &issuer.options.algorithms)?;
     tracing::debug!(issuer = issuer.options.issuer, keys = ring.key_count(), "fetched keys");

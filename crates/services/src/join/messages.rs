@@ -1,7 +1,9 @@
-//! What a new host and a member say to each other, as one JSON document each.
+//! The request and response, one JSON document each, with which a new host joins the cluster through an
+//! existing member.
 //!
-//! The connection is encrypted, and each side has proved the key that the token names. Hosts may run
-//! different releases, so a new field needs a default.
+//! The connection is encrypted, and both sides have already authenticated with the key that the
+//! invitation token identifies. The two hosts may run different releases, so a new field needs a
+//! default.
 
 use std::net::IpAddr;
 
@@ -12,7 +14,8 @@ use crate::names::BrowserPorts;
 /// What a joining host asks.
 #[derive(Serialize, Deserialize)]
 pub struct JoinRequest {
-    /// A random value that identifies this host, so that only it can use the same token again.
+    /// A random value that identifies the joining host, so that it can retry with the same invitation
+    /// token while no other host can reuse that token.
     pub secret: String,
     /// The host's IP address, or `None` to use the source address of this connection.
     pub address: Option<IpAddr>,

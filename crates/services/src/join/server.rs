@@ -158,12 +158,13 @@ fn expired() -> JoinError {
     ))
 }
 
-/// Connects back to the joining host to test its ports. Fails if `peer` is unreachable, or another
-/// program uses a browser port. An unreachable browser port only gives a warning, because browsers may
-/// take another route.
+/// Connects back to the joining host to test its ports. Fails if its peer port `peer` is unreachable, or
+/// if another program uses its HTTP or HTTPS port. An unreachable HTTP or HTTPS port only gives a
+/// warning, because browsers may reach it by another route.
 ///
-/// `request` lists the busy ports and those that the host listens on, and has the text that the host
-/// must send back. Other browser ports are not contacted. `own` is this member's name, for the messages.
+/// `request` says which ports other programs use, which ports the host is listening on for this test,
+/// and what text it will send back. An HTTP or HTTPS port that it is not listening on is not tested.
+/// `own` is this member's name, for the messages.
 async fn check_ports(
     own: &str,
     peer: SocketAddr,

@@ -1,8 +1,8 @@
-//! Key rotation on the leader: it advances each cluster key's rotation when the next step is due, and
-//! re-encrypts users with the current keys, a few at a time.
+//! Key rotation on the leader. It advances the rotation of each cluster key when the next step is due,
+//! and re-encrypts user records with the current keys in small batches.
 //!
-//! Two indexes show which users are left, so a new leader continues where the last one stopped, and
-//! re-encrypting a user twice changes nothing.
+//! Two database indexes show which users still have old keys, so a new leader continues where the last
+//! one stopped. Re-encrypting a user twice is harmless.
 
 use std::sync::Arc;
 use std::time::Duration;

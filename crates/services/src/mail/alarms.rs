@@ -1,7 +1,7 @@
-//! Alarms for held and delayed mail, computed from the rows.
+//! Alarms for mail that is blocked or delayed, computed from the replicated database.
 //!
-//! Only the leader talks to the mail server, but it records what stops it in the rows of the mails.
-//! So every node raises the same alarms without asking another.
+//! Only the leader talks to the mail server, but it stores each failure with the queued mail. So every
+//! node can raise the same alarms without asking another node.
 
 use std::sync::Arc;
 
@@ -35,8 +35,9 @@ pub fn held(rows: &ReadView, now: Millis) -> Option<String> {
     })
 }
 
-/// Returns an alarm text if urgent mail has waited too long. A mail that the server deferred
-/// because of its recipient counts from its next attempt, so a mistyped address raises no alarm.
+/// Returns an alarm text if urgent mail has waited too long. If the mail server deferred a mail because
+/// of its recipient, that mail's wait is measured from its next scheduled attempt, so a mistyped address
+/// raises no alarm.
 pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
     if is_restored(rows) {
         return None;
@@ -51,8 +52,8 @@ pub(crate) fn delayed(rows: &ReadView, now: Millis) -> Option<String> {
     Some(format!("a code or a waitlist mail has waited for {} s", waited_ms / 1000))
 }
 
-/// Returns whether the shop is on hold after a restore. Mail then waits on purpose, and its
-/// recorded failures happened on the old hosts.
+/// Returns whether the shop was restored from a backup and has not been reopened yet. Until then no
+/// queued mail is sent, on purpose, and any stored delivery failures date from before the restore.
 fn is_restored(rows: &ReadView) -> bool {
     rows.get::<Restored>(()).is_some()
 }

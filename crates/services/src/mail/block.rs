@@ -25,7 +25,8 @@ pub(super) enum Block {
     Attachment(File),
     /// A text whose line breaks matter.
     Lines(String),
-    /// A code or token for the reader to copy. It has a line of the plain part to itself.
+    /// A code or token for the reader to copy. In the plain-text version of the mail, it gets a line of
+    /// its own.
     Code(String),
     /// A URL, shown in full.
     Link(String),

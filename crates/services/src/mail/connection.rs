@@ -53,9 +53,9 @@ pub(crate) struct RelayLogin {
 }
 
 impl RelayLogin {
-    /// Validates the relay's settings, and builds the SMTP route that uses them, without contacting
-    /// the relay. A user name and a password must come together. `file` holds the options from
-    /// `cluster.toml`, which supply the settings that the connection leaves out.
+    /// Validates these SMTP relay settings, and builds the mail transport that uses them, without
+    /// contacting the relay. A user name and a password must be given together. Settings that are left
+    /// out are taken from `file`, the mail options in `cluster.toml`.
     pub(crate) fn route(&self, file: &MailOptions) -> Result<Route, Invalid> {
         let options = self.options(file)?;
         if let Some((key, what)) = options.contradiction() {

@@ -15,8 +15,8 @@ use super::{Email, Storefront};
 /// The maximum number of expected bank transfers that the mail lists.
 pub(super) const TRANSFERS_MAX: usize = 20;
 
-/// Renders the daily mail to an admin, with the number of items waiting in each list, and the orders whose
-/// transfers are `awaited`.
+/// Renders the daily summary mail for an admin. It shows how many items of each kind are waiting for
+/// staff, and lists the `awaited` orders, whose bank transfers have not arrived in full.
 pub(super) fn render(
     recipient: String,
     language: Language,

@@ -1,4 +1,4 @@
-//! A finished mail: its blocks between the shop's name or logo and its footer.
+//! A complete mail: the shop's name or logo, the content blocks of the body, and the shop's footer.
 
 use std::fmt;
 
@@ -78,8 +78,9 @@ impl fmt::Debug for Email {
 fn brand(shop: &Storefront) -> String {
     let name = escape(&shop.name);
     let Some(url) = shop.logo_url() else { return name };
-    // A light logo would vanish on the mail's white background. It gets an outline, or for a dark
-    // theme a dark box, because not every mail client draws the outline.
+    // A light logo would be invisible on the mail's white background, so give the logo a dark outline.
+    // If the shop has a dark theme, put the logo in a dark box instead, because not every mail client
+    // draws the outline.
     let ground = if shop.is_dark {
         "box-sizing:border-box;padding:6px 12px;border-radius:6px;background:#16181d;color:#fff"
     } else {

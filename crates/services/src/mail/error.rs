@@ -40,8 +40,8 @@ pub struct MailError {
     pub(super) is_overload: bool,
     /// Whether the server reports that the account has reached a rate limit or a quota.
     pub(super) is_limit: bool,
-    /// Whether the server refused a recipient or the content, and it is not known yet if it refuses
-    /// other mails too.
+    /// Whether the server refused this mail's recipient or content, and it is still unknown whether the
+    /// problem affects only this mail or all mail.
     is_unclear: bool,
     scope: Scope,
     /// The SMTP status code of the server's reply.
@@ -64,7 +64,8 @@ impl fmt::Debug for ReplyText {
 /// How to reinterpret an error that seemed to affect all mail, if other mails turn out to get through.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Scope {
-    /// The error still affects all mail, because it occurred before the server was told about this one.
+    /// The error still affects all mail, because it occurred on the SMTP connection before anything
+    /// about this particular mail was sent.
     Connection,
     /// The error affects only this mail, and is temporary.
     DelaysOne,
@@ -140,14 +141,14 @@ impl MailError {
         Self::server("breaker_open").without_verdict(retry_in)
     }
 
-    /// Marks a server failure while connecting as overload, because an overloaded server may just
-    /// hang up or stay silent.
+    /// Marks a server failure that occurred while connecting as a sign of overload, because an
+    /// overloaded server may just hang up or stay silent.
     pub(super) fn in_greeting(self) -> Self {
         Self { is_overload: self.cause == Cause::Server, ..self }
     }
 
-    /// Narrows a connection-wide error to one that delays only this mail, for failures after the
-    /// SMTP transaction began.
+    /// Adjusts an error that occurred after a mail's SMTP transaction began: an error that would be
+    /// blamed on the connection is instead scoped to delay only this mail.
     pub(super) fn in_transaction(self) -> Self {
         if self.scope == Scope::Connection {
             Self { scope: Scope::DelaysOne, ..self }
@@ -173,8 +174,8 @@ impl MailError {
         Some(Self { reply: self.reply, ..alone })
     }
 
-    /// Reclassifies a refusal as relay-wide: an account error if the reply was permanent, otherwise
-    /// a quota error.
+    /// Reclassifies the SMTP server's refusal as one that affects all mail: a problem with the sender's
+    /// account if the reply was permanent, and otherwise an exhausted quota.
     pub(super) fn into_relay_wide(self) -> Self {
         let is_final = self.is_final();
         let all = if is_final { Self::setup("smtp_account") } else { Self::quota() };
@@ -207,7 +208,8 @@ impl MailError {
         self.is_unclear
     }
 
-    /// Marks the attempt as not counting as a failure, and to be retried after `retry_in`.
+    /// Marks this error so that the send is retried after `retry_in`, and is not counted as a failed
+    /// attempt.
     pub(super) fn without_verdict(self, retry_in: Duration) -> Self {
         Self { retry_in: Some(retry_in), ..self }
     }
@@ -217,8 +219,8 @@ impl MailError {
         self.reply.is_some_and(|reply| reply >= 500)
     }
 
-    /// Returns whether the mail is held until the server or the account works again, without
-    /// expiring.
+    /// Returns whether this error keeps the mail queued, without expiring, until the SMTP server or the
+    /// sender's account works again.
     pub(crate) fn is_hold(&self) -> bool {
         MailBlocker::of(self.code).is_some()
     }
@@ -241,7 +243,8 @@ impl MailError {
         Self { reply_text: Some(ReplyText(text)), ..self }
     }
 
-    /// The server's whole reply, or else what the operating system or the TLS library said.
+    /// Returns the SMTP server's full reply text, or else the error message from the operating system or
+    /// the TLS library.
     pub(super) fn explanation(self) -> Option<String> {
         self.reply_text.map(|text| text.0).or(self.detail)
     }

@@ -23,7 +23,7 @@ impl FileTransport {
         Self { folder: data_dir.join(FOLDER) }
     }
 
-    /// Writes a mail as `<name>.eml`, as a whole or not at all. The same mail replaces its file.
+    /// Writes a mail atomically to `<name>.eml`. Sending the same mail again overwrites that file.
     pub(super) async fn send(&self, name: &str, message: Vec<u8>) -> Result<(), MailError> {
         let folder = self.folder.clone();
         let name = name.to_owned();

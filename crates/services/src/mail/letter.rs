@@ -1,7 +1,8 @@
-//! Letters: the recipient, language and values of a mail about an account, before it is rendered.
+//! Defines `Letter`, an account mail before it is rendered: its recipient, its language and the values
+//! for its template.
 //!
-//! A letter with a code or a token waits in the outbox as encrypted JSON, so its JSON is a stored
-//! format.
+//! A letter that contains a code or a token is queued in the outbox as encrypted JSON, so that JSON is a
+//! stored format.
 
 use std::fmt;
 
@@ -58,7 +59,8 @@ pub enum Template {
     Admin(AdminNotice),
     /// One of the shop's domain names was added, removed, or made the primary name.
     NameChanged { kind: ChangeKind, name: String },
-    /// A restore has lost the buyer's order, and their payment was refunded or canceled.
+    /// The buyer's order was lost when the shop was restored from a backup, and their payment was
+    /// refunded or canceled.
     OrderLost {
         refunded: MoneyBody,
         #[serde(default, skip_serializing_if = "std::ops::Not::not")]

@@ -23,7 +23,8 @@ use super::reminder;
 use super::storefront::Page;
 
 impl Writer<'_> {
-    /// Renders the mail to an entrant who is still waiting after the draw, with the place that they drew.
+    /// Renders the mail to a buyer who entered a sale's random draw and has not won yet. It gives their
+    /// position in the draw's result.
     pub(super) fn not_drawn(&self, name: &str, entry: &WaitlistEntry) -> Option<Written> {
         let (l, PoolId::Sale(sale)) = (self.locale, entry.pool) else { return None };
         let draw = self.rows.get::<Draw>(sale)?;
@@ -92,8 +93,9 @@ impl Writer<'_> {
         Some((text!(l, "reminder-plan-subject", name = name), body))
     }
 
-    /// Renders the other effects of a new shipping date on the recipient's order: its other variants
-    /// whose date has changed too, and the parcel's shipping date if another item delays it.
+    /// Renders the paragraphs on how a product's new shipping date affects the rest of the recipient's
+    /// order. They name other ordered variants whose date has changed too, and give the parcel's
+    /// shipping date if another item delays it.
     pub(super) fn rest_of_order(&self, offer: &Offer, about: About) -> Vec<Block> {
         let (l, About::Order(id)) = (self.locale, about) else { return Vec::new() };
         let Some(order) = self.rows.get::<Order>(id) else { return Vec::new() };

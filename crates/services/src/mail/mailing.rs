@@ -1,5 +1,6 @@
-//! Renders bulk mails to the buyers and the waitlist of a sale or product, and the mail about a waitlist
-//! entry that the shop ended. The texts are in `crates/i18n/locales/*/mailings.ftl`.
+//! Renders bulk mails to the buyers and the waitlist of a sale or product, and the mail that tells a
+//! buyer that the shop has removed them from a waitlist. The texts are in
+//! `crates/i18n/locales/*/mailings.ftl`.
 //!
 //! Each mail is rendered from the state at the time of sending, and dropped if it is out of date.
 
@@ -77,8 +78,8 @@ impl Writer<'_> {
         let has_lot = |id| self.rows.get::<WaitlistEntry>(id).is_some_and(|it| it.lot.is_some());
         let (label, page) = match about {
             About::Order(id) => (text!(self.locale, "mailing-link-order"), Page::Order(id)),
-            // Do not append the usual link. Mails about a reminder bring their own, because their sale
-            // may have no page.
+            // Return without appending the link to an order or waitlist entry. Mails to buyers who
+            // booked a reminder add any link themselves, because the sale may have no page.
             About::Reminder { .. } => return Some((subject, body)),
             About::Entry(id) => (
                 text!(self.locale, "mailing-link-place"),
@@ -238,8 +239,8 @@ impl Writer<'_> {
         Some(Offer { name, product, sale })
     }
 
-    /// Returns the sentence that tells a buyer about a changed detail of an offer, such as its
-    /// price. Returns `None` if the detail has a notice of its own, or does not apply.
+    /// Returns the sentence that tells a buyer about a changed detail of a sale or product, such as its
+    /// price. Returns `None` if that kind of change is announced in a separate mail, or does not apply.
     fn change(&self, offer: &Offer, pool: PoolId, detail: Detail) -> Option<String> {
         let l = self.locale;
         let name = offer.name.as_str();
@@ -395,7 +396,8 @@ impl Writer<'_> {
             let sum = |counts: &dyn Fn(&RefundEntry) -> bool| -> i64 {
                 payment.extra.refunds.iter().filter(|it| counts(it)).map(|it| it.amount).sum()
             };
-            // A refund that has failed is still owed, and counts once however often it is retried.
+            // Add the money that is still owed because a refund failed. It is derived from the total
+            // owed, so that it counts once however often the refund is retried.
             let failed = payment.owed() - sum(&|it| it.status == RefundStatus::Pending);
             let amount =
                 sum(&|it| it.created_at >= mailing.since.now && it.status != RefundStatus::Failed)

@@ -79,8 +79,8 @@ use crate::outbound::breaker::{Attempt, Breaker, BreakerState, BreakerView, Verd
 
 /// The circuit breaker's first pause after it has stopped all mail.
 const PAUSE_MIN: Duration = Duration::from_secs(2);
-/// The circuit breaker's longest pause. Even with jitter and a trial mail that times out, there is an
-/// attempt every 30 s.
+/// The longest time for which the circuit breaker blocks mail before it lets one trial mail through.
+/// Even with jitter and a trial that times out, this allows an attempt every 30 s.
 const PAUSE_MAX: Duration = Duration::from_secs(15);
 
 /// Sends mail.
@@ -159,9 +159,9 @@ impl Mailer {
         })
     }
 
-    /// Sets or clears the SMTP relay that is stored in the cluster, as opposed to `cluster.toml`.
-    /// Resets the circuit breaker, the pacing and the record of failures, so that held mail is
-    /// retried at once.
+    /// Sets or clears this mailer's copy of the SMTP relay settings that are stored in the cluster, as
+    /// opposed to `cluster.toml`. Resets the circuit breaker, the bulk mail rate limit and the record of
+    /// failures, so that mail that was held back is retried at once.
     pub(crate) fn connect(&self, route: Option<Route>) {
         *self.stored.write() = route.map(Arc::new);
         self.breaker.lock().reset();
@@ -183,15 +183,15 @@ impl Mailer {
         !matches!(self.route().transport, Transport::None)
     }
 
-    /// Returns the route in use: the cluster's connection, unless there is none or `cluster.toml`
-    /// names a relay.
+    /// Returns the mail transport and settings in use. Those from `cluster.toml` apply if that file
+    /// names an SMTP relay, or if the cluster stores no SMTP settings. Otherwise the stored ones apply.
     pub(crate) fn route(&self) -> Arc<Route> {
         let stored = if self.is_configured() { None } else { self.stored.read().clone() };
         stored.unwrap_or_else(|| Arc::clone(&self.configured))
     }
 
-    /// Returns the mail settings in use: those of the cluster's SMTP connection, unless there is
-    /// none or `cluster.toml` names a relay.
+    /// Returns the mail settings in use. Those from `cluster.toml` apply if that file names an SMTP
+    /// relay, or if the cluster stores no SMTP settings. Otherwise the stored ones apply.
     pub fn options(&self) -> MailOptions {
         self.route().options.clone()
     }
@@ -223,7 +223,8 @@ impl Mailer {
         u32::try_from(self.route().options.notices_per_day).ok().filter(|most| *most > 0)
     }
 
-    /// Returns the expected time between two mass mails, from how fast the relay has been.
+    /// Returns the expected time between two bulk mails, based on how fast the SMTP relay has accepted
+    /// mail so far.
     pub(crate) fn bulk_gap(&self) -> Duration {
         // Bulk mail cannot use all connections, because one is kept free for urgent mail such as sign-in
         // codes.

@@ -241,7 +241,7 @@ impl fmt::Display for SmtpTls {
     }
 }
 
-/// What the texts of mails call the shop; empty if it has no name.
+/// The shop's name as it appears in mails, or empty if the shop has none.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ShopName(String);
 
@@ -276,7 +276,8 @@ impl fmt::Display for ShopName {
     }
 }
 
-/// Where a password is reset, with `{token}` for the token; empty if mails show the token itself.
+/// The URL template of the password reset page, with the placeholder `{token}`. If it is empty, mails
+/// show the bare token instead of a link.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct ResetUrl(String);
 

@@ -15,11 +15,12 @@ const HISTORY_MAX: usize = 4096;
 /// The number of mails to assume as the relay's quota if it accepted none in the period before it
 /// reported a limit.
 const ASSUMED_QUOTA: u32 = 50;
-/// The time that a relay is assumed to take for one mail, until it has taken one.
+/// The assumed time to send one mail, used until the SMTP relay has accepted a mail and the real time is
+/// known.
 const ASSUMED_SEND_TIME: Duration = Duration::from_millis(500);
 /// Unused send slots expire after this time.
 const BURST: Duration = Duration::from_millis(250);
-/// Once the gap between two bulk mails is shorter than this, pacing has no effect any more.
+/// Bulk mail is no longer rate-limited once the enforced gap between two mails has shrunk below this.
 const GAP_MIN: Duration = Duration::from_millis(1);
 
 /// The adaptive rate limiter for bulk mail.
@@ -54,9 +55,9 @@ impl Pacer {
         self.limited_since.get_or_insert(now);
     }
 
-    /// Records a successful send that started at `began`. Only a send that started after the relay
-    /// reported a limit ends that limit. It then sets a slower sending pace, from how long the
-    /// limit lasted and how many mails were accepted before it.
+    /// Records a successful send that started at `began`. If the SMTP relay had reported a rate limit or
+    /// quota before `began`, that limit is considered over. Bulk mail is then slowed to a rate that is
+    /// estimated from how long the limit lasted and how many mails the relay accepted before it.
     pub(super) fn accepted(&mut self, began: Instant, now: Instant) {
         let took = now.saturating_duration_since(began);
         self.send_time = Some(self.send_time.map_or(took, |average| (average * 15 + took) / 16));

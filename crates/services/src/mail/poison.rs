@@ -1,9 +1,9 @@
-//! Detects poison messages: decides whether a refusal is per-message or relay-wide.
+//! Detects poison messages: decides whether an SMTP refusal concerns one mail or all mail.
 //!
-//! A refusal that looks relay-wide is treated as per-message if the server accepts another mail between
-//! two failures of the same one. Otherwise that mail would stop all others each time it is tried.
-//! Conversely, refusals that look per-message are treated as relay-wide if the server accepts no
-//! recipient at all.
+//! A refusal that seems to concern all mail is blamed on the refused mail if the server accepts a
+//! different one between two of its failures. Without this, one bad mail would block all others each
+//! time it is tried. Conversely, refusals that seem to concern single mails are blamed on the server if
+//! it accepts no recipient at all.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -19,8 +19,8 @@ const WATCHED_MAX: usize = 256;
 const REFUSED_MIN: usize = 5;
 /// After this many different recipients are deferred in a row, all mail is held.
 const DEFERRED_MIN: usize = 3;
-/// After an ambiguous refusal, how long other mails are still tried to see whether the server works,
-/// before all mail is held.
+/// After a refusal that may concern either one mail or all mail, other mails are still tried for this
+/// long, to see whether the server works. Only then is sending paused for all mail.
 const DOUBT_TIME: Duration = Duration::from_secs(2);
 
 /// What the server has accepted and refused lately.

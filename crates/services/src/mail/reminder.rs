@@ -1,5 +1,6 @@
-//! The mails that remind a buyer of a sale's opening, or tell them of the next sale that they asked for. Each
-//! is written from the rows as they are when it is sent, and dropped if it is out of date by then.
+//! Renders the mails that remind a buyer of a sale's opening, or announce a product's next sale to a
+//! buyer who asked to be told. Each mail is rendered from the state at the time of sending, and dropped
+//! if it is out of date by then.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::variant::full_name;
@@ -56,9 +57,10 @@ pub(super) fn write(
     Some((subject, body.into_iter().flatten().collect()))
 }
 
-/// Renders the subject and body of the only mail to a buyer who asked to be told about a product's next
-/// sale, when that sale (`id`) opens too soon for a reminder. `wanted` is the variant that the buyer
-/// chose. Returns `None` once the sale is sold out or over.
+/// Renders the subject and body of the mail that announces the sale `id` to a buyer who asked to be told
+/// about a product's next sale. It is used when the sale opens too soon for a reminder, and is then the
+/// buyer's only mail. `wanted` is the variant that the buyer chose. Returns `None` once the sale is sold
+/// out or over.
 pub(super) fn write_next_drop(
     rows: &ReadView,
     (id, wanted): (SaleId, Option<ProductId>),
@@ -107,9 +109,9 @@ fn opening(sale: &Sale, now: Millis, l: Locale, shop: &Storefront) -> (String, S
     }
 }
 
-/// Renders the picture, name and price of the chosen variant, or else of the whole sale. Returns
-/// `None` if that sale or its product does not exist. If the variants' prices differ, the lowest is
-/// shown as a "from" price.
+/// Renders the picture, name and price of an item on sale. Uses `chosen`, the sale of the variant that
+/// the buyer chose, or `sale` if they chose none. If the sale covers variants with different prices, the
+/// lowest is shown as a "from" price. Returns `None` if the sale or its product does not exist.
 pub(super) fn item(
     rows: &ReadView,
     sale: &Sale,

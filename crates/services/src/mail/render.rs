@@ -24,8 +24,9 @@ impl Letter {
 /// Renders a mail template in `locale`. Returns the subject and the body's blocks, without greeting
 /// and footer.
 fn content(template: &Template, locale: Locale, shop: &Storefront) -> (String, Vec<Block>) {
-    // Codes and tokens are blocks, so that no translation can drop them. A code is in the subject too,
-    // where a phone shows it without opening the mail.
+    // Codes and tokens are rendered as separate blocks of the body, outside the translated text, so that
+    // a translation cannot omit them. A code also goes into the subject, where a phone shows it without
+    // opening the mail.
     let mut variables = Args::new();
     variables.set("shop", shop.name.as_str());
     match template {

@@ -89,7 +89,8 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
         }
         _ if reply.says(ACCOUNT) => account,
         Step::Greeting | Step::Sender if is_final || reply.says(SENDER) => account,
-        // A policy deferral (status x.7.x) before any recipient was named is treated as a quota.
+        // Treat a temporary refusal for policy reasons (status x.7.x) as an exhausted quota if it comes
+        // in reply to `MAIL FROM`, before any recipient was named.
         Step::Sender if matches!(reply.status(), Some((7, _))) => MailError::quota(),
         Step::Greeting | Step::Sender => MailError::server("smtp_busy"),
         _ if reply.says(SENDER) => account.final_for_one_mail(is_final),
@@ -100,7 +101,8 @@ pub(super) fn classify(step: Step, code: u16, text: &str) -> MailError {
         }
         Step::Recipient => this_mail(),
         Step::Content if is_final && (code == 552 || reply.says(MESSAGE)) => this_mail(),
-        // All our mails come from a few templates, so a server that refuses one refuses all.
+        // Treat a permanent refusal of the content as a problem with the sender's account. All our mails
+        // come from a few templates, so a server that refuses one will refuse the others too.
         Step::Content if is_final => account.final_for_one_mail(true),
         Step::Content => MailError::server("smtp_busy"),
     };

@@ -45,7 +45,8 @@ impl Route {
         let own = if email.is_bulk { self.options.bulk_from.0.as_ref() } else { None };
         let from = own.unwrap_or(&self.options.from).mailbox_of(email.sender_name.as_deref());
         let mut builder = Message::builder().from(from.clone());
-        // A server may refuse non-ASCII characters in a header, and then every mail would fail.
+        // Omit the `Reply-To` address if it is not ASCII before the `@`. A server may refuse such a
+        // header, and then every mail would fail.
         let seller = email.reply_to.as_deref().and_then(address).filter(|it| it.user().is_ascii());
         if let Some(seller) = seller {
             builder = builder.reply_to(Mailbox::new(None, seller));

@@ -37,7 +37,8 @@ impl FromStr for Sender {
 
     fn from_str(text: &str) -> Result<Self, InvalidText> {
         let mailbox = text.parse::<Mailbox>().ok();
-        // A server may refuse non-ASCII characters in an address, and then every mail would fail.
+        // Accept only an ASCII sender address. A server may refuse any other, and then every mail would
+        // fail.
         let mailbox = mailbox.filter(|found| {
             let user = found.email.user();
             let domain = found.email.domain();

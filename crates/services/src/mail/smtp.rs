@@ -1,8 +1,8 @@
 //! The SMTP transport, with a connection pool.
 //!
-//! The SMTP dialogue is implemented here, because the meaning of a reply depends on the command
-//! that it answers. So is the pool: lettre's reuses a connection whose send timed out, and then
-//! reads the late reply to one mail as the reply to the next.
+//! The SMTP dialogue is implemented here instead of by the lettre crate, because the meaning of a reply
+//! depends on the command that it answers. The pool is our own too: lettre's pool reuses a connection
+//! whose send timed out, and then takes the late reply to one mail for the reply to the next.
 
 use std::error::Error as _;
 use std::path::Path;
@@ -32,7 +32,8 @@ use super::reply::{self, Step};
 
 /// A connection that was idle for less than this is reused without a liveness check.
 const FRESH_TIME: Duration = Duration::from_secs(2);
-/// A connection that was idle must answer within this time; otherwise a new one is made.
+/// An idle connection must answer a liveness check within this time, or a new connection is opened
+/// instead.
 const WAKE_TIME: Duration = Duration::from_secs(1);
 /// The most mails per connection: servers close connections that carry many.
 const MAILS_MAX: u32 = 50;
@@ -231,10 +232,10 @@ impl SmtpTransport {
         connection.command(Data).await.map(drop).map_err(|error| refusal(Step::Content, error))
     }
 
-    /// Classifies a refused recipient as per-message or relay-wide, by sending `RCPT TO` for the
-    /// address that the server last accepted. That address gets no mail, because the transaction is
-    /// abandoned. Returns `error` unchanged if its cause is already clear, there is no such address
-    /// other than `refused`, or the test gets a 421 or no reply.
+    /// Decides whether a refused recipient concerns only this mail or all mail, by sending `RCPT TO` for
+    /// the address that the server last accepted. That address gets no mail, because the transaction is
+    /// abandoned. Returns `error` unchanged if its cause is already clear, if no address other than
+    /// `refused` is available for the test, or if the test gets a 421 or no reply.
     async fn classify_refusal(
         &self,
         connection: &mut AsyncSmtpConnection,

@@ -1,4 +1,4 @@
-//! The shop as mails show it, and the pages of `crates/web/` that they link to.
+//! The shop's details that mails show, and the storefront pages in `crates/web/` that mails link to.
 
 use firstcome_api_types::image;
 use firstcome_domain::WaitlistEntryId;
@@ -31,9 +31,10 @@ pub struct Storefront {
     languages: Vec<Locale>,
     /// The font family, and the radius of corners in pixels.
     pub(super) look: (&'static str, u8),
-    /// Whether its pages are always dark, so that its logo is made for a dark ground.
+    /// Whether the shop's pages always use a dark theme, which means that its logo is designed for a
+    /// dark background.
     pub(super) is_dark: bool,
-    /// The legal pages that have a text: the message id of each title, and the path.
+    /// The legal pages that the shop provides, each as the translation id of its title and its URL path.
     legal_pages: Vec<(&'static str, &'static str)>,
     /// The shop's public URL, without a trailing slash.
     url: Option<String>,
@@ -48,7 +49,8 @@ pub(super) enum Page {
     Login,
     ForgotPassword,
     Order(OrderId),
-    /// The page of a sale. The second id, if any, is the sale of the variant that the buyer chose.
+    /// The page of the sale with the first id. Each variant of a product has its own sale, and the
+    /// second id, if any, names the one for the variant that the buyer chose.
     Sale(SaleId, Option<SaleId>),
     /// The waiting room of an entry in a draw.
     Place(WaitlistEntryId),
@@ -153,8 +155,8 @@ impl Storefront {
         Some([self.seller_name()].into_iter().chain(lines).map(str::to_owned).collect())
     }
 
-    /// Returns the lines with the seller's details for a mail's footer. Details are joined, so that no
-    /// number stands alone on a line and looks like a one-time code.
+    /// Returns the lines with the seller's details for a mail's footer. Several details share each line,
+    /// because a number on a line of its own could be mistaken for a one-time code.
     pub(super) fn imprint(&self, locale: Locale) -> Vec<String> {
         if self.seller == Seller::default() {
             return Vec::new();

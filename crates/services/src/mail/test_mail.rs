@@ -10,7 +10,8 @@ use super::{Email, Mailer, Storefront};
 /// Characters of a reply that are reported.
 const REPLY_CHARS_MAX: usize = 500;
 
-/// What became of a test mail. It has no `Debug`, because a server's reply may repeat the address.
+/// The result of sending a test mail. It does not implement `Debug`, because the server's reply may
+/// contain the recipient's e-mail address.
 pub struct TestReport {
     /// Why it was not sent; `None` if it was accepted.
     pub code: Option<&'static str>,

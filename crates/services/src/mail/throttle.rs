@@ -1,7 +1,8 @@
 //! Adaptive concurrency limit for SMTP: `mail.connections`, or fewer while the server is overloaded.
 //!
-//! When the server refuses a connection, the limit drops to the number that it is serving. After a time
-//! without refusals, one more connection is tried, and each accepted mail then raises the limit by one.
+//! When the server refuses a connection, the limit drops to the number of sends that are still in
+//! flight. After a time without refusals, one more connection is tried, and each accepted mail then
+//! raises the limit by one.
 
 use std::time::Duration;
 

@@ -1,8 +1,9 @@
 //! Counts the sign-in codes that each client network has requested and not used.
 //!
-//! Somebody who requests codes for invented addresses can use up the SMTP relay's quota, so the alarm
-//! about held mail names such networks. Each node counts its own requests, and publishes its highest
-//! counts in its status, such as `192.0.2.1=40 192.0.2.9=7`.
+//! Somebody who requests codes for invented addresses can use up the SMTP relay's quota, which blocks
+//! all mail. The alarm about blocked mail therefore names the networks with the highest counts. Each
+//! node counts the requests that it receives, and publishes its highest counts in its status, such as
+//! `192.0.2.1=40 192.0.2.9=7`.
 
 use std::cmp::Reverse;
 use std::collections::{BTreeMap, HashMap};
@@ -18,10 +19,11 @@ const CONDITION: &str = "unused_codes";
 const NETWORKS_MAX: usize = 1_000;
 /// The most networks that the alarm names.
 const NAMED_MAX: usize = 3;
-/// The fewest unused sign-in codes for which the alarm names a client network. An ordinary buyer may
-/// leave one or two unused.
+/// The alarm about blocked mail names a client network only if it has at least this many unused sign-in
+/// codes. An ordinary buyer may leave one or two unused.
 const NAMED_FROM: u32 = 3;
-/// A network is forgotten after this long without a request. Relays count their quota by the day.
+/// A client network's count of unused codes is dropped after this long without a request. It is one day,
+/// because SMTP relays have daily quotas.
 const MEMORY: Duration = Duration::from_hours(24);
 
 /// This node's count of unused sign-in codes for each client network, with the time of the count's
@@ -57,7 +59,8 @@ fn highest(counts: impl Iterator<Item = (IpAddr, u32)>) -> Vec<(IpAddr, u32)> {
     counts
 }
 
-/// Returns a clause that names the networks with the most unused codes at all members, if there are any.
+/// Returns a clause for an alarm text, naming the client networks with the most unused sign-in codes,
+/// summed over all cluster members. Returns `None` if there are none to name.
 pub(crate) fn describe(cluster: &ClusterStatus) -> Option<String> {
     let mut sums = BTreeMap::<IpAddr, u32>::new();
     let reports = cluster.members.iter().filter_map(|member| member.conditions.get(CONDITION));

@@ -1,7 +1,7 @@
 //! Estimates how long a newly requested e-mail code will wait in the mail queue.
 //!
-//! Any node can compute this from its own state: it counts the queued urgent mails, and how many of
-//! those from its previous count have been sent since.
+//! Any node can compute this from its own state. It repeatedly counts the queued urgent mails, and
+//! derives the sending rate from how many of the previously counted mails have left the queue.
 
 use std::time::Duration;
 
@@ -14,7 +14,8 @@ use tokio::time::Instant;
 
 /// How long an estimate is kept.
 const PERIOD: Duration = Duration::from_secs(2);
-/// A shorter wait is not mentioned, and a longer one is rounded up to a multiple of this.
+/// The granularity of the estimated wait for an e-mail code. A shorter wait is not reported, and a
+/// longer one is rounded up to a multiple of this.
 const STEP_SECONDS: u64 = 20;
 
 /// A node's cached estimate of the queueing delay of e-mail codes.
@@ -58,9 +59,9 @@ impl CodeWait {
 }
 
 impl Queue {
-    /// Counts the urgent mails that are due or held, and measures how long the oldest has waited.
-    /// Also counts those that are held or were already due at `before`, the time of the previous
-    /// estimate.
+    /// Measures the queue of urgent mail: how many mails are due or held back by a server problem, and
+    /// how long the oldest has waited. A second count leaves out the mails that became due after
+    /// `before`, the time of the previous estimate.
     fn read(rows: &ReadView, before: Millis, now: Millis) -> Self {
         let due = |is_held, until, most| rows.due_mails(Priority::Urgent, is_held, until, most);
         let count = |is_held, until| due(is_held, until, usize::MAX).len() as u64;

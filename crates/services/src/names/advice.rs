@@ -1,4 +1,5 @@
-//! Advice on settings that contradict the list of names, and on a missing `www.` name.
+//! Advises the operator when node settings contradict the shop's stored list of DNS names, or when that
+//! list lacks the `www.` name.
 
 use std::collections::BTreeMap;
 
@@ -20,9 +21,9 @@ impl Site {
     }
 }
 
-/// Polls the members, and returns `doctor`'s advice about the shop's DNS names: settings that
-/// differ from the shop's address, and a `www.` name that resolves to the shop but is not in its
-/// list. Returns nothing if this node does not use ACME.
+/// Returns the `doctor` command's advice about the shop's DNS names, after polling the members for their
+/// settings. It points out settings that differ from the shop's primary name, and a `www.` name that
+/// resolves to the shop but is not among its names. Returns nothing if this node does not use ACME.
 pub async fn advice(site: &Site, node: &Node) -> Vec<String> {
     let Ok(Some(names)) = node.read(|rows| site.names(rows)) else { return Vec::new() };
     let Some(address) = names.address().map(|it| it.name.as_str()) else { return Vec::new() };

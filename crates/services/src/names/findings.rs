@@ -1,8 +1,9 @@
 //! Decides which failed probes of the shop's DNS names raise an alarm, and which only give advice.
 //!
-//! Some networks do not let a host reach its own public address, or answer there with the router's page.
-//! So silence raises an alarm only at an address that has answered this node before. A response from
-//! another server raises one only if this node has reached the shop at some address before.
+//! Some networks do not let a host reach its own public IP address, or answer there with the router's
+//! page. So a missing response raises an alarm only if that address has answered this node before. A
+//! response from a server other than the shop raises an alarm only if this node has reached the shop
+//! before, at any address.
 
 use firstcome_domain::shop_name::ShopNames;
 
@@ -13,15 +14,16 @@ use super::probe::{AddressProbe, NameProbe, Reply};
 pub struct Findings {
     /// The failures that raise the alarm, in words.
     pub fault: Option<String>,
-    /// Advice about failing addresses that this node may be unable to reach from inside its network.
+    /// Advice about IP addresses whose probe failed, but possibly only because this node cannot reach
+    /// them from inside its own network.
     pub advice: Vec<String>,
 }
 
 impl Findings {
-    /// Turns the failed probes of the shop's DNS names into an alarm text and advice. A failure is
-    /// only advice if the probing member `node` may just be unable to reach the shop from inside
-    /// its network. A name that does not resolve raises the alarm if it has a certificate, and is
-    /// ignored otherwise.
+    /// Turns the failed probes of the shop's DNS names into an alarm text and advice. `node` is the id
+    /// of the member that probed. A failure gives only advice if that member may simply be unable to
+    /// reach the shop from inside its own network. A name that does not resolve raises the alarm if it
+    /// has a certificate, and is ignored otherwise.
     pub(super) fn of(probes: &[NameProbe], names: &ShopNames, node: u64) -> Self {
         let sees_shop = names.reached.iter().any(|it| it.node == node)
             || probes.iter().flat_map(|it| &it.addresses).any(|it| it.best() == Reply::Shop);
@@ -54,9 +56,9 @@ impl Findings {
 }
 
 impl NameProbe {
-    /// Returns whether the name resolves, and each address either answers as this shop over HTTP,
-    /// or is silent and has never answered member `node`. Such silence does not show that an ACME
-    /// challenge would fail.
+    /// Returns whether this probe gives no evidence that an ACME challenge would fail. That is so if the
+    /// name resolves, and each IP address either answers as this shop over HTTP, or did not respond and
+    /// has never been reached from the member with the id `node`.
     pub fn is_inconclusive(&self, names: &ShopNames, node: u64) -> bool {
         let is_unknown = |it: &AddressProbe| {
             it.best() == Reply::Silent && !names.was_reached(node, &it.ip.to_string())

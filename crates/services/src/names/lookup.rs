@@ -14,9 +14,10 @@ pub fn is_local(name: &str) -> bool {
     name.rsplit('.').next() == Some("localhost")
 }
 
-/// Resolves a name, bypassing loopback entries in `/etc/hosts`, except for `localhost` names and
-/// for a trial on one machine without DNS records. The result is empty if the name has no records,
-/// or DNS does not respond. `hosts` are the addresses of the shop's own hosts.
+/// Resolves a DNS name, bypassing loopback entries in `/etc/hosts`. Those entries are kept for
+/// `localhost` names, and when the shop is tried out on one machine without DNS records. The result is
+/// empty if the name has no records, or DNS does not respond. `hosts` are the IP addresses of the shop's
+/// own machines.
 pub async fn addresses_of(name: &str, hosts: &[IpAddr]) -> BTreeSet<IpAddr> {
     let found = resolve(name).await;
     if is_local(name) || !found.iter().any(IpAddr::is_loopback) {
@@ -60,7 +61,8 @@ fn without_overrides(
     // Detect DNS results that only repeat `/etc/hosts`: systemd-resolved answers DNS queries from that
     // file too.
     let is_hidden = !in_dns.is_empty() && in_dns.is_subset(overrides);
-    // A trial on one machine has no DNS records, and uses the hosts file on purpose.
+    // If all of the shop's hosts are loopback addresses and DNS has no record of its own, the shop is
+    // being tried out on one machine and uses `/etc/hosts` on purpose.
     if hosts.iter().all(IpAddr::is_loopback) && (in_dns.is_empty() || is_hidden) {
         return found;
     }

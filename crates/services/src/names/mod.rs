@@ -30,8 +30,8 @@ pub use self::typed::parse_name;
 /// The name of the alarm that is raised when one of the shop's DNS names does not lead to the shop.
 pub const NAME_UNREACHABLE: &str = "name_unreachable";
 
-/// Returns the description of the stored fault about unreachable DNS names. `is_confirmed` selects
-/// whether a confirmed or an unconfirmed fault is wanted, and the other kind gives `None`.
+/// Returns the description of the stored fault about unreachable DNS names, if the fault's
+/// `is_confirmed` flag equals the argument. Returns `None` otherwise, or if there is no fault.
 pub(crate) fn fault(rows: &ReadView, is_confirmed: bool) -> Option<String> {
     let fault = rows.get::<ShopNames>(())?.fault.clone()?;
     if fault.is_confirmed != is_confirmed {

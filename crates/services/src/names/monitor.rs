@@ -1,9 +1,9 @@
 //! Probes whether the shop's DNS names lead to the shop, regularly and whenever an operator asks.
 //!
-//! Every node probes, so that it knows which addresses it can reach before it becomes the leader. Only
-//! the leader's regular probes raise and end the alarm. A fault is confirmed, and so mailed at once,
-//! when two probes in a row fail while all members are serving. That last condition is needed because a
-//! restarting host fails a probe too.
+//! Every node probes, so that it knows which IP addresses it can reach before it becomes the leader.
+//! Only the leader's regular probes raise and end the alarm about unreachable names. A fault is
+//! confirmed, and its alarm mailed at once, when two probes in a row fail while all members are serving.
+//! They must all be serving because a host that is merely restarting fails a probe too.
 
 use std::net::{IpAddr, SocketAddr};
 use std::sync::Arc;
@@ -26,8 +26,8 @@ use crate::alarm::HTTPS_CLOSED;
 
 const TICK: Duration = Duration::from_secs(1);
 const PERIOD_MS: i64 = 2 * 60_000;
-/// The time between the leader's probes while one fails. It is short, so that the alarm ends soon after a
-/// repair.
+/// The interval between the leader's probes of the DNS names while a probe is failing. It is short, so
+/// that the alarm ends soon after the problem is fixed.
 const FAULT_PERIOD_MS: i64 = 2_000;
 /// How long `doctor` waits for its probe of the DNS names, which may be queued behind another probe. It
 /// is short enough that `doctor` itself does not time out.
@@ -51,9 +51,9 @@ impl Site {
                 ports.map_or(443, |it| it.https),
             ],
             public_ports: [80, self.port()],
-            // Probe HTTPS only once a name in the stored list has a certificate. Before that list
-            // exists, a member may still run an older release, which answers ACME challenges on only one
-            // port.
+            // Probe HTTPS only once the cluster stores a list of the shop's DNS names, and one of them
+            // has a certificate. Until that list exists, a member may still run an older release, which
+            // answers ACME challenges on only one port.
             checks_https: names.all.iter().any(|it| it.certificate.is_some()),
         };
         prober.probe(name, addresses_of(name, &member_addresses(node).await).await).await
@@ -105,10 +105,12 @@ pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameP
     probes
 }
 
-/// Probes all of the shop's DNS names for `doctor`, and returns the findings. Stores newly reached
-/// addresses, and a new fault so that the leader rechecks it at once. On the leader, also clears a
-/// fault that is gone. Stores nothing without a leader or `Feature::Names`. Returns `None` if the
-/// shop has no names, this node should not probe (see `is_active`), or the probes time out.
+/// Probes all of the shop's DNS names for the `doctor` command, and returns the findings. Returns `None`
+/// if the shop has no names, this node should not probe (see `is_active`), or the probes time out.
+///
+/// If there is a leader and `Feature::Names` is enabled, also stores the IP addresses that this node
+/// reached for the first time, and any new fault, so that the leader rechecks it at once. The leader
+/// also clears a stored fault that is gone.
 pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
     let names = node.read(|rows| site.names(rows)).ok().flatten()?;
     if !is_active(site, node) {
@@ -136,9 +138,9 @@ pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
     Some(findings)
 }
 
-/// Returns whether this node should probe the shop's DNS names: it can answer ACME challenges, and
-/// certificate orders are not paused. They are paused in a restored copy, whose names lead to the
-/// real shop.
+/// Returns whether this node should probe the shop's DNS names: it can answer ACME challenges, and the
+/// ordering of TLS certificates is not paused. Ordering is paused in a copy that was restored from a
+/// backup, because the names still point to the original shop.
 fn is_active(site: &Site, node: &Node) -> bool {
     let is_paused = node.read(|rows| rows.get::<Acme>(()).is_some_and(|it| it.is_paused));
     site.thumbprint().is_some() && is_paused.is_ok_and(|it| !it)
@@ -165,7 +167,8 @@ pub(crate) async fn watch_names(site: Arc<Site>, node: Node) {
         }
         let is_suspect = node.is_leader() && (has_failed || names.fault.is_some());
         let period = if is_suspect { FAULT_PERIOD_MS } else { PERIOD_MS };
-        // A new name, a first certificate or a new member triggers a probe at once.
+        // Probe at once, without waiting for the next interval, if the shop has a new DNS name, a name
+        // has got its first certificate, or the cluster has a new member.
         let listed: Vec<_> =
             names.all.iter().map(|it| (it.name.clone(), it.certificate.is_some())).collect();
         let subject = Some((listed, member_addresses(&node).await));

@@ -1,8 +1,8 @@
 //! Requests a test ACME challenge from each IP address of a DNS name, as the certificate authority will.
 //!
-//! The authority picks one address, and allows only a few failures. A probe costs nothing, and
-//! identifies the address that is wrong. It verifies no certificate, because only this shop knows the
-//! challenge's answer.
+//! The authority checks just one of the addresses, and allows only a few failed attempts. Our own probe
+//! uses up none of those attempts, and shows which address is wrong. It does not need to verify TLS
+//! certificates, because only this shop knows the challenge's answer.
 
 use std::collections::BTreeSet;
 use std::net::{IpAddr, SocketAddr};
@@ -52,17 +52,20 @@ pub struct NameProbe {
     pub name: String,
     /// The result for each IP address. It is empty if the name does not resolve.
     pub addresses: Vec<AddressProbe>,
-    /// The port for challenges and the port for browsers, as an operator knows them.
+    /// The HTTP port (for ACME challenges) and the HTTPS port (for browsers) to report to the operator:
+    /// the public ones, or this node's own for a `localhost` name.
     pub(super) ports: [u16; 2],
 }
 
-/// The expected answer of a probe, and the ports to which it is sent.
+/// The parameters for probing a DNS name: the expected answer to the test ACME challenge, and the ports
+/// to request it on.
 pub(super) struct Prober {
     pub(super) thumbprint: String,
     /// The ports that this node listens on, for challenges and for browsers.
     pub(super) own_ports: [u16; 2],
-    /// The public ports, for challenges and for browsers. A router may forward them to `own_ports` only for
-    /// traffic from outside, so an answer on either pair counts.
+    /// The public HTTP and HTTPS ports, for ACME challenges and for browsers. A router may forward them
+    /// to `own_ports` only for traffic from outside, so a probe succeeds if either these ports or
+    /// `own_ports` answer.
     pub(super) public_ports: [u16; 2],
     /// Whether the port for browsers should be open, and answer challenges.
     pub(super) checks_https: bool,

@@ -1,4 +1,5 @@
-//! What a node's ports need to know about the shop's names, without reading rows for each request.
+//! Keeps the shop's DNS names in memory for a node's HTTP and HTTPS listeners, so that they need not
+//! read the stored state for each request.
 
 use std::sync::Arc;
 
@@ -53,8 +54,8 @@ struct Served {
 }
 
 impl Site {
-    /// Creates a site from the node's settings. The stored names are added once the node has
-    /// started.
+    /// Creates this node's in-memory view of the shop's DNS names from its settings. The names that are
+    /// stored in the cluster are added once the node has started.
     pub fn new(options: SiteOptions) -> Self {
         Self { options, ..Self::default() }
     }

@@ -5,8 +5,9 @@
 
 use std::net::{IpAddr, Ipv4Addr, Ipv6Addr};
 
-/// Azure's host address, which serves settings to virtual machines from a public range. The
-/// metadata services of other clouds are at link-local, shared and private addresses.
+/// The address at which Azure serves settings to its virtual machines. It must be listed explicitly
+/// because it is in a public range, whereas the metadata services of other clouds have link-local,
+/// shared or private addresses.
 const AZURE_HOST: Ipv4Addr = Ipv4Addr::new(168, 63, 129, 16);
 
 /// Whether an address is on the public internet: not loopback, private, link-local, shared,

@@ -10,7 +10,7 @@ use parking_lot::Mutex;
 use rand::RngExt as _;
 use tokio::time::Instant;
 
-/// This many failures in a row open the breaker: one may be an accident.
+/// The circuit breaker opens after this many consecutive failures. A single failure may be transient.
 const FAILURES_MAX: u32 = 3;
 /// The breaker's first pause after it opens. Jitter may lengthen each pause by up to a quarter.
 const PAUSE_MIN: Duration = Duration::from_secs(5);

@@ -236,7 +236,7 @@ impl Connection {
         Ok(Self { sender, _driver: driver })
     }
 
-    /// Sends a request for the path of the URL, and waits for the head of the response.
+    /// Sends `request` to the path of `url`, and waits for the response's status and headers.
     pub async fn send(
         &mut self,
         url: &WebUrl,

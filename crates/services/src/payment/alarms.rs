@@ -9,8 +9,8 @@ use firstcome_storage::query::{Attention, Direction, OrderFilter, Page, ReadView
 
 use super::incidents::{KEY, WEBHOOK, current, sentence};
 
-/// How long a payment provider is not offered to buyers after it has rejected the shop's account. After
-/// that, a buyer may try it again.
+/// After a payment provider has rejected the shop's account, that provider is hidden from buyers for
+/// this long. Then buyers may try it again.
 const UNAVAILABLE_MS: i64 = 60_000;
 /// The most payments that an alarm counts.
 const COUNTED_MAX: usize = 100;

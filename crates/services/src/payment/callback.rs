@@ -1,9 +1,9 @@
-//! What a provider's callbacks and transaction lists claim about a payment, and whether the order
-//! already reflects it.
+//! Represents what a provider's webhooks and transaction lists claim about a payment, and checks whether
+//! the order already reflects it.
 //!
-//! A claim is never recorded as a fact. A new claim makes the shop fetch the payment from the provider.
-//! A known one causes no call and no log entry, because a busy sale brings several callbacks for each
-//! buyer.
+//! Such a claim is never recorded as a fact. If it says something new, the shop fetches the payment from
+//! the provider. Otherwise the shop makes no call and writes no log entry, which matters because a busy
+//! sale brings several webhooks for each buyer.
 
 use firstcome_domain::id::{PaymentId, RefundId};
 use firstcome_domain::order::{Order, PaymentStatus, Status};
@@ -41,7 +41,8 @@ pub enum Claim {
     Authorized,
     /// The attempt is over, without money.
     Ended,
-    /// The attempt is over without money, and the provider's object cannot be used again.
+    /// The payment attempt ended without taking money, and the provider's payment object cannot be
+    /// reused for another attempt.
     Canceled,
     /// The money was captured. `refunded` is the amount refunded, if the provider gives it.
     Taken { refunded: Option<i64> },
@@ -71,8 +72,8 @@ impl Claim {
             Self::Ended | Self::Canceled => {
                 (is_confirming && payment.is_unknown) || payment.extra.open_at.contains(&provider)
             }
-            // A report of captured money is not news while we are still waiting for the response to our
-            // own confirmation request.
+            // The order has no record of this captured payment. That needs no fetch if we are still
+            // waiting for the response to our own request to confirm that payment.
             Self::Taken { .. } if capture.is_none() => {
                 !(is_current && is_confirming && !payment.is_unknown)
             }

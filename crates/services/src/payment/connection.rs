@@ -1,5 +1,5 @@
-//! A payment provider's account as the cluster stores it for all nodes: its keys, and the payments that
-//! depend on them.
+//! The payment provider accounts that the cluster stores for all nodes: their keys, and queries for the
+//! orders whose payments depend on an account.
 
 use std::sync::Arc;
 
@@ -144,12 +144,12 @@ fn invalid(error: PaymentSetupError) -> Invalid {
     Invalid::new(pointer, &what)
 }
 
-/// Returns the provider's id for the order's payment, if that id is known to be genuine: it belongs
-/// to a capture, or to an object that we created.
+/// Returns the provider's id for the order's payment, if that id is known to be genuine: the provider
+/// has captured money under it, or this shop created that payment at the provider.
 pub(crate) fn reference(order: &Order, provider: Provider) -> Option<&str> {
     let capture = order.payment.captures.iter().rev().find(|it| it.provider == Some(provider));
-    // Trust only references to objects that we created.
-    // Others come from a browser, which may have forged them.
+    // Trust the payment's id only if this shop created the payment at the provider. Any other id comes
+    // from the buyer's browser, and may be forged.
     let created =
         order.payment.method.as_ref().filter(|it| it.provider == provider && it.two_phase);
     capture.map(|it| it.provider_ref.as_str()).or_else(|| created?.reference.as_deref())

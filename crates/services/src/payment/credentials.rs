@@ -1,7 +1,7 @@
-//! The keys of a provider: read from their files, and checked for the usual mix-ups at start.
+//! Reads a payment provider's keys from their files, and checks them for common mix-ups at startup.
 //!
-//! Only what is known to be wrong is refused, so that a new form of key keeps working. No message
-//! repeats a key.
+//! Only keys that are known to be wrong are refused, so that new key formats keep working. Error
+//! messages never contain a key.
 
 use std::path::Path;
 

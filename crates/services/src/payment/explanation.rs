@@ -1,4 +1,4 @@
-//! A provider's own words about a failure, made safe for the log, alarms and mails.
+//! Extracts a payment provider's error message, and sanitizes it for logs, alarms and mails.
 
 use serde_json::Value;
 
@@ -8,8 +8,9 @@ const CHARS_MAX: usize = 300;
 /// may echo in an error message.
 const PRIVATE: [&str; 8] = ["@", "sk_", "rk_", "pk_", "ck_", "cs_", "whsec_", "_secret_"];
 
-/// Returns the message of an error body, as one line without markup, keys or e-mail addresses. Stripe has
-/// it in `error.message`. Toss, WordPress and bridges have it in `message`.
+/// Returns the message of a provider's error response, as one line without markup, keys or e-mail
+/// addresses. Stripe puts it in `error.message`. Toss, WordPress and bridges (sellers' own adapters for
+/// external shops) put it in `message`.
 pub(super) fn of(body: &Value) -> Option<String> {
     let message = body["error"]["message"].as_str().or_else(|| body["message"].as_str())?;
     let text = without_tags(message);

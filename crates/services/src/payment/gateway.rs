@@ -1,7 +1,8 @@
-//! The payment gateway trait: the requests that every provider takes, and its responses.
+//! The payment gateway trait: the requests that every payment provider takes, and their responses.
 //!
-//! A gateway translates; it decides nothing and only notes failures. Every call may be repeated, by this
-//! node or by the next leader, and must then move no money a second time.
+//! A gateway only translates to and from the provider's API, and notes failures. It makes no business
+//! decisions. Every call must be idempotent: this node or the next leader may repeat it, and it must not
+//! move money twice.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -55,8 +56,9 @@ pub(super) trait Gateway: Send + Sync {
         false
     }
 
-    /// Tests the keys with a payment that moves no money, in `_currency` if the provider takes it. Returns
-    /// warnings about what works only in part. The default implementation does nothing.
+    /// Tests the provider's API keys with a payment that moves no money, in `_currency` if the provider
+    /// supports that currency. Returns warnings about anything that works only partly. The default
+    /// implementation does nothing.
     fn test_payment<'a>(
         &'a self,
         _: &'a Permit<'a>,
@@ -121,9 +123,9 @@ pub(super) trait Gateway: Send + Sync {
         refund: &'a RefundEntry,
     ) -> Response<'a, RefundResult>;
 
-    /// Refunds all that is left of the charge with the provider id `_name`, which has no order, or
-    /// cancels it if it is only authorised. It succeeds if nothing is left.
-    /// The inner error is the provider's reason for a refusal.
+    /// Refunds the remaining amount of a charge that belongs to no order, or cancels the charge if it is
+    /// only authorised. `_name` is the provider's id for the charge. Also succeeds if nothing remains to
+    /// refund. The inner error is the provider's reason for a refusal.
     fn refund_rest<'a>(
         &'a self,
         _: &'a Permit<'a>,
@@ -182,7 +184,8 @@ pub(super) struct Buyer {
 
 /// The error code for a payment confirmation that the provider answered without taking any money.
 pub(super) const NOT_EXECUTED: &str = "not_executed";
-/// The code of an attempt that the provider dropped because no confirmation came in time.
+/// The error code for a payment attempt that the provider abandoned because it was not confirmed in
+/// time.
 pub(super) const TIMED_OUT: &str = "authentication_expired";
 /// The error code for a refund that the provider refused, as recorded at feature level 1.
 pub(super) const REFUND_REFUSED: &str = "refund_refused";
@@ -210,9 +213,10 @@ impl ProviderRequest<'_> {
         self.key(refund.id.to_string())
     }
 
-    /// Returns the idempotency key for this attempt: `key`, with the number of attempts appended
-    /// after a failure that the provider would replay. The key must not change while a request with
-    /// it may be running.
+    /// Returns the idempotency key for this attempt. That is `key`, with the number of attempts appended
+    /// if the last one failed in a way that the provider would just replay for the same key. In any
+    /// other case `key` is returned as it is, because the key must not change while a request with it
+    /// may still be running.
     fn key(&self, key: String) -> String {
         if has_new_key(self.effect) { format!("{key}:{}", self.effect.attempts) } else { key }
     }
@@ -226,8 +230,9 @@ impl ProviderRequest<'_> {
     /// Returns the amount of `refund` to request from the provider, in minor units. It is 0 if
     /// `charge` already has this refund, and otherwise capped at the charge's unrefunded balance.
     pub(super) fn left_of(&self, refund: &RefundEntry, charge: &Charge) -> i64 {
-        // At feature level 1, all attempts to refund a capture share one id, so a failed refund with
-        // that id does not count as made.
+        // Check whether this refund has its own id. At feature level 1, all attempts to refund one
+        // payment share an id, so a failed refund with that shared id must not be taken to mean that
+        // this one was already sent.
         let has_own_id = self.order.payment.extra.refunds.iter().any(|it| it.id == refund.id);
         let mut ours = charge.refunds.iter().filter(|it| it.id == Some(refund.id));
         let is_made = ours.any(|it| has_own_id || it.status != RefundStatus::Failed);
@@ -357,7 +362,8 @@ pub(super) enum Failure {
     Unknown,
     /// The provider wants to be asked later.
     Busy(Option<Duration>),
-    /// The provider works, but refused a required call, so staff have to review it.
+    /// The provider is reachable, but refused a call that the shop must make, so staff have to review
+    /// the case.
     Refused,
     /// Somebody has to change a setting first.
     Misconfigured,

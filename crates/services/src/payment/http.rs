@@ -1,7 +1,8 @@
-//! One request to a payment provider: one connection, one reply, no redirects.
+//! The HTTP client for payment providers. Each request uses a new connection, and redirects are not
+//! followed.
 //!
-//! A connection is not used again: so a request either never left this node, and can be repeated, or
-//! it may have been acted on. Requests that change nothing are retried by [`with_retries`].
+//! Because connections are not reused, a failure shows clearly whether the request never left this node,
+//! and is safe to repeat, or may have been acted on. Read-only requests are retried by [`with_retries`].
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -119,10 +120,10 @@ pub(super) struct Reply {
 }
 
 impl Reply {
-    /// Returns the error for a server-side failure with an unknown outcome. Its code is
-    /// `server_error` if the request had an idempotency key, which makes the retry use a new key.
-    /// Otherwise it is `provider_error`, which keeps the key, because an earlier request with it
-    /// may still be running.
+    /// Returns the error for a server-side failure with an unknown outcome. If this request carried an
+    /// idempotency key, the code is `server_error`, which makes the retry use a new key. Otherwise the
+    /// code is `provider_error`, which leaves the payment call's key unchanged, because an earlier
+    /// request with that key may still be running.
     pub(super) const fn failure(&self) -> CallError {
         unknown(if self.was_keyed { "server_error" } else { "provider_error" })
     }
@@ -200,10 +201,10 @@ impl HttpClient {
         Self { url: url.clone(), tls, headers: HeaderMap::new(), policy, notes: Notes::default() }
     }
 
-    /// Waits for the rate limiter, then sends a request to the provider. A 429 is an error, and
-    /// any other status is returned as a reply. A 429 or a 503 lowers the endpoint's rate. Successes
-    /// and a rejected key are noted for the provider's incident reports, and the explanation of a
-    /// failure is kept in `permit`.
+    /// Waits for the rate limiter, then sends a request to the provider. A 429 is an error, and any
+    /// other status is returned as a reply. A 429 or a 503 lowers the endpoint's request rate. Successes
+    /// and a rejected API key are noted for the alarms about this provider, and the provider's error
+    /// message, if any, is saved in `permit`.
     pub(super) async fn send(
         &self,
         permit: &Permit<'_>,

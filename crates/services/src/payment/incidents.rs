@@ -1,8 +1,9 @@
-//! Tracks failures between the shop and a payment provider, and records them as incidents for the
-//! alarms.
+//! Tracks failures between the shop and a payment provider, and records them as incidents, which the
+//! alarms are computed from.
 //!
-//! Calls and callbacks only leave a note in memory. Once a second, a worker proposes the notes that say
-//! something new, so a flood of failures costs only a few log entries.
+//! Provider calls and webhooks only note their result in memory. Once a second, a worker writes the
+//! results that say something new to the replicated log, so a flood of failures costs only a few log
+//! entries.
 
 use std::collections::BTreeMap;
 use std::time::Duration;
@@ -17,8 +18,9 @@ use parking_lot::Mutex;
 use super::Providers;
 use super::limiter::Permit;
 
-/// The subject of an incident about the provider key. This and the following constants are the fixed
-/// subjects. Any other subject is the name of an endpoint that refuses the shop's account.
+/// An incident's subject says what has failed. This one stands for the provider's API key, and the
+/// constants below are the other fixed subjects. Any subject not listed here is the name of an endpoint
+/// that refuses the shop's account.
 pub(super) const KEY: &str = "key";
 pub(super) const SIGNATURE: &str = "signature";
 /// The incident subject for bad signatures on Stripe's thin events, which have their own webhook
@@ -30,8 +32,8 @@ pub(super) const STATUS: &str = "status";
 /// The incident subject for a webhook that did not arrive during a connection test. It leads to advice,
 /// and raises no alarm.
 pub(super) const WEBHOOK: &str = "webhook";
-/// The incident subject for a buyer's long wait for a payment link. This and the following subjects
-/// concern the seller's other shop.
+/// The incident subject for a buyer who has waited long for a payment URL from the seller's external
+/// shop. The subjects below also concern that external shop.
 pub(super) const WAIT: &str = "wait";
 pub(super) const REACH: &str = "reach";
 pub(super) const SKU: &str = "sku";
@@ -55,24 +57,28 @@ impl Notes {
         self.0.lock().insert(subject, Some(plain_code(code)));
     }
 
-    /// Records a failure with this code as the latest result for `subject`. Appends the provider's own
-    /// error message for the last request made with `permit`, if there is one.
+    /// Notes that the latest operation of the kind `subject` failed with this error code, for reporting
+    /// as an incident. Appends the provider's own error message for the last request made with `permit`,
+    /// if there is one.
     pub(super) fn refused(&self, subject: &'static str, code: &str, permit: &Permit<'_>) {
         let words = permit.explanation().map_or_default(|it| format!(": {it}"));
         self.0.lock().insert(subject, Some(plain_code(code) + &words));
     }
 
-    /// Records a success as the latest result for `subject`, which will end its incident.
+    /// Notes that the latest operation of the kind `subject` succeeded, which will clear any stored
+    /// incident about it.
     pub(super) fn worked(&self, subject: &'static str) {
         self.0.lock().insert(subject, None);
     }
 }
 
-/// Returns the unexpired incidents of payment providers, each with the time of its last report.
+/// Returns the unexpired incidents (recorded failures) of payment providers, each with the time of its
+/// last report.
 ///
-/// Most incidents expire after a day. An unexpected event or status expires after an hour, because
-/// nothing signals its end. Checkout faults expire after five minutes, because they recur while a buyer
-/// waits. A missing webhook never expires.
+/// Most incidents expire after a day. One about an unexpected event or status expires after an hour,
+/// because no later success clears it. One about checkout in the external shop expires after five
+/// minutes, because it is reported again for as long as a buyer is waiting. One about a missing webhook
+/// never expires.
 pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentReport)> {
     let mut all = rows.get::<Incidents>(()).map_or_default(|all| all.0.clone());
     all.retain(|(at, it)| match &*it.subject {
@@ -84,8 +90,8 @@ pub(super) fn current(rows: &ReadView, now: Millis) -> Vec<(Millis, IncidentRepo
     all
 }
 
-/// Proposes this node's noted provider failures and recoveries as incidents, once a second. Never
-/// returns.
+/// Writes the payment provider failures and recoveries that this node has seen to the replicated log,
+/// once a second. Never returns.
 pub(super) async fn record_notes(node: &Node, providers: &Providers) {
     loop {
         tokio::time::sleep(PERIOD).await;

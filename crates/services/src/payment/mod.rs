@@ -82,8 +82,9 @@ use crate::outbound::breaker::{Breaker, BreakerState, BreakerView};
 
 /// How long a buyer waits to learn whether the provider has canceled their payment.
 const CHECK_TIME: Duration = Duration::from_secs(2);
-/// The circuit breaker's first and longest pause for the calls that buyers wait for. These calls also
-/// detect when a provider accepts the shop's account again after refusing it.
+/// The circuit breaker's initial and maximum pause for provider calls that a buyer is waiting for. After
+/// a provider has refused the shop's account, retrying these calls is also how the shop detects that the
+/// account works again.
 const BUYER_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(15));
 
 /// The providers that a node can call.
@@ -271,7 +272,8 @@ impl Providers {
         if has_others { StripeMethods::Automatic } else { StripeMethods::Card }
     }
 
-    /// Returns whether the provider creates an object for a payment before the buyer confirms it.
+    /// Returns whether a payment must first be created at this provider, as with a Stripe
+    /// `PaymentIntent`, before the buyer can confirm it.
     pub const fn is_two_phase(provider: Provider) -> bool {
         matches!(provider, Provider::Stripe)
     }

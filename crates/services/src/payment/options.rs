@@ -230,7 +230,8 @@ pub(super) fn is_kind(key: &str, kinds: &[&str]) -> bool {
 pub(super) const SECRET_IN_CLIENT_KEY: &str = "it holds a secret key, which every buyer could read: \
     put the public key here, and replace the secret key at the provider if a node has served it";
 
-/// Where the API of a provider is: `https://HOST[:PORT]`, or `http://` on this machine, for tests.
+/// The base URL of a payment provider's API: `https://HOST[:PORT]`. For tests, `http://` is allowed if
+/// the host is this machine.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ProviderUrl(pub(super) WebUrl);
 

@@ -1,4 +1,4 @@
-//! Reads the orders that were placed in a period, from the rows and from the archive.
+//! Reads the orders that were placed in a period, from both the replicated state and the archive files.
 
 use std::ops::Range;
 use std::sync::Arc;

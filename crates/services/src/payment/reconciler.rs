@@ -1,7 +1,8 @@
-//! Reconciliation: the leader compares each provider's transaction list with the orders, day by day.
+//! Reconciliation: the leader compares each payment provider's transaction list with the orders, day by
+//! day.
 //!
-//! Captures, refunds and disputes that an order does not know of are recorded like any others. Every
-//! difference is in the report, and in the log.
+//! Payments, refunds and disputes that are missing from an order are added to it in the usual way. Every
+//! difference is logged, and listed in that day's report.
 
 use std::collections::BTreeMap;
 use std::ops::Range;
@@ -42,8 +43,9 @@ const PAUSE: Duration = Duration::from_mins(1);
 const SETTLED_MS: i64 = 60 * 60 * 1_000;
 /// How many days back a missed reconciliation is made up automatically.
 const DAYS_BACK: u32 = 7;
-/// The most days that one pass takes from each of two lists: the days that staff asked to reconcile, and
-/// the days that must be reconciled after a restore. Further days wait for a later pass.
+/// The most days that one reconciliation pass takes from the days that staff have requested, and
+/// separately from the days that must be rechecked after a restore from backup. Further days wait for a
+/// later pass.
 const WANTED_MAX: usize = 100;
 
 /// Reconciles orders with the providers' transaction lists while its node leads.
@@ -116,9 +118,9 @@ impl Reconciler {
         }
     }
 
-    /// Returns the days, from the restore point until `now`, whose payments have not been
-    /// reconciled with `provider` since the restore. Their number and age are capped. The list is
-    /// empty unless the shop is on hold after a restore.
+    /// Returns the days whose payments still have to be reconciled with `provider` after a restore from
+    /// backup. They lie between the point that was restored and `now`, and their number and age are
+    /// capped. The list is empty unless the shop is still paused after a restore.
     pub fn owed_after_restore(rows: &ReadView, provider: Provider, now: Millis) -> Vec<u32> {
         let Some(restored) = rows.get::<Restored>(()) else { return Vec::new() };
         let is_owed = |day: &u32| {
@@ -132,9 +134,10 @@ impl Reconciler {
         (first..=today).filter(is_owed).take(WANTED_MAX).collect()
     }
 
-    /// Returns the days whose payments must be reconciled with `provider`: those that staff
-    /// requested, those owed after a restore, and then recent past days without a final report,
-    /// newest first. The list is empty on a follower, or if the provider is not configured.
+    /// Returns the days whose payments must be reconciled with `provider`: those that staff requested,
+    /// those that must be rechecked after a restore from backup, and then recent past days without a
+    /// final report, newest first. The list is empty on a follower, or if the provider is not
+    /// configured.
     fn due(&self, provider: Provider) -> Result<Vec<u32>, NodeFailure> {
         if !self.node.is_leader() || !self.providers.offers(provider) {
             return Ok(Vec::new());
@@ -150,8 +153,8 @@ impl Reconciler {
             days.extend(owed);
             let first = rows.orders(OrderFilter::default(), Direction::Ascending, None, 1).items;
             let first = first.first().map(|order| Reconciliation::day_of(order.ticket.now));
-            // Once orders have been archived, the oldest remaining order no longer shows the shop's
-            // first day, so do not use it as a lower bound.
+            // Days before the shop's first order need no reconciliation. But once orders have been
+            // archived, the oldest remaining order is not the first one, so use no lower bound.
             let Some(first) = rows.last_archive_file().map(|_| 0).or(first) else { return days };
             let today = Reconciliation::day_of(now.plus(-SETTLED_MS));
             let over = today.saturating_sub(DAYS_BACK).max(first)..today;
@@ -200,8 +203,9 @@ impl Reconciler {
         }
         let more = u64::try_from(findings.len().saturating_sub(FINDINGS_MAX)).unwrap_or(u64::MAX);
         findings.truncate(FINDINGS_MAX);
-        // Records the differences only after everything is compared. Otherwise a retry of the day
-        // would not find them, and would leave them out of the report.
+        // Update the orders only after the whole day is compared. If they were updated earlier and the
+        // comparison then failed, its retry would no longer find those differences, and would leave them
+        // out of the report.
         for action in unheard {
             self.propose(action).await?;
         }
@@ -213,8 +217,9 @@ impl Reconciler {
         Ok(())
     }
 
-    /// Compares the provider's charge `name` with the orders in which staff recorded it as a bank
-    /// transfer, with `name` in the reference. Returns `None` if the amounts agree.
+    /// Compares the provider's charge with the id `name` against `claimants`: the orders for which staff
+    /// recorded that charge as a bank transfer, with `name` in the transfer's reference. Returns the
+    /// difference, or `None` if the amounts agree.
     async fn compare_with_transfers(
         &self,
         provider: Provider,
@@ -237,8 +242,8 @@ impl Reconciler {
         Ok(Some(Finding { difference, provider_ref: name, payment: first.id.payment(), there }))
     }
 
-    /// Reads the orders that staff may have re-entered to replace the lost orders of `payments`. Reads
-    /// nothing if every payment still has its order.
+    /// Reads the orders that staff may have entered again because a restore from backup lost the
+    /// original orders of `payments`. Reads nothing if every payment still has its order.
     async fn reentered_orders(
         &self,
         payments: &BTreeMap<String, PaymentId>,
@@ -257,8 +262,9 @@ impl Reconciler {
         }
     }
 
-    /// Lists the provider reference and payment id of each capture by `provider` for orders placed
-    /// in `period`. The provider's own list may have them on the next day, or not at all.
+    /// Returns the provider's id and our payment id for each payment that `provider` captured for an
+    /// order placed in `period`. The provider's own transaction list is not enough, because it may show
+    /// such a payment on the next day, or not at all.
     async fn captures(
         &self,
         provider: Provider,
@@ -274,10 +280,12 @@ impl Reconciler {
         Ok(found)
     }
 
-    /// Compares the charge with the provider id `name` with the order of `payment`. Fetches the
-    /// charge unless `listed`, its entry in the provider's list, already agrees. Returns any
-    /// difference, the provider's amount and an action that would update the order, without
-    /// proposing it.
+    /// Compares one charge at the provider with the order that `payment` belongs to. `name` is the
+    /// provider's id for the charge, and `listed` is its entry in the provider's transaction list. The
+    /// charge is fetched unless that entry already agrees with the order.
+    ///
+    /// Returns any difference, the provider's amount and an action that would update the order. The
+    /// action is not proposed here.
     async fn compare(
         &self,
         provider: Provider,
@@ -293,8 +301,8 @@ impl Reconciler {
                 return Ok(Comparison::default());
             }
         }
-        // The list may be older than the order, so ask the provider again, until the order is
-        // unchanged across the request.
+        // The provider's transaction list may be older than the order's latest change, so fetch the
+        // charge. Repeat if the order changed during the request, so that both describe the same moment.
         let charge_record = loop {
             let charge_record = self.charge_record(provider, name).await?;
             self.node.linearize().await?;
@@ -348,9 +356,9 @@ impl Reconciler {
         link.gateway()?.charge_record(&link.limiter.permit(CallKind::Check), name).await
     }
 
-    /// Returns whether the order has an unrefunded capture whose reference the provider does not know.
-    /// Staff may have entered that reference wrongly, so a charge that seems to be unrecorded may be the
-    /// same payment.
+    /// Returns whether the order records an unrefunded payment under an id that the provider does not
+    /// know. Staff may have mistyped that id, so a charge that seems to be missing from the order may
+    /// really be this payment.
     async fn has_other_name(
         &self,
         provider: Provider,
@@ -375,8 +383,8 @@ impl Reconciler {
     async fn propose(&self, action: Action) -> Result<(), ReconcileError> {
         let name = action.name();
         match self.node.propose(Command::by_node(action)).await?.outcome {
-            // An archived order cannot record the money, so the difference stays in the report for staff
-            // to refund.
+            // An archived order can no longer be updated with the missing payment. That is not an error:
+            // the difference stays in the report, so that staff can refund the money.
             Outcome::Done(_) | Outcome::Refused(Refusal::Archived) => Ok(()),
             Outcome::Refused(refusal) => Err(ReconcileError::Refused(name, refusal)),
         }

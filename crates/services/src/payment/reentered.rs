@@ -1,8 +1,8 @@
-//! Card payments that staff have recorded as transfers.
+//! Finds card payments that staff have recorded as bank transfers.
 //!
-//! After a restore, staff enter a lost order again, and record its card payment as a transfer with the
-//! provider's id in the reference. That payment then belongs to the new order, and the provider should
-//! hold exactly what that order says.
+//! If a restore from backup loses an order, staff enter it again, and record its card payment as a
+//! transfer with the provider's payment id in the reference. That payment then belongs to the new order,
+//! and the amount held by the provider should match the amount recorded there.
 
 use std::collections::BTreeMap;
 
@@ -17,19 +17,20 @@ use firstcome_secrets::keys::Keys;
 use super::placed::visit_orders;
 use crate::order_archive::ReadError;
 
-/// An order that appears to own a provider's payment, because the references of some of its bank
-/// transfers contain a given word, such as that payment's id.
+/// An order that a provider's payment appears to belong to: staff have recorded bank transfers for the
+/// order whose reference text contains the word being searched for, such as that payment's id.
 pub(crate) struct Claimant {
     pub(crate) id: OrderId,
     /// The order's number, or its id if it has none.
     pub(crate) name: String,
     pub(crate) placed_at: Millis,
-    /// The sum of the order's transfers with that word in their reference, minus what the order has
-    /// refunded.
+    /// The sum of the order's bank transfers whose reference contains the word being searched for, such
+    /// as a provider's payment id, minus the order's refunds.
     pub(crate) held: i64,
 }
 
-/// An index of orders, for finding those that staff re-entered for a lost payment.
+/// An index for finding the orders that staff entered again after a restore from backup had lost the
+/// original, paid order.
 #[derive(Default)]
 pub(crate) struct ReenteredOrders {
     /// The orders by each word in the references of their transfers.

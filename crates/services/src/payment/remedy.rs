@@ -38,7 +38,8 @@ pub(super) fn failure(provider: Provider, permit: &Permit<'_>, error: &CallError
     }
 }
 
-/// Appends what the provider said about the last request of a call, if it said anything.
+/// Appends to `text` the provider's error message for the last request made with `permit`, if there is
+/// one.
 pub(super) fn quoting(text: String, permit: &Permit<'_>) -> String {
     match permit.explanation() {
         Some(words) => format!("{text} (it says: \"{words}\")"),

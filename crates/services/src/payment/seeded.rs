@@ -3,8 +3,8 @@
 use firstcome_fault::{Bug, armed};
 use uuid::Uuid;
 
-/// Returns whether the seeded bug [`Bug::DeposedLeaderActs`] is armed, which calls a provider
-/// before the log has recorded that the call begins.
+/// Returns whether a test has enabled the deliberate bug [`Bug::DeposedLeaderActs`], which makes the
+/// shop call a payment provider before the replicated log has recorded the start of the call.
 pub(crate) fn calls_before_logging() -> bool {
     armed(Bug::DeposedLeaderActs)
 }

@@ -1,4 +1,5 @@
-//! Tests the connection to a provider by doing what a sale will do, and says what to change.
+//! Tests the connection to a payment provider by making the calls that a real sale would make, and tells
+//! the admin which settings to change.
 
 use std::time::Duration;
 
@@ -65,8 +66,8 @@ impl Providers {
         })
     }
 
-    /// Makes a test payment with an account's keys, if the provider has such payments. Fails if no buyer
-    /// could pay, and otherwise returns warnings.
+    /// Makes a test payment with an account's keys, if the provider supports test payments. Fails if the
+    /// test shows that buyers could not pay, and otherwise returns warnings about lesser problems.
     pub(crate) async fn test_payment(
         &self,
         node: &Node,
@@ -81,16 +82,17 @@ impl Providers {
         Ok(warnings)
     }
 
-    /// Returns whether the webhook of the account in use can be tested. The event may reach any node, so
-    /// the cluster must be able to record its arrival.
+    /// Returns whether webhook delivery can be tested for the provider's current account. The test event
+    /// may reach any node, so the cluster's feature level must allow recording its arrival in the log.
     pub(crate) fn can_test_webhook(&self, node: &Node, provider: Provider) -> bool {
         provider == Provider::Stripe
             && node.level().has(Feature::ProviderSetup)
             && self.gateway(provider).is_some_and(|it| !it.lacks_webhook_secret())
     }
 
-    /// Makes a test payment with the account in use, and waits for the provider's event about it. If that
-    /// does not come, a warning is added, which the diagnosis repeats until an event arrives.
+    /// Makes a test payment with the provider's current account, and waits for the webhook event about
+    /// it. If no event arrives in time, adds a warning to the result. The shop's diagnosis then repeats
+    /// that warning until an event arrives.
     pub(crate) async fn test_payment_and_webhook(
         &self,
         node: &Node,
@@ -119,7 +121,8 @@ impl Providers {
         Ok(warnings)
     }
 
-    /// Returns advice about payment settings that work, but would cost buyers their units in a rush.
+    /// Returns advice about payment settings that work normally, but under heavy load could make buyers
+    /// lose the units that they have reserved.
     pub fn advice(&self, rows: &ReadView) -> Vec<String> {
         let webhook = self.gateway(Provider::Stripe).and_then(|stripe| {
             if stripe.lacks_webhook_secret() {

@@ -12,8 +12,9 @@ use uuid::Uuid;
 use super::Providers;
 use super::gateway::{CallError, ChargeList, ChargeRecord};
 
-/// The most past days that are reconciled after a restore. The cap is needed because a backup of an
-/// empty shop has a log time in 1970.
+/// The most past days whose payments are compared with the provider's records after a restore. Without
+/// this cap, restoring the backup of an empty shop, whose log time is in 1970, would compare every day
+/// since then.
 pub(super) const RESTORED_DAYS_MAX: u32 = 366;
 /// The provider's clock may be this far behind the shop's.
 const CLOCK_SLACK_MS: i64 = 10 * 60_000;

@@ -31,8 +31,8 @@ const OWN_FILES_ONLY: &str = "this is a copy for a rehearsal, so it was not comp
 pub enum BucketState {
     /// The shop has no backup bucket.
     Absent,
-    /// The bucket could not be searched, or claimed for the restored shop, so it may hold orders from
-    /// after the restore point. The string is the warning to show.
+    /// Searching the backup bucket failed, or marking the restored shop as its owner did. The bucket may
+    /// therefore hold orders from after the restore point. The string is the warning to show.
     Unread(String),
     /// The bucket was searched, and holds these changes from after the restore point.
     Read(LaterChanges),
@@ -77,7 +77,8 @@ pub struct DoubtfulDraw {
     pub sale: Arc<Sale>,
     /// How many entries the restored data has.
     pub entries: u32,
-    /// Whether the restored data has its final list of entries, so that it gives the same winners again.
+    /// Whether the restored data has the draw's final list of entries. If so, running the draw again
+    /// picks the same winners.
     pub is_list_final: bool,
 }
 
@@ -147,12 +148,13 @@ impl Findings {
         Some(found)
     }
 
-    /// Adds the payments that have no order, except those that staff or an earlier reopening have dealt
-    /// with.
+    /// Adds to the findings those of the providers' `payments` that have no order. Skips any that staff
+    /// or an earlier attempt to reopen the shop have already dealt with.
     pub(super) fn add_unknown(&mut self, payments: &[UnknownPayment], orders: &ReenteredOrders) {
         let comparison = Comparison { payments, orders, restored_to: self.restored_to };
-        // Look for transfer references that match no payment only if nothing is unchecked. If a provider
-        // has not responded, all its payments would seem to be missing.
+        // Report the payment references that staff have entered and that match no lost payment, but only
+        // if every check was completed. If a provider has not responded, every reference to one of its
+        // payments would be reported wrongly.
         if self.unchecked.is_empty() {
             self.mismatches = comparison.stray_references();
         }
@@ -179,7 +181,7 @@ impl Findings {
                 }
             }
         }
-        // The ids of orders begin with their time, so this is the order of the purchases.
+        // An order's id begins with its creation time, so this sorts the payments by time of purchase.
         self.unknown_payments.sort_by_key(|payment| payment.order);
         let what = "payments were accepted at an earlier reopening, and are not refunded";
         self.warn_of(what, accepted.into_iter());
@@ -201,7 +203,8 @@ impl Findings {
         warnings
     }
 
-    /// Warns of the orders whose provider has refunded more than the restored data says.
+    /// Adds a warning that lists the orders for which the payment provider has refunded more than the
+    /// restored data shows.
     pub(super) fn find_refunds(&mut self, rows: &ReadView) {
         let first = (Reconciliation::day_of(self.restored_to), 0);
         let days = rows.rows::<Reconciliation>(first, usize::MAX);
@@ -226,8 +229,8 @@ impl Findings {
         }
     }
 
-    /// Records the changes that the backup bucket holds from after the restore point, and extends the
-    /// lost period to the latest of them.
+    /// Stores the changes from after the restore point that were found in the backup bucket. Extends the
+    /// period that the restore lost (`lost_until`) to the time of the latest such change.
     pub(super) fn set_later(&mut self, later: LaterChanges) {
         self.point.lost_until = self.point.lost_until.max(later.until.unwrap_or_default());
         self.bucket = BucketState::Read(later);
@@ -319,8 +322,8 @@ impl Obstacle {
         Self { code: "provider_failed", detail }
     }
 
-    /// Returns the obstacle that blocks refunds while the backup bucket cannot be read, because it may
-    /// hold the orders of payments that seem to have none.
+    /// Returns the obstacle that blocks refunds while the backup bucket cannot be read. A payment that
+    /// seems to have no order may belong to an order that exists only in the bucket.
     pub fn bucket_unread() -> Self {
         let detail = "the bucket could not be read, and may have the orders of payments that seem to have \
                       none: repair it before you refund them, or force it";
@@ -386,7 +389,8 @@ impl Obstacle {
     }
 }
 
-/// Returns the refunds that were recorded, and that their provider has not answered yet.
+/// Returns the refunds of lost orders' payments that are recorded in the log, but still await the
+/// payment provider's response.
 pub(super) fn recorded_refunds(rows: &ReadView) -> Vec<Arc<LostPayment>> {
     View::rows::<LostPayment>(rows, 0, usize::MAX)
 }

@@ -68,8 +68,8 @@ impl Comparison<'_> {
         }
     }
 
-    /// Returns the order number of `payment`, if staff have re-entered that order without recording the
-    /// payment in it.
+    /// Returns the number of the lost order that `payment` was for, if staff have entered that order
+    /// again by hand but have not recorded the payment on it.
     fn order_without_its_payment<'p>(&self, payment: &'p UnknownPayment) -> Option<&'p str> {
         let number = payment.order_number.as_deref()?;
         let order = self.orders.live_order(number)?;
@@ -81,8 +81,9 @@ impl Comparison<'_> {
         if has_money && !has_one { Some(number) } else { None }
     }
 
-    /// Describes each transfer reference in an order placed since the restore point that looks like a
-    /// Stripe id, but matches no lost payment.
+    /// Returns a message for each payment reference that staff have entered as a bank transfer, and that
+    /// looks like a Stripe id but matches no payment of a lost order. Only orders placed since the
+    /// restore point are checked.
     pub(super) fn stray_references(&self) -> Vec<String> {
         let mut strays = Vec::new();
         for word in self.orders.words() {

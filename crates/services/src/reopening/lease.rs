@@ -51,7 +51,8 @@ impl<'a> Lease<'a> {
         Self { node, attempt: Some(row.attempt) }
     }
 
-    /// Records a step, and returns whether it was accepted. It is refused once the lease is lost.
+    /// Records a step of this attempt to reopen the shop, and returns whether the cluster accepted it.
+    /// Steps are refused once the attempt has lost its lease.
     pub(super) async fn report(&self, step: ReopeningStep) -> Result<bool, Failure> {
         let Some(attempt) = self.attempt else { return Ok(true) };
         let command = Command::by_node(Action::ReopeningReport(ReopeningReport { attempt, step }));

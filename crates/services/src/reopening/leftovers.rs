@@ -1,6 +1,6 @@
 //! The leader finishes the work that is left after an attempt to reopen a restored shop. It cleans up
-//! after an abandoned attempt, makes a skipped comparison with the backup bucket, and completes the
-//! recorded refunds.
+//! after an abandoned attempt, searches the backup bucket for lost orders if the attempt skipped that
+//! search, and completes the refunds that the attempt recorded.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;
@@ -27,12 +27,15 @@ pub(crate) const ORDERS_LOST: &str = "orders_lost";
 
 /// How often the leader looks for something to finish.
 const PERIOD: Duration = Duration::from_millis(250);
-/// The pause after a failure. It doubles up to the maximum, because a bucket may be gone for good.
+/// The first pause before a retry. It doubles up to `RETRY_MAX`, because the backup bucket may be
+/// permanently unreachable.
 const RETRY_MIN: Duration = Duration::from_millis(500);
 const RETRY_MAX: Duration = Duration::from_secs(30);
-/// How often running work checks that the stored `Reopening` row still calls for it.
+/// How often the leader checks, during a step of the reopening, that the stored `Reopening` row has not
+/// changed.
 const WATCH_PERIOD: Duration = Duration::from_millis(20);
-/// How long lost orders raise an alarm. Nothing tells the shop when staff have dealt with them.
+/// How long the alarm about orders lost in a restore stays on. It ends after a fixed time, because the
+/// shop cannot tell when staff have dealt with those orders.
 const LOST_ALARM_MS: i64 = 24 * 3_600_000;
 const LOST_ALARM: &str = "the bucket has changes from after the restored point that this shop lacks, \
                           so paid orders may be missing, and their units may be sold again";
@@ -88,7 +91,8 @@ impl Reopener<'_> {
                     continue;
                 }
             };
-            // Without a bucket, the comparison stays pending forever, so poll slowly in that stage.
+            // The search of the backup bucket for lost orders stays pending forever if there is no
+            // bucket, so poll slowly in that stage.
             let period =
                 if row.stage == ReopeningStage::Uncompared { PERIOD } else { WATCH_PERIOD };
             let changed = async {
@@ -140,8 +144,9 @@ impl Reopener<'_> {
         Ok(())
     }
 
-    /// Makes the comparison with the backup bucket that a reopening skipped, below feature level 7. At
-    /// those levels no row records that it is pending, so only this process knows.
+    /// Searches the backup bucket for lost orders if a reopening skipped that search below feature
+    /// level 7. Those levels cannot store that the search is pending, so only a flag in this process
+    /// records it.
     async fn compare_without_row(&self) {
         let is_owed = &self.backups.owes_comparison;
         let mut alarm_ends_at = None;
@@ -166,9 +171,9 @@ impl Reopener<'_> {
         }
     }
 
-    /// Searches the backup bucket for lost orders, which the reopening skipped. The shop has been
-    /// selling since, so it stays open whatever the result. `restored_to` is the log time of the restore
-    /// point, if it is known.
+    /// Searches the backup bucket for lost orders, after the shop was reopened without that search. The
+    /// shop has been selling since, so it stays open whatever the result. `restored_to` is the log time
+    /// of the restore point, if it is known.
     async fn compare_late(&self, restored_to: Option<Millis>) -> Result<Comparison, BackupError> {
         if armed(Bug::ComparisonForgotten) {
             return Ok(Comparison::NothingLost);

@@ -65,8 +65,8 @@ pub struct Choices {
     pub provider_refs: Option<Vec<String>>,
     /// Whether to resume the sales and offer the products that the restore stopped.
     pub resumes: bool,
-    /// The sales whose draws may run, although they may already have been drawn in the period that the
-    /// restore lost. Other sales with such a draw stay paused.
+    /// The sales whose lottery draw the operator allows to run, although it may already have run in the
+    /// period that the restore lost. Any other sale whose draw may already have run stays paused.
     pub draws: Vec<SaleId>,
 }
 
@@ -107,7 +107,8 @@ impl Prepared {
 pub enum ReopenError {
     /// These obstacles can be overridden only by forcing the reopening.
     Obstacles(Vec<Obstacle>),
-    /// The attempt has lost its lease, as after a long stall of its node.
+    /// The attempt to reopen the shop has lost its lease, for example because its node stalled for a
+    /// long time.
     Interrupted,
     /// The node cannot read its state or commit a command.
     Node(Failure),
@@ -137,8 +138,9 @@ impl Reopener<'_> {
     /// reconciliation. Returns `None` if the shop is not on hold after a restore.
     pub async fn plan(&self, patience: Duration) -> Result<Option<Findings>, Failure> {
         self.node.linearize().await?;
-        // If this plan shows obstacles, the operator may restore again at once. So first wait until the
-        // leader has removed any claim that an earlier attempt left in the backup bucket.
+        // If the findings show obstacles, the operator may immediately start another restore. So first
+        // wait until the leader has deleted any claim file, which names the backup bucket's owner, that
+        // an earlier attempt to reopen has left there.
         let deadline = Instant::now() + CLEANUP_TIME;
         while self.has_unfinished_attempt()? && Instant::now() < deadline {
             sleep(PERIOD).await;
@@ -146,9 +148,9 @@ impl Reopener<'_> {
         self.inspect(patience).await
     }
 
-    /// Prepares the reopening of a restored shop, except for ending the hold, which the caller must do
-    /// next. `actor` is the admin who asked. Waits for any attempt that is already running, and does
-    /// nothing if the shop is open.
+    /// Does every step of reopening a restored shop except the last: the caller must then end the hold
+    /// that keeps the shop closed. `actor` is the admin who asked. Waits for any attempt that is already
+    /// running, and does nothing if the shop is open.
     pub async fn prepare(
         &self,
         choices: &Choices,
@@ -233,8 +235,9 @@ impl Reopener<'_> {
             found.unchecked.push(Obstacle::second_shop(&why));
         }
 
-        // Search the bucket only after querying the providers. An order is uploaded before its payment
-        // is taken, so this search finds the order of every payment that they listed.
+        // Search the backup bucket only after querying the payment providers. An order is uploaded to
+        // the bucket before its payment is taken, so the search then finds the order for every payment
+        // that the providers have listed.
         if let Some(bucket) = self.old_bucket() {
             if let Err(error) = self.search(&bucket, &mut found).await {
                 found.bucket = BucketState::failing(&bucket, &error);
@@ -262,7 +265,8 @@ impl Reopener<'_> {
                 Err(code) => found.unchecked.push(Obstacle::provider_failed(provider, code)),
             }
         }
-        // A re-entered order is newer than the lost one, so read orders from the oldest lost order on.
+        // Find the lost orders that staff have entered again. Each is newer than its original, so it is
+        // enough to read the orders placed since the oldest lost one.
         let oldest = payments.iter().filter_map(UnknownPayment::placed_at).min();
         let since = oldest.map_or(found.restored_to, |oldest| oldest.min(found.restored_to));
         match ReenteredOrders::read(self.node, self.keys, since).await {
@@ -271,8 +275,9 @@ impl Reopener<'_> {
         }
     }
 
-    /// Claims the backup bucket for the restored shop, which fences off the old hosts. Does nothing if
-    /// the bucket could not be read. If claiming fails, the bucket counts as unread.
+    /// Marks the restored shop as the owner of the backup bucket, so that any host of the old cluster
+    /// stops selling once it sees the mark. Does nothing if the bucket could not be read. If this step
+    /// fails, `found` reports the bucket as unreadable.
     async fn fence(&self, found: &mut Findings, choices: &Choices) -> Result<(), Failure> {
         let Some(bucket) = self.old_bucket() else { return Ok(()) };
         if !matches!(found.bucket, BucketState::Read(_)) {
@@ -294,8 +299,8 @@ impl Reopener<'_> {
         choices: &Choices,
     ) -> Result<(), BackupError> {
         let node = self.node;
-        // Below feature level 6, write a claim file only if the bucket already has one, which the lost
-        // cluster wrote after an upgrade.
+        // Below feature level 6, write a claim file, which names the bucket's owner, only if the bucket
+        // already has one. That happens if the old cluster was upgraded after the restore point.
         if !node.level().has(Feature::BucketHistory) && bucket.claims().await?.current().is_none() {
             return Ok(());
         }
@@ -363,8 +368,8 @@ impl Reopener<'_> {
     async fn abort(&self, lease: &Lease<'_>) -> Result<(), BackupError> {
         lease.report(ReopeningStep::Abort).await?;
         self.node.linearize().await?;
-        // If another attempt has taken over the lease, the claim in the backup bucket belongs to that
-        // attempt and must stay.
+        // If another attempt to reopen has taken over the lease, skip the cleanup. The file in the
+        // backup bucket that names this cluster as its owner now belongs to that attempt.
         if lease::is_held(self.node)? {
             return Ok(());
         }

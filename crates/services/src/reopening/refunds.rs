@@ -78,7 +78,8 @@ impl Reopener<'_> {
         Ok(())
     }
 
-    /// Calls the provider for a recorded refund, and records its answer if there is one.
+    /// Asks the payment provider to make a refund that is already recorded in the log. If the provider
+    /// responds, records whether the refund succeeded.
     async fn finish_refund(
         &self,
         provider: Provider,

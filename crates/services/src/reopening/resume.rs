@@ -8,8 +8,8 @@ use firstcome_raft::Failure;
 use super::{Choices, Findings, Prepared, Reopener};
 
 impl Reopener<'_> {
-    /// Puts the products that the restore withdrew back on sale, and resumes the sales that it paused.
-    /// Nothing is sold until the shop's hold ends.
+    /// Puts back on sale the products that the restore took off sale, and resumes the sales that it
+    /// paused. Nothing is sold until the whole shop is reopened.
     pub(super) async fn resume(
         &self,
         found: &Findings,

@@ -29,10 +29,12 @@ pub struct LaterChanges {
     /// The number of changes to orders or money that the restore left out on purpose. An unreadable file
     /// counts as one change.
     pub left_out: u64,
-    /// Whether the shop was reopened elsewhere: the bucket's current history is neither this cluster's
-    /// nor the one that the restored data came from. Each restore starts a new history.
+    /// Whether another restored copy of the shop has been opened. Each restore starts a new history of
+    /// log files in the backup bucket. This is set if the bucket's current history is neither this
+    /// cluster's nor the one that the restored data came from.
     pub is_reopened_elsewhere: bool,
-    /// Whether some later changes could not be read, so that they may also concern orders.
+    /// Whether some changes from after the restore point could not be read. They may include changes to
+    /// orders.
     pub has_unknown: bool,
     /// Whether a read has failed for a temporary reason, so that another search may know more.
     pub(super) is_incomplete: bool,
@@ -50,9 +52,10 @@ pub(super) struct LostChangeSearch<'a> {
 }
 
 impl LostChangeSearch<'_> {
-    /// Searches two of the bucket's histories for lost changes: the one that the restored data came
-    /// from, and the one that was current before this cluster's. Fails if the bucket cannot be listed.
-    /// An unreadable file counts as unknown changes.
+    /// Searches the backup bucket for changes that the restore lost. Each restore starts a new history
+    /// of log files and backups in the bucket, and two of them are searched: the one that the restored
+    /// data came from, and the one that was current before this cluster's. Fails if the bucket cannot be
+    /// listed. An unreadable file counts as unknown changes.
     pub(super) async fn run(&self) -> Result<LaterChanges, BackupError> {
         let own = self.node.incarnation();
         let claims = self.bucket.claims().await?;
@@ -63,8 +66,8 @@ impl LostChangeSearch<'_> {
         let predecessor = claimants.rfind(|incarnation| *incarnation != own).or(base);
         let mut histories: BTreeSet<u32> = base.into_iter().chain(predecessor).collect();
         if claims.histories.is_empty() {
-            // If no cluster has claimed the bucket, a restore would pick the newest history that has a
-            // backup, so search that one too.
+            // No cluster is recorded as the bucket's owner. A restore would then pick the newest backup
+            // history, so search that history too.
             let others = backups.iter().map(|backup| backup.id.incarnation);
             histories.extend(others.filter(|incarnation| *incarnation != own).max());
         }
@@ -84,8 +87,9 @@ impl LostChangeSearch<'_> {
         Ok(found)
     }
 
-    /// Adds the later changes of one history to `found`. In the history that the data came from, those
-    /// are the ones after the restored revision. In another, they are the ones after the restored time.
+    /// Adds to `found` the lost changes in one history, that is, in the log files and backups of
+    /// `incarnation`. If the restored data came from that history, the lost changes are those after the
+    /// restored revision. Otherwise they are those after the time of the restore point.
     async fn search_history(
         &self,
         incarnation: u32,
@@ -119,8 +123,8 @@ impl LostChangeSearch<'_> {
             }
         }
 
-        // No timer has run since the restore, so the next timer here is also the first one that the lost
-        // history could have run.
+        // Find the first timer that the old cluster could have run after the restore point. It is this
+        // cluster's next timer, because no timer has run here since the restore.
         let next_timer = self.node.read(View::next_due)?;
         let Contents { commands, unread, is_incomplete } = self.read_files(incarnation, log).await;
         found.is_incomplete |= is_incomplete;
@@ -146,8 +150,8 @@ impl LostChangeSearch<'_> {
         Ok(())
     }
 
-    /// Reads the newest `READ_FILES_MAX` of the sorted log files in `log`. The restore may have left out
-    /// the older ones on purpose.
+    /// Reads the newest `READ_FILES_MAX` of the sorted log files in `log`. The newest are preferred
+    /// because the restore may have left out the changes in the older files on purpose.
     async fn read_files(&self, incarnation: u32, mut log: Vec<FileName>) -> Contents {
         let mut contents = Contents::default();
         let mut read = Vec::new();

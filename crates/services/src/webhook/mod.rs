@@ -46,7 +46,8 @@ use crate::outbound::{self, ConnectError, Connection, WebUrl, is_public, retry_a
 /// The timeout for one event, from resolving the server's name to its response. Standard Webhooks
 /// recommends 15 to 30 s, and the console waits 20 s for the result of a test.
 pub const TIME_MAX: Duration = Duration::from_secs(15);
-/// A body up to this size is read, so that the connection can be used again.
+/// The largest response body that is read and discarded. Reading the body to its end lets the connection
+/// be reused.
 const REPLY_BYTES_MAX: usize = 16 << 10;
 /// The timeout for reading the body of an endpoint's response.
 const REPLY_TIME_MAX: Duration = Duration::from_secs(1);

@@ -1,4 +1,5 @@
-//! What a webhook gets next: notices about gaps in its events, and then the events that it subscribes to.
+//! Builds the next page of messages for a webhook: first notices about events that it has missed, and
+//! then the events that it subscribes to.
 
 use firstcome_api_types::event::{EventBody, position_text};
 use firstcome_api_types::event_data::EventsMissedData;
@@ -85,9 +86,9 @@ pub(super) fn page(
     Page { items, then, is_last, applied: stamp.revision }
 }
 
-/// Builds the `webhook.events_missed` notice for the gap from `after` to `until`. The events were
-/// lost in a restore if `is_restore`, and have expired otherwise. The notice is stamped with `at`,
-/// whose time it also reports as `restored_to` after a restore.
+/// Builds the `webhook.events_missed` notice for the events from `after` to `until`. They were lost in a
+/// restore if `is_restore`, and have expired otherwise. `at` gives the notice's revision and time. For a
+/// restore, that time is also reported in the field `restored_to`.
 fn missed(
     webhook: &Webhook,
     after: EventPosition,

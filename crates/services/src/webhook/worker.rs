@@ -1,10 +1,10 @@
-//! The webhook worker: the leader delivers events.
+//! The webhook worker: the leader delivers events to webhooks.
 //!
-//! Each webhook has a position in the events, which is a row. A round sends the events after that
-//! position, one at a time, and then reports how far it got. Rounds of different webhooks run side
-//! by side, and hold nothing but a connection and a page of events, so a slow endpoint delays only
-//! itself. A round that was not reported, because its node stopped leading or died, is done again
-//! by the next leader: the same events, with the same ids.
+//! Each webhook's position in the event stream is stored in a row. The worker sends the events after
+//! that position one at a time, in batches (called rounds in the code), and records the new position
+//! after each batch. Batches of different webhooks run concurrently, and each holds only a connection
+//! and a page of events, so a slow endpoint delays only itself. If the leader dies or steps down before
+//! recording a batch, the next leader sends the same events again, with the same ids.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -41,7 +41,8 @@ const QUIET_ROUND: Duration = Duration::from_secs(10);
 /// events for it. Otherwise the position could fall behind the retained events, and it would look as if
 /// some had been missed.
 const POSITION_MS_MAX: i64 = 10 * 60 * 1000;
-/// The backoff of a failed report stops growing after this many failures, at 8 seconds.
+/// If recording a batch of deliveries in the log fails, it is retried with backoff. The wait stops
+/// growing after this many failures, at 8 seconds.
 const REPORT_FAILURES_MAX: u32 = 3;
 
 /// Delivers events to webhooks while its node leads.
@@ -66,8 +67,8 @@ impl WebhookWorker {
         Self { node, keys: keyring.keys(), keyring, sender, gate: Arc::default() }
     }
 
-    /// Makes this worker wait at `gate`, for the log to reach the backup bucket, before it delivers an
-    /// event.
+    /// Makes this worker deliver an event only after the event's log entry has been uploaded to the
+    /// backup bucket. `gate` tracks the upload.
     #[must_use]
     pub fn behind(self, gate: Arc<BucketGate>) -> Self {
         Self { gate, ..self }
@@ -102,9 +103,9 @@ impl WebhookWorker {
         }
     }
 
-    /// Returns the enabled webhooks whose next attempt is due, with their progress, even if a
-    /// delivery is running or no event waits. The list is empty on a follower, without the keys,
-    /// and while a restored shop is on hold.
+    /// Returns each enabled webhook whose next attempt is due, with its progress. This includes webhooks
+    /// with a delivery in flight or with no pending events. The list is empty on a follower, while this
+    /// node lacks the encryption keys, and while the shop is on hold after a restore.
     fn due(&self) -> Vec<(Arc<Webhook>, Arc<WebhookProgress>)> {
         if !self.node.runs_effects() || !matches!(self.keyring.follow(), Ok(true)) {
             return Vec::new();
@@ -211,8 +212,9 @@ impl WebhookWorker {
         self.report(report).await;
     }
 
-    /// Records a batch of deliveries in the cluster, retrying while this node leads. Only the
-    /// report is repeated, so that events are not resent while the cluster takes no writes.
+    /// Records the results of a batch of deliveries in the log, retrying while this node is the leader.
+    /// Retrying just this write, and not the batch, avoids resending events while the cluster cannot
+    /// accept writes.
     async fn report(&self, report: WebhookReport) {
         let mut failures = 0;
         while self.node.is_leader() {

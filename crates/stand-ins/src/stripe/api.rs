@@ -193,8 +193,8 @@ impl Books for Stripe {
         let error = &body["error"];
         match (status, error["code"].as_str(), error["param"].as_str()) {
             (401, ..) => Some("a wrong secret key".to_owned()),
-            // A refund above the balance is not a client bug:
-            // another refund may just have lowered the balance.
+            // A refund of more than the charge has left is not a client bug, because another refund of
+            // the same charge may just have been made.
             (400, None, Some("amount")) => None,
             (400, code, Some(param)) => Some(format!("{param}: {}", code.unwrap_or("invalid"))),
             _ => None,

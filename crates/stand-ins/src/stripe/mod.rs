@@ -1,10 +1,11 @@
-//! A Stripe account: its objects, and what buyers, banks and the dashboard do to them.
+//! A simulated Stripe account: its objects, and the actions of buyers, banks and Stripe's dashboard that
+//! change them.
 //!
-//! It takes payments with manual capture: the shop creates a `PaymentIntent`, the buyer's bank or
-//! wallet sets the money aside, and the shop captures it.
+//! It takes payments with manual capture: the shop creates a `PaymentIntent`, the buyer's bank or wallet
+//! authorises the amount, and the shop captures it.
 //!
-//! Sources: Stripe's guides to idempotency, rate limits and refunds, and the types and changelog of
-//! npm `stripe` 23.4.0. `api/tests/tools/stripe_types.rs` checks this stand-in against those types.
+//! Sources: Stripe's guides to idempotency, rate limits and refunds, and the types and changelog of npm
+//! `stripe` 23.4.0. `api/tests/tools/stripe_types.rs` checks this stand-in against those types.
 
 mod api;
 mod objects;

@@ -58,7 +58,8 @@ impl Stripe {
             "type": "card_error", "code": "card_declined", "decline_code": self.decline_code,
             "message": "Your card was declined.",
         });
-        // Stripe hides the methods that do not fit an intent, such as those that cannot hold money.
+        // Stripe hides the payment methods that an intent cannot use. With manual capture, for example,
+        // it hides those that cannot authorise now and capture later.
         let excluded = &params["excluded_payment_method_types"];
         let is_excluded =
             |name: &str| excluded.as_array().is_some_and(|all| all.iter().any(|it| it == name));
@@ -181,8 +182,8 @@ impl Stripe {
         })
     }
 
-    /// Replaces the id at a path such as `data.latest_charge.refunds` by its object. Returns the
-    /// first name that cannot be expanded.
+    /// Replaces the id at a path such as `data.latest_charge.refunds` with the full object, as Stripe's
+    /// `expand` parameter does. Fails with the first path segment that cannot be expanded.
     pub(super) fn expand<'p>(&self, object: &mut Value, path: &'p str) -> Result<(), &'p str> {
         let (name, rest) = path.split_once('.').unwrap_or((path, ""));
         match (object["object"].as_str().unwrap_or_default(), name) {

@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use crate::request::Request;
 
-/// Parses the parameters in the query and in the body into nested JSON. Of two that conflict, the
-/// later one counts, but array items are appended whatever their index. Numbers and booleans get
+/// Parses the parameters in the query string and the body into nested JSON. If two parameters conflict,
+/// the later one wins. Array items are always appended, whatever their index. Numbers and booleans get
 /// their JSON types, except in `metadata`, `description` and `shipping`.
 pub fn of(request: &Request) -> Value {
     let mut params = json!({});

@@ -1,4 +1,5 @@
-//! Warns the user before a write that buyers will see as a staff intervention in a draw.
+//! Warns the user before a command that could change who wins a lottery draw. The draw's public report
+//! shows such a change to buyers as a staff intervention.
 
 use std::io::{self, IsTerminal as _};
 
@@ -17,8 +18,9 @@ pub(crate) enum Interventions {
     Refuse,
 }
 
-/// Warns that a request intervenes in a draw and, on a terminal, asks for confirmation and fails if
-/// the user declines. Does nothing with `--json`, where stderr is for errors alone.
+/// Warns that a request could change who wins a lottery draw. On a terminal, also asks for confirmation,
+/// and fails if the user declines. Does nothing with `--json`, because stderr is then reserved for
+/// errors.
 pub(super) fn confirm(problem: &ProblemBody) -> anyhow::Result<()> {
     if output::is_json() {
         return Ok(());

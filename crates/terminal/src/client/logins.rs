@@ -11,8 +11,9 @@ use crate::session::{SessionFile, StoredSession};
 /// Where a development node serves.
 pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:7400";
 
-/// Returns the stored logins that have TLS options, newest first, reading the file only once. An
-/// unreadable file counts as empty: that is an error only for commands that need a session.
+/// Returns the stored logins that have TLS options, newest first. The session file is read only once per
+/// process. An unreadable file is treated as empty here, because only commands that need a session
+/// should fail on it.
 fn all() -> &'static [StoredSession] {
     static ALL: OnceLock<Vec<StoredSession>> = OnceLock::new();
     ALL.get_or_init(|| {
@@ -27,22 +28,24 @@ pub fn default_urls() -> Vec<String> {
     last_urls().unwrap_or_else(|| vec![DEFAULT_URL.to_owned()])
 }
 
-/// Returns the URLs of the last login. Returns `None` if there is no login, or if the current
-/// directory is that of a development node, because a script that runs there means that node.
+/// Returns the URLs of the last login, or `None` if there is no login. Also returns `None` if the
+/// current directory belongs to a development node, because a script that runs there is meant to talk to
+/// that node.
 pub(super) fn last_urls() -> Option<Vec<String>> {
     let login = all().first().filter(|_| !Path::new(DEVELOPMENT_KEY).exists())?;
     Some([&login.url].into_iter().chain(&login.session.other_urls).cloned().collect())
 }
 
-/// Returns the `given` TLS options, completed from a stored login to one of these HTTPS URLs;
-/// `None` if there is no such login.
+/// Returns the `given` TLS options, with any missing ones taken from a stored login to one of the HTTPS
+/// URLs in `urls`. Returns `None` if there is no such login.
 pub(super) fn tls_if_named(given: &ClientTls, urls: &[String]) -> Option<ClientTls> {
     let at = encrypted(urls).find_map(|url| named_by_login(all(), url))?;
     Some(given.or(all().get(at)?.session.tls.as_deref()?))
 }
 
-/// Returns the TLS options for these URLs: the `given` ones, completed from a login to one of the
-/// URLs, or else from all stored logins. Returns `given` unchanged if no URL uses HTTPS.
+/// Returns the `given` TLS options, with any missing ones taken from a stored login to one of `urls`. If
+/// there is no such login, they are taken from all stored logins. Returns `given` unchanged if no URL
+/// uses HTTPS.
 pub(super) fn tls(given: &ClientTls, urls: &[String]) -> ClientTls {
     if encrypted(urls).next().is_none() {
         return given.clone();

@@ -42,7 +42,8 @@ pub(super) fn refusal(status: StatusCode, body: &Value, is_write: bool) -> ExitE
         let colon = if error.pointer.is_empty() { "" } else { ": " };
         text.push_str(&format!("\n  {}{colon}{}", error.pointer, error.detail));
     }
-    // Print only the sheet's name: the rest of an import's `file` details is too long for this message.
+    // The error of a spreadsheet import describes the uploaded file in `file`. Print only the sheet's
+    // name, because the rest is too long for this message.
     if let Some(sheet) = body["file"]["sheet"].as_str() {
         text.push_str(&format!("\n  sheet: {sheet}"));
     }
@@ -58,8 +59,9 @@ pub(super) fn refusal(status: StatusCode, body: &Value, is_write: bool) -> ExitE
     ExitError { exit, message: text }
 }
 
-/// Converts an error response that is not a problem document, as when a proxy sends its own page. After a
-/// 5xx, the outcome of a write is unknown, because the proxy may have passed it on before it gave up.
+/// Converts an error response whose body is not the API's JSON problem document, such as a proxy's own
+/// error page. After a 5xx, the outcome of a write is unknown, because the proxy may have forwarded the
+/// request before it gave up.
 fn without_problem(status: StatusCode, body: &Value, is_write: bool) -> ExitError {
     let text = if status == StatusCode::PAYLOAD_TOO_LARGE {
         format!(

@@ -89,9 +89,9 @@ impl Endpoint {
         Ok((Client::trusting(&tls, &urls, None, self.timeout)?, tls.to_remember()))
     }
 
-    /// Returns a client that uses the stored session of `firstcome login`; `None` if no session
-    /// fits the URL. If there are logins but none named the URL, blocks while it asks the nodes
-    /// which session belongs to their cluster.
+    /// Returns a client that uses the stored session of `firstcome login`, or `None` if no session is
+    /// valid for the node's URL. If sessions are stored but none was created with that URL, this blocks
+    /// while it asks the nodes which session belongs to their cluster.
     pub fn session_client(&self) -> anyhow::Result<Option<Client>> {
         let client = self.client()?;
         // If the session file cannot be located, there is no session.
@@ -105,8 +105,9 @@ impl Endpoint {
         Ok(found.map(|(place, stored)| client.with_session(place, stored)))
     }
 
-    /// Finds the stored session that belongs to the nodes' cluster, with the index of the node to
-    /// use. Blocks on a separate thread, because this one may already be inside a runtime.
+    /// Finds the stored login session that belongs to the nodes' cluster, and returns it with the index
+    /// of the node to use. Blocks while the requests run on a separate thread, because the calling
+    /// thread may already be inside a Tokio runtime.
     fn find_session(
         &self,
         all: Vec<StoredSession>,
@@ -162,15 +163,17 @@ impl Remote {
         self.endpoint().client_of(&[node_url(&shop)?], None)
     }
 
-    /// Returns an admin client for a command that takes `--key`. Idempotency keys are scoped to their
-    /// user, so with a `key`, a generated token has a fixed user id, unless `--subject` names another.
+    /// Returns an admin client for a command that takes an idempotency key (`--key`). Such keys are
+    /// scoped to a user, so a retry must act as the same user. If `key` is given, a token generated from
+    /// the master key therefore gets a fixed user id, unless `--subject` names another.
     pub fn client_for_retries(&self, key: Option<&str>) -> anyhow::Result<Client> {
         self.client_as(if key.is_some() { RETRYING_STAFF } else { fresh_user() }, Role::Admin)
     }
 
-    /// Returns a customer's client for a command that takes `--key`. Without a login, a token or
-    /// `--subject`, every run acts as a different customer. Idempotency keys are scoped to their user, so
-    /// a `key` then cannot prevent a duplicate, and this prints a warning.
+    /// Returns a customer's client for a command that takes an idempotency key (`--key`). Prints a
+    /// warning if `key` is given without a login, a token or `--subject`. Every run then acts as a
+    /// different customer, and idempotency keys are scoped to a user, so the key cannot prevent a
+    /// duplicate.
     pub fn customer_client(&self, key: Option<&str>) -> anyhow::Result<Client> {
         if key.is_some() && self.subject.is_none() && self.known()?.is_none() {
             output::note_unless_failing(
@@ -186,7 +189,8 @@ impl Remote {
         let mint = |keys: Keys| self.mint(&keys, user, role);
         match self.known()? {
             Some(client) if client.has_session() => {
-                // The master key is optional here, because a logged-in user may not be able to read it.
+                // With a login session, the master key is only a fallback, and the user may not be
+                // allowed to read it. So ignore a failure to load it.
                 let master = credentials::find_on_host(None).ok().flatten();
                 let keys = master.and_then(|it| credentials::derive(&it).ok());
                 Ok(client.with_outage_token(keys.map(mint)))
@@ -226,9 +230,10 @@ impl Remote {
         self.endpoint().client_with(Some(self.mint(&keys, fresh_user(), role)))
     }
 
-    /// Returns a client for a request that an order's buyer makes. A session, a token, `--subject`
-    /// or `--as` is used as given. Otherwise, if there is a master key, looks the buyer up with the
-    /// staff request `order`, and signs a token for them.
+    /// Returns a client for a request that must come from an order's buyer. If the user has a login
+    /// session or gave a token, `--subject` or `--as`, that identity is used. Otherwise, if there is a
+    /// master key, sends the request `order` as staff to find out who the buyer is, and signs a token
+    /// for that buyer.
     pub async fn client_of_buyer(&self, order: Request<OrderBody>) -> anyhow::Result<Client> {
         if let Some(client) = self.known()? {
             return Ok(client);

@@ -11,9 +11,9 @@ use crate::exit::{Exit, ExitError};
 use crate::output_file::OutputFile;
 use crate::overwrite;
 
-/// Downloads a document to `file`, with the bytes `head` in front: see [`OutputFile`]. Refuses to replace
-/// a key or a node's data, and to write to a terminal. Returns the revision at which the node read the
-/// data, if it reported one.
+/// Writes the bytes `head` and then a downloaded document to `file`, through an [`OutputFile`]. Refuses
+/// to overwrite a key file or a node's data, and refuses to write to a terminal. Returns the revision at
+/// which the node read the data, if it reported one.
 pub async fn save(
     client: &Client,
     request: Request<Document>,

@@ -35,8 +35,8 @@ impl ClientTls {
         Self { ca: Some(ca), ..Self::default() }
     }
 
-    /// Returns a copy with absolute paths, to be stored in the session file. Leaves out the
-    /// `further` authorities and any path that is not UTF-8.
+    /// Returns a copy with absolute paths, to be stored in the session file. Leaves out the certificate
+    /// authorities that were taken from other logins (`further`), and any path that is not UTF-8.
     pub(super) fn to_remember(&self) -> Self {
         let absolute = |path: &Option<PathBuf>| {
             std::path::absolute(path.as_ref()?).ok().filter(|path| path.to_str().is_some())
@@ -52,9 +52,9 @@ impl ClientTls {
         Self { ca: self.ca.as_ref().or(login.ca.as_ref()).cloned(), ..client.clone() }
     }
 
-    /// Returns TLS options for a URL that no login has named. Unless `--ca` is given, they trust
-    /// the authorities of all `logins` besides the system's. Unless `--cert` is given, they use the
-    /// first client certificate in `logins` whose files still exist.
+    /// Returns TLS options for a URL that the user has not logged in to. Unless `--ca` is given, the
+    /// options trust the certificate authorities of all `logins` as well as the system's. Unless
+    /// `--cert` is given, they use the first client certificate in `logins` whose files still exist.
     pub(super) fn beside<'l>(&'l self, logins: impl Iterator<Item = &'l Self> + Clone) -> Self {
         let has_files = |it: &&Self| it.cert.iter().chain(&it.cert_key).all(|file| file.exists());
         let mut clients = [self].into_iter().chain(logins.clone().filter(has_files));
@@ -63,10 +63,10 @@ impl ClientTls {
         Self { ca: self.ca.clone(), further, ..client.unwrap_or(self).clone() }
     }
 
-    /// Builds the rustls configuration from the certificate files. The system's roots are loaded
-    /// only if `is_encrypted` and there is no `--ca`. Only then are the `further` authorities
-    /// trusted too, and an unusable one is silently skipped. Without `--cert-key`, the private key
-    /// is read from the `--cert` file.
+    /// Builds the rustls configuration from the certificate files. If `is_encrypted` and there is no
+    /// `--ca`, it trusts the system's root certificates and the certificate authorities of stored logins
+    /// (`further`), silently skipping any that is unusable. Without `--cert-key`, the private key is
+    /// read from the `--cert` file.
     pub fn config(&self, is_encrypted: bool) -> anyhow::Result<ClientConfig> {
         let mut roots = RootCertStore::empty();
         if let Some(file) = &self.ca {

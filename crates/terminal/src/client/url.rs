@@ -1,4 +1,5 @@
-//! The address of a node, and the token for it, as people paste them.
+//! Cleans up and validates a node's URL and an access token, which users often paste with stray
+//! characters.
 
 use firstcome_input::{blank, code};
 use http::Uri;

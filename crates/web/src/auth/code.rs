@@ -57,9 +57,9 @@ pub(crate) async fn mail(v: &Visit, email: &str) -> Result<String, PageError> {
     }
 }
 
-/// Mails a sign-in code and shows the form for entering it. The form is shown even if too many codes
-/// were requested for this address, because an earlier code may still work, and an existing account is
-/// still sent a new one.
+/// Mails a sign-in code and shows the form for entering it. The form is shown even if the API reports
+/// too many code requests for this address. An earlier code may still work, and an address that has an
+/// account is sent a new code despite that error.
 pub(crate) async fn request(v: &Visit) -> Result<Page, PageError> {
     let email = v.form_value("email");
     match mail(v, email).await {
@@ -74,8 +74,8 @@ pub(crate) async fn request(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Shows the code form with an e-mail field, for a visitor who returns to it. Shows the login page
-/// if sign-in by code is off.
+/// Shows the form for entering a sign-in code to a visitor who already has one. The form also asks for
+/// the e-mail address. Shows the login page instead if sign-in by code is turned off.
 pub(crate) fn reopened(v: &Visit) -> Page {
     if v.shop.details.code_login { code_page(v, None, None) } else { login_page(v, None) }
 }

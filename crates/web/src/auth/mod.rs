@@ -66,9 +66,9 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &title, problem, &content)
 }
 
-/// Returns the title and the forms of a login. Sign-in by code comes first, and shrinks to a link
-/// if the visitor has just submitted a password. It is left out if the shop has it off, or `next`
-/// is a console page.
+/// Returns the title and the forms of the login page. The form for signing in with a mailed code comes
+/// first, but is only a link if the visitor has just submitted a password. It is left out if the shop
+/// has turned that method off, or if `next`, the page to open after the login, is in the staff console.
 pub(super) fn login_forms(v: &Visit, next: &str) -> (String, Markup) {
     let form = html! {
         form method="post" action="/login" {
@@ -134,8 +134,8 @@ pub(super) fn password(v: &Visit, field: &str) -> Password {
     v.form().get(field).cloned().unwrap_or_default().into()
 }
 
-/// Renews the session and redirects to `next`. Pages use it ahead of a sale, so that nobody has to
-/// renew just when it opens.
+/// Renews the login session and redirects to `next`. Pages call this before a sale opens, so that no
+/// buyer has to renew their session at the moment of the opening.
 pub(super) async fn renew(v: &Visit) -> Result<Page, PageError> {
     v.refresh_session().await?;
     Ok(Page::Redirect(v.next()))

@@ -18,11 +18,13 @@ use crate::sealed_form::{self, Form};
 use crate::visit::Visit;
 use crate::{form, intent, retry_form, url};
 
-/// The hidden field that holds the login's encrypted first step, the e-mail address and password. Its
-/// name makes [`retry_form`] treat it as a password.
+/// The name of the hidden field that carries the encrypted e-mail address and password from the first
+/// login step to the second. [`retry_form`] recognises password fields by their name, so it treats this
+/// one as a password too.
 const FIELD: &str = "sealed_password";
-/// The purpose that the first step is sealed for. It is not a request path, so the field cannot be
-/// opened as any other form.
+/// The label that the encrypted e-mail address and password are bound to. An ordinary encrypted form is
+/// bound to its request path. This label is not a path, so the field cannot be decrypted as any other
+/// form.
 const PURPOSE: &str = "second factor";
 
 /// Checks whether the submitted form is the second-factor step of a login.

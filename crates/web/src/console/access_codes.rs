@@ -1,7 +1,7 @@
-//! New access codes, on a page or as a CSV file.
+//! Shows newly created presale access codes, on a page or as a CSV download.
 //!
-//! Only their hashes are stored. The download resubmits the form with the same idempotency key, so
-//! the API returns the same codes.
+//! The shop stores only hashes of the codes, so they cannot be read back. The download therefore
+//! resubmits the form with the same idempotency key, which makes the API return the same codes.
 
 use firstcome_api_types::access_code::AccessCodesBody;
 use firstcome_i18n::text;

@@ -23,8 +23,9 @@ const ENTRIES_OPEN_AT: Field = Field("opening.entries_open_at", Time);
 const PACE: Field = Field("admit_per_second", NumberOr("unlimited"));
 const LIMIT_BY: Field =
     Field("limit_by", Pick(&["default", "account", "mailbox", "claim", "mailbox-claim"]));
-/// The `limit_by` field without the choices that identify buyers by a claim in another site's tokens,
-/// which few shops use.
+/// A shorter variant of the `limit_by` drop-down, which says how buyers are identified for purchase
+/// limits. It omits the rarely used choices that identify buyers by a claim in another site's login
+/// tokens.
 const PLAIN_LIMIT_BY: Field = Field("limit_by", Pick(&["default", "account", "mailbox"]));
 const ACCESS: Field = Field("access", Pick(&["open", "code"]));
 
@@ -36,12 +37,13 @@ pub(super) const TERMS: &[Field] = &[PACE, LIMIT_BY, ACCESS];
 pub(super) const SETTING: Field =
     Field("limit_by", Pick(&["account", "mailbox", "claim", "mailbox-claim"]));
 
-/// Renders the fields that control how a new sale admits buyers. `value` returns each field's text by
-/// name. With `is_mode`, renders only the choice between first come and a draw, and otherwise all the
-/// other fields.
+/// Renders the form fields that control how a new sale admits buyers. `value` returns each field's text
+/// by name. With `is_mode`, renders only the choice between first come, first served and a lottery draw.
+/// Without it, renders all the other fields.
 ///
-/// Unsupported fields are left out. The admission rate and the choices that identify buyers by a token
-/// claim appear only if they have a value. They can be set in the sale's editor.
+/// Fields that the cluster does not support are left out. The admission rate, and the `limit_by` choices
+/// that identify buyers by a claim in a login token, appear only if they are already set. Staff can set
+/// them when they edit the sale.
 pub(super) fn inputs(v: &Visit, is_mode: bool, value: &dyn Fn(&str) -> String) -> Markup {
     let is_offered = |field: &&Field| {
         (field.0 == MODE.0) == is_mode && v.shop.offers_field(op::create_sale::OPERATION, field.0)
@@ -65,8 +67,8 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Map<String, Value> {
         }
     }
     let opens_at = local_time::entered(v, "opens_at").ok();
-    // Compare the opening with the time when the form was rendered, not the current time, so that
-    // resubmitting the form gets the same response.
+    // Compare the sale's opening time with the time when the form was rendered, not with the current
+    // time, so that resubmitting the form gets the same response.
     let opens_now = v.form_value("opens_at").is_empty()
         || opens_at.is_some_and(|at| Some(at) <= rfc3339::parse(v.form_value("now")));
     if values.contains_key(MODE.0) && opens_now {
@@ -94,9 +96,9 @@ pub(super) fn to_form(mut object: Value) -> Value {
     object
 }
 
-/// Rewrites the admission fields in `values` from form values to the API's format, recording
-/// errors. `opening` is sent whole, so any part missing from `values` comes from `current`, an
-/// object from [`to_form`].
+/// Converts the admission fields in `values` from form values to the API's format, and records invalid
+/// ones in `errors`. The API needs the whole `opening` object, so any part of it that is missing from
+/// `values` is taken from `current`, the existing values as returned by [`to_form`].
 pub(super) fn to_request(
     v: &Visit,
     values: &mut Map<String, Value>,

@@ -1,5 +1,6 @@
-//! Orders that need staff attention: withdrawals, requests to cancel, outdated labels, and units that a call-off could
-//! not take back.
+//! Alerts about orders that need staff attention: the buyer has withdrawn from the purchase or asked to
+//! cancel, the shipping label is outdated, or the sale was canceled but the order's units could not be
+//! taken back.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{Acknowledgement, OrderBody};
@@ -18,9 +19,10 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Renders an alert for each reason why an order needs staff attention. Adds buttons to decide a
-/// withdrawal or a request to cancel, and to acknowledge the others. For a withdrawal that awaits a
-/// decision, also shows the dates of the withdrawal period.
+/// Renders an alert for each reason why an order needs staff attention. Adds buttons to decide on a
+/// buyer's legal withdrawal from the purchase, to reject a buyer's request to cancel, and to acknowledge
+/// the other alerts. For a withdrawal that awaits a decision, also shows the dates of the withdrawal
+/// period.
 pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
     let decide = |verdict: &str| {
         action::button_with(

@@ -13,8 +13,8 @@ use super::stock;
 use crate::error::PageError;
 use crate::visit::Visit;
 
-/// Maximum number of pages to read of each list, newest first. Staff may make 20 requests a second
-/// by default.
+/// The most pages that are read from the list of sales or of products, newest first. Each page costs one
+/// API request, and by default staff may make only 20 a second.
 const PAGES_MAX: usize = 5;
 
 pub(super) fn waiting(stock: &StockBody) -> u64 {
@@ -41,7 +41,7 @@ pub(super) fn of_price(product: &ProductBody) -> u64 {
 }
 
 /// Counts the people on the waitlists of all products, and of the sales for which `counts` is true.
-/// Returns 0 if the cluster's feature level cannot mail them notices.
+/// Returns 0 if the cluster's feature level is too old to send mail to the people on a waitlist.
 pub(super) async fn of_shop(v: &Visit, counts: fn(&SaleBody) -> bool) -> Result<u64, PageError> {
     if !v.shop.level.has(Feature::Mailings) {
         return Ok(0);

@@ -1,4 +1,5 @@
-//! The audit log. Each page recomputes its hashes, and passes the expected hash on to the next page.
+//! The console's pages of the hash-chained audit log. Each page verifies the hashes of its entries, and
+//! passes on the hash that the first entry of the next page must have.
 
 use firstcome_api_types::audit::read_audit_entry;
 use firstcome_api_types::op;

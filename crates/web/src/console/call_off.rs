@@ -55,7 +55,7 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "console-call-off"), &body))
 }
 
-/// Renders the progress of calling off a sale: the remaining orders and entries, the orders that
+/// Renders the progress of canceling a sale: the remaining orders and waitlist entries, the orders that
 /// were shipped or need attention, and the state of the mail to buyers.
 pub(super) fn progress(v: &Visit, sale_id: &str, it: &CallOffBody) -> Markup {
     html! {

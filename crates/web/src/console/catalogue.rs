@@ -29,7 +29,8 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
     Ok(Head { main: new_drop::button(v, None), ..Head::new(&word(v, "sales")) }.page(v, &body))
 }
 
-/// Renders a table of sales. A draft is marked, and so is a sale whose product is a draft in `products`.
+/// Renders a table of sales. A sale is marked as a draft if it is unpublished, or if its product is
+/// unpublished according to `products`.
 pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Markup {
     let rows = sales.iter().map(|sale| {
         let product = products.iter().find(|it| it.id == sale.product_id);
@@ -84,7 +85,8 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
         .page(v, &body))
 }
 
-/// Returns the available units in the newest sales that are not over, by their product.
+/// Returns the number of available units per product id, summed over the newest open, paused and
+/// scheduled sales.
 async fn available_in_sales(v: &Visit) -> Result<BTreeMap<String, u64>, PageError> {
     let mut units = BTreeMap::<String, u64>::new();
     for state in ["open", "paused", "scheduled"] {

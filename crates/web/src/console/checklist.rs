@@ -35,7 +35,8 @@ pub(super) async fn send_test_mail(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// The open items, for the start page. Empty if all are done, or the visitor may not see them.
+/// Renders the unfinished checklist items for the console's start page. Renders nothing if all are done,
+/// or the visitor may not see them.
 pub(super) async fn summary(v: &Visit) -> Markup {
     let checklist = v.send(op::get_checklist().local()).await.ok();
     let Some(ChecklistBody { items, .. }) = checklist.filter(|it| !it.done) else {
@@ -55,7 +56,8 @@ pub(super) async fn summary(v: &Visit) -> Markup {
     }
 }
 
-/// The items, below the result of a test mail if one was sent. `to` is the next test's recipient.
+/// Renders the checklist, preceded by the result of a test mail if one was sent. `to` prefills the
+/// recipient of the next test mail.
 async fn list(v: &Visit, to: &str, test: Option<&MailTestBody>) -> Result<Markup, PageError> {
     let mut checklist = v.send(op::get_checklist()).await?;
     // Mark the mail item as not done after a failed test mail. The API checks only the mail settings and
@@ -144,7 +146,8 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
     }
 }
 
-/// Returns the translated text of a finding, or the API's advice if its code is unknown.
+/// Returns the translated text for a problem that the checklist reports. Falls back to the API's own
+/// advice if the problem's code is unknown.
 fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
     match &*finding.code {
         "provider" => text!(v, "checklist-no-provider"),

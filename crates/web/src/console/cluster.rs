@@ -75,8 +75,8 @@ async fn invitations(v: &Visit) -> Markup {
     } }
 }
 
-/// Fetches the cluster's status from all members. On an error or a timeout, as without a leader,
-/// when the page matters most, returns this node's own view.
+/// Fetches the cluster's status from all members. Falls back to this node's own view on an error or a
+/// timeout. That happens when there is no leader, which is when staff need the status most.
 pub(super) async fn read(v: &Visit) -> Result<ClusterBody, PageError> {
     match tokio::time::timeout(TIMEOUT, v.send(op::get_cluster().linearizable())).await {
         Ok(Ok(cluster)) => Ok(cluster),

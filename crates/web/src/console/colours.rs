@@ -45,8 +45,8 @@ impl Colour<'_> {
 /// New pictures, each list with the id of its product or variant.
 pub(super) type Changes = Vec<(String, Vec<NewProductImage>)>;
 
-/// Returns the option that stands for the colour: the one that the pictures depend on, or else the
-/// first that is not the size.
+/// Returns the name of the variant option to treat as the colour: the option that determines which
+/// pictures a variant has, or else the first option that is not the size.
 pub(super) fn option(product: &ProductBody) -> Option<&str> {
     let pictured = picture::option(product.variants.iter().map(|it| (&it.options, &*it.images)));
     let names = || product.variants.iter().take(1).flat_map(|it| it.options.keys());

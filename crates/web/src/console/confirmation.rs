@@ -1,4 +1,5 @@
-//! Confirms a refund: a page shows the amount, and resubmits the same form as confirmed.
+//! The confirmation page for refunds. It shows the amount, and its button resubmits the original form
+//! with a `confirmed` field added.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::OrderBody;
@@ -90,7 +91,8 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
     let units: Vec<_> =
         lines.map(|(line, left)| if is_return { line.returning_quantity } else { left }).collect();
     let amount = amount_for(v, &order, &units).min(order.payment.refundable.amount);
-    // A `restock` that is invalid or unanswered is left to `action::submit`, which shows the form again.
+    // If the form's `restock` field is invalid or unanswered, skip the confirmation page.
+    // `action::submit` then shows the form again.
     let restock = form::flag(v, "restock");
     let path = format!("orders/{id}/{step}");
     let is_asked = is_return || v.form().contains_key("restock");

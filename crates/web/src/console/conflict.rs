@@ -21,8 +21,8 @@ use crate::words::{badge, word};
 
 const ORDER: &str = "seen_order";
 const VERSION: &str = "seen_version";
-/// The hidden field with the revision at which the order had last changed when the form was rendered.
-/// Staff have not seen the events after it.
+/// The name of the hidden field that holds the log index of the order's latest change at the time the
+/// form was rendered. The staff member has not seen any later events.
 const REVISION: &str = "seen_revision";
 
 /// Renders the hidden fields that say which version of an order a form was rendered from.
@@ -51,9 +51,9 @@ pub(super) fn guarded<T>(v: &Visit, request: Request<T>) -> Request<T> {
         .fold(request, |it, version| it.if_match(format!("\"{version}\"")))
 }
 
-/// Returns whether the form's order version differs from the current one. A preview checks this,
-/// because it sends no request that the API could refuse. Returns `false` if the form carries no
-/// version.
+/// Returns whether the order has changed since the submitted form was rendered, or `false` if the form
+/// carries no version. Preview pages need this check, because they send no write request whose version
+/// the API could check.
 pub(super) fn is_stale(v: &Visit, order: &OrderBody) -> bool {
     v.optional_form_value(VERSION).is_some_and(|it| it != order.version.to_string())
 }

@@ -1,4 +1,5 @@
-//! The state of each connection, and the command that changes it. A change needs the master key.
+//! The page that shows the state of each external service, such as a payment provider or the mail
+//! server, and the CLI command that changes its settings. Such a change needs the master key.
 
 use firstcome_api_types::connection::ConnectionBody;
 use firstcome_api_types::op;

@@ -120,8 +120,9 @@ pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec
     [text!(v, "console-price-sale-takes", title = &sale.title)].into_iter().chain(others).collect()
 }
 
-/// Checks whether a sale has opened, even if it is paused now. A paused sale's state does not show
-/// that, so it counts as opened if `updated_at`, which opening sets, has reached `opens_at`.
+/// Checks whether a sale has opened, even if it is paused now. The `Paused` state does not say whether
+/// the sale had opened. But opening a sale sets `updated_at`, so it counts as opened if `updated_at` is
+/// at or after `opens_at`.
 pub(super) fn has_opened(sale: &SaleBody) -> bool {
     matches!(sale.state, SaleState::Open | SaleState::SoldOut) || sale.opens_at <= sale.updated_at
 }

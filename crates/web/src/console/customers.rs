@@ -1,6 +1,6 @@
-//! The customers of the orders on a page, if the shop has `show_customers`.
+//! Fetches the customer details for the orders listed on a page, if the `show_customers` setting is on.
 //!
-//! Each call adds an entry to the audit log, so pages that reload automatically make no such call.
+//! Each fetch adds an entry to the audit log, so pages that reload automatically do not fetch them.
 
 use std::time::Duration;
 

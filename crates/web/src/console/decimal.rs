@@ -1,4 +1,4 @@
-//! Prices and percentages in forms: how they are shown, and why one is refused.
+//! Parses and formats prices and percentages for forms, and explains to the user why a value is invalid.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::kernel::currency::exponent;

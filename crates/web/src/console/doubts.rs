@@ -1,5 +1,5 @@
-//! Asks staff again before the console records an amount or a date that is implausible for its order, or
-//! raises the order's total. The API accepts all of these.
+//! Asks staff to confirm unusual input for an order: an implausible amount or date, or a change that
+//! raises the order's total. The API itself accepts all of these.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::OrderBody;

@@ -111,7 +111,7 @@ fn has_packed_filter(v: &Visit) -> bool {
     v.shop.offers_field(op::export_orders::OPERATION, "packed")
 }
 
-/// Reads the newest sales, and the one that the URL or the form names.
+/// Fetches the 100 newest sales, plus the sale selected in the URL or the form if it is not among them.
 async fn sales(v: &Visit) -> Result<Vec<SaleBody>, PageError> {
     let mut sales = v.send(op::list_sales().query("limit", 100)).await?.data;
     if let Some(id) = chosen_sale(v)

@@ -1,8 +1,8 @@
-//! Warns staff before they intervene in a draw.
+//! Warns staff before an intervention: an action that could change who wins a sale's draw.
 //!
-//! The forms do not know what counts as an intervention. Instead, every write from the console asks the
-//! API to refuse interventions, and such a refusal is shown as this page. Its button resubmits the form
-//! with the same idempotency key, and skips the check.
+//! The forms do not know which actions those are. Instead, every write request from the console asks the
+//! API to refuse interventions, and such a refusal is shown as this warning page. The page's button
+//! resubmits the form with the same idempotency key, this time allowing the intervention.
 
 use firstcome_i18n::text;
 use maud::html;

@@ -60,7 +60,8 @@ pub(super) fn button(v: &Visit, order: &OrderBody, current: Option<&DeliveryAddr
     )
 }
 
-/// Renders the hidden fields with the order's version, and with its address if staff can see that.
+/// Renders hidden fields that record the order's version and, if staff were shown it, its address. They
+/// are used to detect concurrent changes.
 fn seen(order: &OrderBody, address: &Value) -> Markup {
     html! {
         (conflict::seen(order))
@@ -70,8 +71,9 @@ fn seen(order: &OrderBody, address: &Value) -> Markup {
     }
 }
 
-/// Renders the form that changes an order's address, prefilled from `values`. `seen` holds the
-/// hidden fields that detect concurrent changes. `is_shipped` means that the parcel was undeliverable.
+/// Renders the form that changes an order's address, prefilled from `values`. `seen` holds the hidden
+/// fields that detect concurrent changes. `is_shipped` is true if the form is for a parcel that was
+/// already shipped and could not be delivered.
 fn address_form(
     v: &Visit,
     order_path: &str,
@@ -118,11 +120,12 @@ pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Shows the address form again after a version conflict. It keeps the fields that staff changed
-/// and refreshes the others, so that correcting a phone number does not undo the buyer's new
-/// street. Reading the current address is an audited request, which is made only if the form had
-/// shown the address. If the address is not read, or the visitor may not read it, all fields keep
-/// what was typed.
+/// Shows the address form again because the order changed while the form was open. Fields that staff
+/// edited keep their input and the others get the current values, so that correcting a phone number does
+/// not undo the buyer's change of street.
+///
+/// Reading the current address is audited, so it is fetched only if the form had displayed the address.
+/// If it is not fetched, or the visitor may not read it, all fields keep their submitted values.
 async fn after_conflict(v: &Visit, id: &str) -> Result<Page, PageError> {
     let shown = |name: &str| v.form().get(&format!("{SHOWN}{name}"));
     let mut current = None;

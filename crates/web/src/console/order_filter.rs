@@ -17,14 +17,16 @@ use crate::visit::Visit;
 /// The query parameters of the console's order list that are passed on to the API's order list.
 const PASSED_ON: [&str; 6] =
     ["status", "parcel", "pre_order", "packed", "attention", "reservation"];
-/// The filters for the parcels that have a slip or a label, and have not left.
+/// The query string that selects orders being packed: they have a packing slip or shipping label, but
+/// are not shipped yet.
 pub(super) const BEING_PACKED: &str = "status=paid&parcel=true&packed=true";
 /// The most orders that the API returns at once.
 const PAGE_MAX: u32 = 100;
 /// The most pages that are requested to find matching orders. The API scans 1000 orders per page, and
 /// none of them may match the filter.
 const SHORT_PAGES_MAX: usize = 10;
-/// The most search requests that one batch makes. Each scans 5000 orders, or stops after finding 100.
+/// The maximum number of search requests made to collect the orders for a batch action. Each request
+/// scans up to 5000 orders, and stops early after 100 matches.
 const SEARCHES_MAX: usize = 60;
 
 /// The filters of the order list, and its search text `q`.
@@ -63,8 +65,9 @@ impl OrderFilter {
         Self::parse(query).0.iter().all(|(name, value)| self.0.get(name) == Some(value))
     }
 
-    /// Returns the API's filter that the search text stands for, with its value. It is `None` for a mail
-    /// domain, which only a search can find.
+    /// Converts the search text to a filter for the API's order list, as parameter name and value.
+    /// Returns `None` for an e-mail domain such as `@example.com`, which only the API's search endpoint
+    /// can match.
     fn lookup(&self) -> Option<(&'static str, String)> {
         let text = self.get("q")?;
         let id = code::id(text);
@@ -78,13 +81,14 @@ impl OrderFilter {
         }
     }
 
-    /// Returns whether the search text may also be a name, a street, a domain or a reference.
+    /// Returns whether the search text could be free text, such as a name, street, e-mail domain or
+    /// reference. It is not if it looks like an e-mail address or the id of a user, sale or product.
     pub(super) fn is_free_text(&self) -> bool {
         self.get("q").is_some() && self.lookup().is_none_or(|(name, _)| name == "external_subject")
     }
 
-    /// Reads up to `limit` orders after `cursor`. A search text counts only if it names an account, a sale or
-    /// a product.
+    /// Fetches up to `limit` orders that match the filter, starting after `cursor`. A search text finds
+    /// orders here only if it identifies an account, a sale or a product.
     pub(super) async fn list(
         &self,
         v: &Visit,
@@ -98,8 +102,9 @@ impl OrderFilter {
         }
         let found = self.list_by(v, lookup.as_ref(), (order, limit), cursor.clone()).await?;
         match lookup {
-            // The e-mail address matched nothing, so try it as an external subject: a seller's own login
-            // system may use e-mail addresses as user names.
+            // No customer's orders match this e-mail address, so try it as an `external_subject`, the
+            // user's name in the seller's own login system. Such a system may use e-mail addresses as
+            // user names.
             Some(("email", text)) if found.data.is_empty() && found.next_cursor.is_none() => {
                 let subject = ("external_subject", text);
                 Ok(self.list_by(v, Some(&subject), (order, limit), cursor).await.unwrap_or(found))
@@ -141,8 +146,9 @@ impl OrderFilter {
         or_nothing(v.send(request.page(limit, cursor)).await)
     }
 
-    /// Searches the orders before the order `before` for the search text, and keeps those in the chosen
-    /// status. Returns `None` if the text is invalid, or search is unavailable.
+    /// Searches orders for the search text, and keeps the matches that pass the status filter. If
+    /// `before` is an order id, searches only older orders. Returns `None` if the text is invalid, or
+    /// search is unavailable.
     pub(super) async fn search(
         &self,
         v: &Visit,

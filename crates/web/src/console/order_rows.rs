@@ -59,7 +59,8 @@ fn item(order: &OrderBody, line: &LineBody) -> Markup {
     }
 }
 
-/// Renders the badges of an order: its status, how far it has come, and why it needs staff.
+/// Renders an order's badges: its status, details such as "only reserved" or "being packed", and any
+/// reasons why it needs attention from staff.
 pub(super) fn marks(v: &Visit, order: &OrderBody) -> Markup {
     html! {
         (badge(v, &order.status))

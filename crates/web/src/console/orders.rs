@@ -163,8 +163,8 @@ fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Mark
     };
     let groups = [
         tab(AWAITING_PAYMENT.name, &[AWAITING_PAYMENT], 1),
-        // The tab's count includes only its first two lists. The others hold pre-orders and tickets,
-        // which wait for weeks and need no action today.
+        // Count only the first two lists of the `to_ship` tab. Its other lists hold pre-orders and event
+        // tickets, which stay there for weeks and need no action today.
         tab("to_ship", &TO_SHIP, 2),
         tab("to_look_at", &TO_LOOK_AT, 2),
     ];

@@ -16,7 +16,8 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
 
-/// The refund reasons that are codes. Any other was written by staff, and is shown as it is.
+/// The predefined codes for refund reasons. Any other reason is free text written by staff, and is shown
+/// unchanged.
 const REASONS: [&str; 6] = [
     "withdrawn_by_customer",
     "order_canceled",

@@ -25,8 +25,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = v.send(op::get_product(id)).await?;
     let mut sales = product.sales.clone().unwrap_or_default();
     let units = units(v, &product, &sales);
-    // A product lists only its sales that are not over, so fetch its last sale separately if that is not
-    // in the list.
+    // `product.sales` omits sales that have ended, so fetch the product's most recent sale separately if
+    // it is missing.
     if let Some(last) =
         product.last_sale_id.as_ref().filter(|last| sales.iter().all(|sale| sale.id != **last))
     {
@@ -102,7 +102,8 @@ pub(super) fn status(v: &Visit, product: &ProductBody, available: u64) -> Markup
 
 /// Renders a notice that buyers do not see a draft, with the buttons that preview and publish it.
 pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
-    // Derive the preview URL from the current path, so that a sale's page previews the sale.
+    // This notice also appears on a sale's page. Derive the preview URL from the current path, so that
+    // the button there previews the sale instead of the product.
     let preview =
         format!("{}/preview", v.path().trim_end_matches('/').trim_start_matches("/console"));
     html! {
@@ -121,8 +122,9 @@ pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-/// Renders the button that makes a product available only in sales, and returns to the current page. Renders
-/// nothing for a variant, whose parent decides.
+/// Renders the button that sets a product's `sale_only` flag, so that it can be bought only in sales,
+/// and then returns to the current page. Renders nothing for a variant, which follows its parent
+/// product's setting.
 pub(super) fn sale_only_button(v: &Visit, product: &ProductBody) -> Markup {
     let can_change = v.may(op::update_product::OPERATION)
         && v.shop.offers_field(op::update_product::OPERATION, "sale_only");
@@ -154,7 +156,7 @@ fn facts(v: &Visit, product: &ProductBody) -> Markup {
 }
 
 /// Renders the button that adds a variant to a product. Renders nothing if the product is itself a
-/// variant, or if it has no variants yet and has already had units or has a sale.
+/// variant. A product can get its first variant only if it has never had stock and has no sale.
 fn add_variant(v: &Visit, product: &ProductBody) -> Markup {
     if product.parent_id.is_some() || (product.variants.is_empty() && !stock::is_unused(product)) {
         return html! {};

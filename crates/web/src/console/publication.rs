@@ -1,4 +1,5 @@
-//! What staff should know before buyers come: that a sale is still a draft, and the warnings about it.
+//! The notices that staff should see before a sale goes live: that it is still an unpublished draft, and
+//! any warnings about the sale.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, ProductChange};
@@ -24,8 +25,8 @@ pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>)
         div data-live={ (format!("{shown:?}")) @for it in warnings { " " (it.code) } } {
             @if sale.draft && sale.state != SaleState::Closed { (draft_notice(v, sale, product)) }
             @else if let Some(product) = product { (product::draft_notice(v, product)) }
-            // For a draft sale, skip the warning that the product is also sold from general stock. The
-            // draft notice already has a checkbox that turns that off.
+            // For an unpublished sale, skip the warning that the product can also be bought outside the
+            // sale. The draft notice above already has a checkbox that restricts the product to sales.
             @for it in warnings.iter().filter(|it| !sale.draft || it.code != SaleWarningCode::GeneralStock) {
                 div.waiting data-warning=(it.code) {
                     p { @match consequence::transfer_time(v, sale.pay_within_seconds) {

@@ -137,8 +137,9 @@ async fn refund(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
         return Ok(preview(v, order, amount, units, restock)?.page(v));
     }
     let lines = Some(order_lines::named(order, &units)).filter(|lines| !lines.is_empty());
-    // Send the previewed amount: the refund for units depends on other refunds, and one may have
-    // been made since.
+    // Send the amount that the confirmation page showed, instead of letting the API compute it from the
+    // units. The computed amount depends on the order's other refunds, and another one may have been
+    // made since the preview.
     let shown = form::hidden_number::<i64>(v, SHOWN_AMOUNT)?;
     let shown = shown.filter(|shown| lines.is_some() && *shown > 0);
     let amount = amount.or(shown);

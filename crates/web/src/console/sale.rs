@@ -46,8 +46,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
     let mut product = v.send(op::get_product(&sale.product_id).local()).await.ok();
     if product.as_ref().is_none_or(|it| it.draft) {
-        // Read the product again, in case it was just published.
-        // Without a leader, fall back to the local copy.
+        // This node's copy of the product is missing or unpublished, but may be stale. Read it again
+        // through the leader in case it was just published, and keep the local copy if there is no
+        // leader.
         let current = v.send(op::get_product(&sale.product_id));
         let current = tokio::time::timeout(DRAFT_TIMEOUT, current).await;
         product = current.ok().and_then(Result::ok).or(product);

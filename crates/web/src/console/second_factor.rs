@@ -32,8 +32,8 @@ const QUIET_ZONE: i32 = 4;
 pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Page, PageError> {
     let done = match (is_form, parts) {
         (false, []) => return overview(v, None).await,
-        // A form's URL gets a GET after a login has interrupted the form's submission, so redirect to
-        // the overview.
+        // If a login interrupts a form submission, the browser afterwards requests the form's URL with
+        // GET. There is no page at that URL, so redirect to the overview.
         (false, _) => return Ok(Page::Redirect(PAGE.to_owned())),
         (true, ["reset"]) => return reset(v).await,
         (true, []) => begin(v).await,

@@ -26,9 +26,9 @@ pub(super) fn is_unused(product: &ProductBody) -> bool {
     total(product).stocked == 0 && product.sales.as_ref().is_none_or(Vec::is_empty)
 }
 
-/// Sums the stock numbers of the product `id` over its general stock (`own`) and its open and upcoming
-/// `sales`. The product must not have variants. If it is itself a variant, `sales` may be those of its
-/// parent.
+/// Sums all stock of the product `id`: its stock outside sales (`own`), plus its units in the open and
+/// upcoming `sales`. The product must not have variants. If it is itself a variant, `sales` may be its
+/// parent product's sales.
 pub(super) fn everywhere(id: &str, own: &StockBody, sales: &[SaleBody]) -> Numbers {
     let of_sale =
         |sale: &SaleBody| match sale.variants.iter().find(|variant| variant.product_id == id) {
@@ -110,8 +110,8 @@ pub(super) fn variant_select<'v>(
     }
 }
 
-/// Renders the sale's state, which distinguishes a called-off sale from a closed one. A draft is neither open
-/// nor scheduled, whatever its dates are.
+/// Renders a badge with the sale's state. A canceled (called-off) sale gets its own badge instead of
+/// "closed". An unpublished sale shows "draft" instead of "open" or "scheduled", whatever its dates are.
 pub(super) fn sale_state(v: &Visit, sale: &SaleBody, is_draft: bool) -> Markup {
     let state = match sale.state {
         _ if sale.called_off_at.is_some() => "called_off",

@@ -1,7 +1,8 @@
-//! The start page: counts that lead to the day's work, the drops, and revenue by day.
+//! The console's start page: counts of pending work that link to their lists, running and upcoming
+//! sales, and revenue by day.
 //!
-//! Every part reads a bounded number of rows, so the cost does not grow with the number of orders. It names no
-//! customers, so it writes nothing and works without a leader.
+//! Every section reads a bounded number of rows, so the cost does not grow with the number of orders.
+//! The page shows no customer details, so it needs no write to the audit log and works without a leader.
 
 use std::collections::BTreeMap;
 
@@ -72,7 +73,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(Head { main: new_drop::button(v, None), ..Head::new(&word(v, "today")) }.page(v, &body))
 }
 
-/// Renders a count that links to its list, or nothing if there is nothing to do.
+/// Renders a start page tile with the number of pending items, linked to their list at `path`. Renders
+/// nothing if the count is 0.
 fn tile(v: &Visit, name: &str, path: &str, count: OrderCount) -> Markup {
     html! { @if let Some(count) = tally([count]) { div { dt { a href=(path) { (word(v, name)) } } dd { (count) } } } }
 }

@@ -14,8 +14,8 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The sale page reloads every second, and the sums read every order. A sale with more units than
-/// this shows them on a separate page.
+/// The largest sale, in units, whose totals are shown on its live page. That page reloads every second
+/// and computing the totals reads every order, so larger sales show them on a separate page.
 const LIVE_UNITS_MAX: u64 = 1000;
 
 /// Renders a sale's totals for its live view, with a retry button if refunds have failed. Renders

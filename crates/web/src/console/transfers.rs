@@ -22,11 +22,12 @@ pub(super) fn step(v: &Visit, order: &OrderBody) -> Option<&'static str> {
     if order.paid_at.is_some() && !order.transfer_possible && order.payment.transfers.is_empty() {
         None
     } else if !v.shop.offers(op::record_transfer::OPERATION) {
-        // At this feature level, bank transfers cannot be stored, so staff can only record the money as
-        // owed back to the buyer.
+        // The cluster's feature level is too low to store bank transfers, so staff can only record the
+        // money as owed back to the buyer.
         Some("settlements/late")
     } else if order.reason.is_some() && order.reinstated_as.is_none() {
-        // Money that arrives after the order ended either reinstates it or is owed back.
+        // The order has already ended, for example by expiring. Money that arrives now either pays for a
+        // replacement order or must be refunded.
         Some("transfers/late")
     } else {
         Some("transfers")

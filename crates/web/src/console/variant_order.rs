@@ -69,7 +69,8 @@ async fn sort(v: &Visit, product: &ProductBody, version: String) -> Result<Produ
         if !variant.is_empty() {
             let position = form::count(v, position, 0..=10 * VARIANTS_MAX);
             let position = errors.check(&format!("position/{row}"), position).unwrap_or_default();
-            // If two variants have the same position, the one that was moved there gets it.
+            // If two variants have the same position number, break the tie so that the variant whose
+            // number the user changed ends up at that position.
             rows.push((position, position.cmp(&(row + 1)), row, variant));
         }
     }

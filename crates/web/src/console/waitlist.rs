@@ -1,8 +1,8 @@
-//! The draw and the waitlist of a sale, as part of its live view.
+//! The draw and waitlist sections of a sale's live page in the console.
 //!
-//! The page reloads every second, and each variant has its own draw. So one request reads all
-//! waitlists, and two more read the draw and the outcome of one variant: the one that `?variant=`
-//! names, or the first.
+//! The page reloads every second and each variant has its own draw, so fetching every draw would take
+//! too many requests. One request reads all waitlists, and two more read the draw and its outcome for a
+//! single variant: the one in `?variant=`, or else the first.
 
 use firstcome_api_types::draw::{DrawBody, WaitlistBody};
 use firstcome_api_types::op;
@@ -19,8 +19,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Renders a sale's admission settings, where they differ from first come, first served for
-/// everybody.
+/// Renders the settings that restrict how a sale admits buyers: a draw, a limit per second, or an access
+/// code. Renders nothing for a plain first-come, first-served sale that is open to everybody.
 pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
     let opening = &sale.opening;
     html! {

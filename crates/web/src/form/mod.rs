@@ -1,10 +1,11 @@
-//! Form controls, and what is wrong with them.
+//! Form controls and their error messages.
 //!
-//! A refused form is shown again as it was typed. [`Visit::mark`] records the refusal first, so
-//! that each input can show its own error; [`problem_alert`] lists them all above the form.
+//! A rejected form is shown again with the submitted values. [`Visit::mark`] first records the errors,
+//! so that each input can show its own; [`problem_alert`] lists them all above the form.
 //!
-//! Inputs are plain text with a hint for the keyboard. `type=number`, `type=email`, `pattern` and
-//! `maxlength` would refuse or cut values that the readers accept.
+//! Inputs are plain text fields, with a hint for which on-screen keyboard to show. With `type=number`,
+//! `type=email`, `pattern` or `maxlength`, the browser would reject or truncate values that the server's
+//! parsers accept.
 
 mod read;
 

@@ -1,4 +1,5 @@
-//! Access codes in forms. A page with a code in it is never cached, and sends no `Referer` with it.
+//! Form handling for access codes, which admit a buyer to a presale. A page that contains a code is
+//! never cached, and the code is kept out of the `Referer` header.
 
 use firstcome_i18n::text;
 use maud::{Markup, html};

@@ -4,8 +4,8 @@
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_input::blank;
 
-/// The forms of postcodes, and the countries that use them. `9` stands for a digit and `A` for a letter. Spaces
-/// and hyphens do not count.
+/// Postcode formats, each list with the countries that use it. `9` stands for a digit and `A` for a
+/// letter. Spaces and hyphens are ignored.
 const POSTCODES: [(&[&str], &str); 15] = [
     (&["999"], "FO IS"),
     (&["9999"], "AT AU BD BE BG CH CY DK GE GL HU LI LU LV MD MK NO NZ PH SI TN ZA"),

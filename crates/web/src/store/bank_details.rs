@@ -1,6 +1,6 @@
-//! Splits a shop's payment instructions into rows, and finds what a buyer would copy from each into their bank's
-//! form. The rows keep the shop's words and their order, because a heading or a sentence may say which account
-//! is meant.
+//! Splits the shop's free-text instructions for bank transfers into rows, and finds the value in each
+//! row, such as an IBAN, that a buyer would copy into their bank's form. The rows keep the original
+//! wording and order, because a heading or sentence may say which account the details belong to.
 
 use firstcome_input::iban;
 
@@ -23,7 +23,7 @@ const COPIED_LABELS: [&str; 9] = [
     "swift",
 ];
 
-/// A line of the instructions, or one item of a line that is a list.
+/// One line of the shop's payment instructions, or one item of a line that lists several bank details.
 pub(super) struct Row<'a> {
     pub(super) text: &'a str,
     /// The text that the row's copy button copies, if it has such a button.
@@ -66,7 +66,8 @@ fn sole_iban(text: &str) -> Option<String> {
     Some(iban)
 }
 
-/// Returns the IBAN in a text, or else its one long number, without spaces or hyphens.
+/// Extracts a bank account number from `text`, without spaces or hyphens: its IBAN, or else a long
+/// number. Returns `None` unless there is exactly one candidate.
 fn account_in(text: &str) -> Option<String> {
     if !iban::find_all(text).is_empty() {
         return sole_iban(text);

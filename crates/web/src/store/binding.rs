@@ -1,8 +1,8 @@
-//! The button that makes an order legally binding, and the information that must appear right above
-//! it.
+//! The button that makes an order legally binding, and the information that must appear right above it.
 //!
-//! The first click only reserves. Each way to pay then has a single binding button, on its last page. Every
-//! such button has `data-binding`, and follows the order's total and [`conditions`].
+//! The buy button only reserves the units. Each payment method then has a single binding button, on its
+//! last page. Every such button has the `data-binding` attribute, and is placed below the order's total
+//! and [`conditions`].
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;

@@ -26,8 +26,9 @@ use crate::problem::Problem;
 use crate::visit::{Object, Typed, Visit, price_field_of};
 use crate::{form, url};
 
-/// The form field that lists the variant ids of the chosen colour. Without JavaScript, a size of another
-/// colour may still be selected, and this field detects that.
+/// The name of the form field that lists the variant ids of the chosen colour. Without JavaScript, the
+/// size selected for a previous colour may still be submitted, which is detected because its variant id
+/// is not in this list.
 pub(super) const AMONG: &str = "among";
 
 /// Renders hidden inputs with the displayed price and `no_shipping`, which [`shown_subtotal`] and
@@ -73,8 +74,8 @@ pub(super) fn key(v: &Visit) -> String {
     v.chosen_variant().map_or_else(|| key.to_owned(), |variant| format!("{key}-{variant}"))
 }
 
-/// Returns the idempotency key for placing an order. It includes the quantity, so another quantity
-/// is a new order even after the back button.
+/// Returns the idempotency key for placing an order. It includes the quantity, so that a buyer who goes
+/// back and resubmits the form with another quantity places a new order.
 pub(super) fn order_key(v: &Visit, quantity: u32) -> String {
     format!("{}-{quantity}", key(v))
 }
@@ -112,8 +113,8 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     if !is_sale
         && let Some(page) = Box::pin(unfinished::ask_before_repeating(v, &[target], &key)).await?
     {
-        // The page that asks about a repeated order resubmits this form. So if the price has changed,
-        // show the page for accepting the new price first.
+        // Confirming the "order again?" page resubmits this form with its original price. So if the
+        // price has changed, first show the page on which the buyer accepts the new price.
         return Ok(match shown.zip(current().await?) {
             Some((old, new)) if old != new => new_price_page(v, quantity, &old, &new),
             _ => page,
@@ -129,8 +130,8 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// How many times one page's form can place a new order after its previous order ended unpaid. After
-/// that, its button only leads to the last of those orders.
+/// How many times the same rendered buy form can place a new order after its previous order ended
+/// unpaid. Beyond this limit, submitting the form only redirects to the last of those orders.
 const REPLAYS_MAX: usize = 10;
 
 /// The result of placing an order.
@@ -142,10 +143,11 @@ pub(super) enum Ordered {
     PriceChanged(Option<MoneyBody>),
 }
 
-/// Places an order to the buyer's default address, and remembers it in a cookie while unpaid.
-/// Returns `PriceChanged` instead if the subtotal, which `current` loads, is no longer the `shown`
-/// one. If only the shipping fee differs, orders at the new total. `request` builds the request
-/// from `address_id`, `address_later` and `expected_total`.
+/// Places an order to the buyer's default address, and remembers the order in a cookie while it is
+/// unpaid. `shown` is the subtotal that the page displayed, and `current` loads the up-to-date one; if
+/// they differ, returns `PriceChanged` instead. If only the shipping fee has changed, orders at the new
+/// total. The closure `request` builds the API request from the values for `address_id`, `address_later`
+/// and `expected_total`.
 pub(super) async fn order(
     v: &Visit,
     key: &str,
@@ -262,7 +264,8 @@ pub(super) async fn post_with_address<T: Object>(
 ) -> Result<Typed<T>, PageError> {
     let id = address.map(|it| it.address_id.clone());
     let is_later = address.is_none();
-    // Neither of the two refusals below is stored under the idempotency key, so the retry can reuse it.
+    // The API does not store either of the two errors handled below under the idempotency key, so their
+    // retries can reuse `key`.
     match v.send_typed(request(id, is_later).key(key)).await {
         // Feature level 1 does not allow giving the address later, so retry without that option.
         Err(PageError::Refused(problem))
@@ -270,8 +273,8 @@ pub(super) async fn post_with_address<T: Object>(
         {
             v.send_typed(request(None, false).key(key)).await
         }
-        // The address was saved before the shop required a phone number, so retry without it and let the
-        // buyer give an address later.
+        // The saved address lacks the phone number that the shop now requires. Retry without an address,
+        // and let the buyer give one later.
         Err(PageError::Refused(problem))
             if v.shop.details.phone_required && problem.wants_address() =>
         {
@@ -281,9 +284,9 @@ pub(super) async fn post_with_address<T: Object>(
     }
 }
 
-/// Places an order as [`post_with_address`] does. If `key` only replays an order that has ended unpaid,
-/// places a new order under a new key. This is needed because without JavaScript, a page that the
-/// browser shows again keeps its old key.
+/// Places an order as [`post_with_address`] does. If the idempotency key `key` was already used for an
+/// order that has since ended unpaid, places a new order under a new key. This is needed because,
+/// without JavaScript, a page that the browser shows again still submits its old key.
 async fn post_order(
     v: &Visit,
     key: &str,

@@ -37,7 +37,8 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
     let unlisted = unlisted_products(v, featured, &products.data).await;
     let product_of =
         |sale: &SaleBody| products.data.iter().chain(&unlisted).find(|it| it.id == sale.product_id);
-    // Skip a sale-only product whose sale is shown above: it would be the same card twice.
+    // Skip a product that can be bought only through sales if one of its sales is already featured on
+    // this page, because the same card would appear twice.
     let is_repeated =
         |it: &ProductBody| it.sale_only && featured.iter().any(|sale| sale.product_id == it.id);
     let listed: Vec<_> = products.data.iter().filter(|it| !is_repeated(it)).collect();
@@ -109,9 +110,9 @@ pub(super) async fn embedded_sale(v: &Visit, id: &str) -> Result<Page, PageError
     embedded(v, &product, Some(next.as_ref().unwrap_or(&sale))).await
 }
 
-/// Renders the card of a product's current or next public sale, or else of the product itself. A
-/// product that is not for sale from general stock shows its last sold-out public sale instead, if
-/// it has one.
+/// Renders an embeddable card for a product's current or next public sale. Without such a sale, shows
+/// the product's own card, unless the product cannot be bought outside sales and has a sold-out public
+/// sale: then shows the last of those.
 pub(super) async fn embedded_product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = load::product(v, id).await?;
     let sale = successor::best_sale(v, &product, None).await?;

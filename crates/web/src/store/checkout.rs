@@ -1,8 +1,9 @@
-//! Paying: choose a provider, enter the details in the provider's own form, confirm.
+//! The checkout: the buyer chooses a payment provider, enters their details in the provider's own form,
+//! and confirms the payment.
 //!
-//! The checkout is the only page that loads another site's script, and only that of the provider
-//! that the buyer chose. The provider sends the buyer back with a `GET`, which moves no money: it
-//! shows the form that confirms.
+//! The checkout is the only page that loads another site's script, and only that of the chosen provider.
+//! The provider redirects the buyer back with a `GET` request, which charges nothing and only shows the
+//! confirmation form.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
@@ -44,9 +45,9 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
 /// The field with the URL that the provider returned to, including its query.
 const RETURNED_TO: &str = "returned_to";
 
-/// Renders the available ways to pay for an order: a button per provider, and the bank transfer option.
-/// Without any, shows the seller's contact details. If a method has its own payment page, the order
-/// becomes binding there and not with this button.
+/// Renders the ways to pay for an order: a button per provider, and the bank transfer option. If there
+/// are none, shows the seller's contact details. A button that leads to a separate payment page does not
+/// yet commit the buyer to the order; that happens on the payment page.
 ///
 /// `shows_transfer` means that the page already shows the bank transfer details. The providers are then
 /// only an alternative, and their buttons are styled as secondary.
@@ -133,12 +134,13 @@ pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
     let declined = order.payment.decline_code.as_ref();
     let declined = declined.filter(|_| is_payable || order.status == OrderStatus::PaymentFailed);
     let Some(code) = sent_back.as_ref().or(declined) else {
-        // Detect a buyer who committed to a bank transfer and then entered an address that changed the
-        // total. They must commit again.
+        // Detect a buyer who confirmed the order for payment by bank transfer, and then entered an
+        // address that changed the total. They must confirm the order again.
         let must_commit_again = is_payable && order.reservation && order.transfer_asked;
         return html! { @if must_commit_again { p.refused role="alert" { (text!(v, "checkout-commit-again")) } } };
     };
-    // Anybody can craft a link, so its text is shown as a quotation and truncated.
+    // The error text comes from the URL, which anybody can forge. So it is truncated and shown as a
+    // quotation.
     let clipped = |text: &str, most| text.chars().take(most).collect::<String>();
     let message = v.query_param("message").filter(|_| sent_back.is_some());
     html! {
@@ -191,8 +193,8 @@ async fn has_refused(v: &Visit, id: &str) -> Result<bool, PageError> {
     Ok(order.payment.refusals.iter().any(|it| it.provider.as_str() == v.form_value("provider")))
 }
 
-/// Shows an order's payment page, with the provider's form or the link for paying in the other
-/// shop.
+/// Shows an order's payment page. It has the payment provider's form or, for an order that is paid in
+/// the seller's external shop, a link to that shop.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let payment = v.send(op::get_payment(&order.payment.id)).await?;
@@ -250,9 +252,10 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { policy: Some(policy), ..HtmlPage::new(word(v, "payment"), body) }))
 }
 
-/// Renders the page that a payment provider redirects back to, with a form that confirms the
-/// payment. `key` is the idempotency key, so a reload is the same attempt. The form submits itself
-/// only if `key` is a valid payment pass, which a stranger cannot forge.
+/// Renders the page that a payment provider redirects back to, with a form that confirms the payment.
+/// `key` comes from the URL and is the idempotency key, so a reload is the same attempt. The form
+/// submits itself only if `key` is a valid payment pass: an unforgeable token that this shop issued for
+/// the order.
 pub(super) fn returned(v: &Visit, id: &str, key: &str) -> Result<Page, PageError> {
     if v.query_param("redirect_status")
         .is_some_and(|status| status == "failed" || status == "canceled")

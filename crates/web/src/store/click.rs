@@ -11,9 +11,9 @@ use crate::problem::Problem;
 use crate::visit::Visit;
 use crate::{form, intent};
 
-/// Post-processes the result of buying, joining a waitlist or adding to the cart. If a login is
-/// needed, saves the form and redirects to it. If another choice could succeed, shows the form
-/// again. Other results pass through.
+/// Handles the result of buying, joining a waitlist or adding to the cart. If the visitor must log in
+/// first, saves the form and redirects to the login page. If the request was refused but other input
+/// could succeed, shows the form again. Other results pass through.
 pub(super) async fn follow(v: &Visit, result: Result<Page, PageError>) -> Result<Page, PageError> {
     match result {
         Err(PageError::Unauthenticated) if can_wait(v) => Ok(intent::record(
@@ -28,9 +28,9 @@ pub(super) async fn follow(v: &Visit, result: Result<Page, PageError>) -> Result
     }
 }
 
-/// Checks whether the submitted form can be saved and run after a login. An edit on the cart page
-/// cannot. Neither can a purchase without a price, so that nothing is bought at a price that no
-/// page has shown.
+/// Checks whether the submitted form may be saved and replayed after a login. Edits on the cart page may
+/// not. Neither may a purchase form without a `price` field, so that nothing is bought at a price that
+/// the buyer has not seen.
 fn can_wait(v: &Visit) -> bool {
     match v.path() {
         "/orders" => v.optional_form_value("price").is_some(),
@@ -39,9 +39,10 @@ fn can_wait(v: &Visit) -> bool {
     }
 }
 
-/// Checks whether a refused purchase should show the product or sale page again, because other
-/// input could succeed. Access code errors do not. "Sold out", the commonest refusal in a rush,
-/// does only if another variant or a lower quantity could be chosen and the node is not busy.
+/// Checks whether to show the product or sale page again after a refused purchase, because other input
+/// could succeed. Returns `false` for access code errors. For "sold out", the commonest refusal in a
+/// rush, returns `true` only if another variant or a lower quantity could be chosen and the node is not
+/// busy.
 fn can_choose_again(v: &Visit, problem: &Problem) -> bool {
     let has_choice = v.chosen_variant().is_some() || buy::quantity(v).is_ok_and(|it| it > 1);
     problem.is_about_input()

@@ -9,8 +9,9 @@ use crate::intent::Item;
 use crate::url;
 use crate::visit::Visit;
 
-/// Describes the sale or product `target` for the login page. If it cannot be read, returns a generic
-/// description, so that the buyer's action is still saved.
+/// Returns the name and picture of the sale or product `target`, which the visitor clicked before being
+/// sent to the login page. If loading fails, returns a generic name instead of an error, so that the
+/// click can still be saved and replayed after the login.
 pub(super) async fn describe(v: &Visit, target: &str) -> Item {
     let unknown = || Item { name: text!(v, "intent-your-choice"), picture: None };
     read_item(v, target).await.unwrap_or_else(|_| unknown())

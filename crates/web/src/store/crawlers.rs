@@ -1,4 +1,5 @@
-//! `robots.txt` and the sitemap. Both are the same for everyone, and cached like a shared page.
+//! `robots.txt` and the sitemap. Both are the same for every visitor, so they are cached like the public
+//! pages.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
@@ -45,10 +46,11 @@ pub(super) fn robots(v: &Visit) -> Page {
     Page::Text(format!("{RULES}{}", sitemap.unwrap_or_default()))
 }
 
-/// Renders the XML sitemap with the home page, current and sold-out sales, and products, except
-/// what needs an access code. Returns 404 if the shop has no `url`. It reads without a token, so it
-/// cannot contain a draft. It lists only one page of sales per state, and `PRODUCT_PAGES_MAX` pages
-/// of products.
+/// Renders the XML sitemap with the home page, current and sold-out sales, and products. Returns 404 if
+/// the shop has no `url`.
+///
+/// Omits whatever needs an access code. Unpublished drafts never appear, because the API is called
+/// anonymously. Reads only one page of sales per sale state, and `PRODUCT_PAGES_MAX` pages of products.
 pub(super) async fn sitemap(v: &Visit) -> Result<Page, PageError> {
     let home = v.shop.absolute("/").ok_or(PageError::NotFound)?;
     let mut sales = current_sales(v).await?;

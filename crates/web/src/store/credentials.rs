@@ -1,5 +1,5 @@
-//! Changes that need more than a session, which may be stolen. The owner confirms them with the
-//! password, or with a sign-in code if the account has none.
+//! Account changes for which being logged in is not enough, because the session may be stolen. The owner
+//! confirms them with the password, or with a sign-in code if the account has no password.
 
 use firstcome_api_types::me::PasswordRequest;
 use firstcome_api_types::op;

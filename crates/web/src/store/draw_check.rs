@@ -1,5 +1,6 @@
-//! The page on which anybody can check a draw. It has all the texts, and shows the outcome without
-//! script. `draw-check.js` fetches the draw, does the arithmetic and marks each step.
+//! The public page for verifying a draw, the lottery that decides the order of a sale's buyers. The
+//! server renders all the texts and the draw's outcome, so they do not depend on JavaScript.
+//! `draw-check.js` then fetches the draw's data, verifies it, and marks the result of each step.
 //! `docs/reference/draw-formats.md` has the formats.
 
 use std::sync::Arc;
@@ -31,8 +32,8 @@ const QUICKNET_ROUNDS: &str =
 /// one IP address may make 50 public reads per second by default.
 const UNPACED_READS: usize = 25;
 const PACE: Duration = Duration::from_millis(25);
-/// What can become of a place in a draw (the API's "fates"), plus `unreached` for a place that has no
-/// such status.
+/// The possible outcomes for an entrant in a draw, which the API calls "fates", plus `unreached` for an
+/// entrant who has none of them.
 const FATES: [&str; 8] =
     ["holding", "paid", "unpaid", "left", "over_limit", "waiting", "removed_by_shop", "unreached"];
 
@@ -65,8 +66,8 @@ pub(super) async fn own(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::private(text!(v, "room-check"), frame(v, sale.as_deref(), line, &content)))
 }
 
-/// Loads a sale, or its parent if `id` is a variant's sale. Returns `None` if it is not found, as
-/// when its product has become a draft.
+/// Loads a sale or, if `id` is the sale of one variant, the parent sale that groups all variants.
+/// Returns `None` if it is not found, for example because staff have unpublished its product.
 async fn visible_sale(v: &Visit, id: &str) -> Result<Option<Arc<SaleBody>>, PageError> {
     match load::whole_sale(v, id).await {
         Err(error) if error.is_missing() => Ok(None),
@@ -184,8 +185,8 @@ async fn checks(
     })
 }
 
-/// Returns whether the draw uses drand's public quicknet beacon. A shop with its own chain could
-/// know every round in advance.
+/// Returns whether the draw takes its randomness from quicknet, drand's public beacon. This matters
+/// because a shop that runs its own beacon could know every random value in advance.
 fn is_quicknet(v: &Visit, draw: &DrawBody) -> bool {
     draw.beacon == Some(BeaconBody::of(&v.host.quicknet()))
 }
@@ -212,8 +213,9 @@ fn draw_steps(v: &Visit, draw: &DrawBody) -> Markup {
     }
 }
 
-/// Renders the step of the draw check that uses the draw and receipt saved in this browser, with
-/// links to download them. All of it is hidden until the script finds such data.
+/// Renders the verification step that uses the copies of the draw and of the entrant's receipt that this
+/// browser saved earlier, with links to download them. It stays hidden unless the page's script finds
+/// such copies.
 fn witness_steps(v: &Visit) -> Markup {
     let how = html! {
         span data-saved="before" hidden { (text!(v, "check-witness-before")) }

@@ -14,7 +14,8 @@ pub(super) async fn sale(v: &Visit, id: &str) -> Result<Arc<SaleBody>, PageError
     v.get_local(op::get_sale(id)).await
 }
 
-/// Returns the sale with this id, or its parent if it is a variant's sale.
+/// Loads the sale with this id. If that is the sale of one variant, such as a size, returns the parent
+/// sale that groups all variants instead.
 pub(super) async fn whole_sale(v: &Visit, id: &str) -> Result<Arc<SaleBody>, PageError> {
     let found = sale(v, id).await?;
     match &found.parent_id {

@@ -1,5 +1,6 @@
-//! Caches the "sold out" page, which most clicks of a rush get. Identical forms share one page for
-//! a second. The node still checks each click.
+//! Caches the "sold out" page, which most purchase attempts get during a rush. Attempts with identical
+//! form data share one rendered page for a second. The node still checks for each attempt that the item
+//! is sold out.
 
 use firstcome_api_types::code::Code;
 use firstcome_domain::command::RequestedLine;
@@ -10,9 +11,9 @@ use crate::error::PageError;
 use crate::page_cache::Key;
 use crate::visit::Visit;
 
-/// Returns the key under which a buy form's "sold out" page is cached, built from all fields but
-/// the idempotency key. Returns `None` for other forms, with an access code, or if the buyer has an
-/// unfinished order, to which their page must link.
+/// Returns the cache key for the "sold out" response to a purchase form, built from all its fields
+/// except the idempotency key. Returns `None` if the request is not a purchase, if it has an access
+/// code, or if the buyer has an unpaid order, because their page must then link to that order.
 pub(crate) fn cache_key(v: &Visit) -> Option<Key> {
     if v.uri() != "/orders" || v.access_code().is_some() || !unfinished::known(v).is_empty() {
         return None;

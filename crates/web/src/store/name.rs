@@ -1,4 +1,5 @@
-//! The buyer's own name and phone number. An account that was made with a code has neither.
+//! The buyer's own name and phone number. An account that was created by signing in with a mailed code
+//! starts without either.
 
 use firstcome_api_types::me::ProfileChange;
 use firstcome_api_types::op;
@@ -59,8 +60,9 @@ fn form(v: &Visit, name: &str, next: &str, more: &Markup) -> Markup {
     }
 }
 
-/// Returns whether the shop needs the buyer's name and lacks it: the order has items to hand over and no
-/// parcel, and the account has an e-mail address but no name.
+/// Returns whether to ask the buyer for their name. That is the case if the order has no parcel and has
+/// items that are still to be handed over without shipping, and the account has an e-mail address but no
+/// name.
 pub(super) async fn is_lacking(v: &Visit, order: &OrderBody) -> bool {
     let has_ticket =
         order.lines.iter().zip(units_of(order)).any(|(line, units)| line.no_shipping && units > 0);
@@ -71,8 +73,8 @@ pub(super) async fn is_lacking(v: &Visit, order: &OrderBody) -> bool {
     user.is_ok_and(|it| it.name.is_none() && it.email.is_some())
 }
 
-/// Returns whether the buyer must give a missing name before the order becomes binding. That is the case
-/// for a reservation with an item to pick up.
+/// Returns whether a buyer without a name must enter one before committing to the order. That is the
+/// case if they have not committed yet (`reservation`) and the order has an item to pick up.
 pub(super) fn comes_first(order: &OrderBody) -> bool {
     order.reservation && order.lines.iter().any(|line| line.pickup_instructions.is_some())
 }

@@ -1,4 +1,5 @@
-//! Asking to hear of a product's next drop: the button, and the page that says what will happen.
+//! Notifications of a product's next limited sale ("drop"): the button that requests one, and the page
+//! that explains what will happen.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
@@ -22,16 +23,17 @@ fn path(product: &str) -> String {
     format!("{}/next-drop", url::page_of(product))
 }
 
-/// Returns whether buyers can ask to be notified of the product's next drop. They can if the product is
-/// not discontinued and, ignoring the sale `old`, has no public sale with units left.
+/// Returns whether buyers can ask to be notified of the product's next sale. They can if the product is
+/// not discontinued and has no public sale with units left. The sale `old`, if given, does not count.
 fn is_offered(v: &Visit, product: &ProductBody, old: Option<&SaleBody>) -> bool {
     v.shop.offers(op::ask_for_next_drop::OPERATION)
         && product.status != Availability::Discontinued
         && !successor::exists(product, old)
 }
 
-/// Renders the button that requests a notification of the product's next drop, as the primary button if
-/// `is_main`. It goes inside the form of the sale `old`, so that the chosen size is submitted too.
+/// Renders the button that requests a notification of the product's next sale, as the primary button if
+/// `is_main`. Place it inside the purchase form of `old`, the sale that the page shows, so that the
+/// chosen size is submitted too.
 pub(super) fn button(
     v: &Visit,
     product: &ProductBody,
@@ -87,9 +89,9 @@ pub(super) async fn cancel(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Shows whether the buyer has asked to be notified of the next drop of product `id`. Once that drop is
-/// public, the request has turned into a reminder or a mail, so this redirects to the drop's reminder
-/// page.
+/// Shows whether the buyer has asked to be notified of the next sale of product `id`. Once that sale is
+/// published, the shop replaces the request with a reminder of its opening or with an e-mail. This then
+/// redirects to the sale's reminder page.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = load::product(v, id).await?;
     let request = match v.send(op::get_next_drop_request(id)).await {

@@ -1,9 +1,10 @@
-//! Finishes a payment whose buyer comes back in another browser, as the app of a bank may do.
+//! Confirms a payment when the buyer returns from the provider in a different browser, where they are
+//! not logged in. A bank's app may cause that.
 //!
-//! Toss takes the money only if the shop confirms within ten minutes, which a login by mail may not
-//! allow. So the URL that the provider returns to has a pass: a sealed expiry time, bound to one
-//! order. It lets any browser confirm that order's payment. It logs nobody in, and shows nothing of
-//! the order but its number and whether it is paid.
+//! The provider Toss takes the money only if the shop confirms within ten minutes, which may be too
+//! short for a login by e-mail. So the provider's return URL contains a payment pass: an encrypted
+//! expiry time, bound to one order. The pass lets any browser confirm that order's payment. It logs
+//! nobody in, and reveals only the order's number and whether it is paid.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
@@ -21,17 +22,17 @@ use crate::{auth, form, url};
 /// Time to fill in the provider's form, approve in the bank's app, and come back.
 const LIFE_SECONDS: i64 = 60 * 60;
 
-/// Returns the encryption label that ties a payment pass, the token in a provider's return URL, to
-/// this order. Encrypted forms use their request path as the label. This label is never a path, so
-/// a pass cannot be accepted as a form.
+/// Returns the encryption label that binds a payment pass, the token in a provider's return URL, to this
+/// order. Saved forms are encrypted in the same way, with their request path as the label. This label is
+/// never a path, so a pass cannot be accepted as such a form.
 fn purpose(order: &str) -> String {
     format!("payment of {order}")
 }
 
-/// Creates a payment pass: an expiring token that lets any browser confirm this order's payment. It
-/// ends the provider's return URL. Each pass is unique, so it is also the confirmation's
-/// idempotency key. If encryption fails, returns a plain idempotency key, which is not a valid
-/// pass.
+/// Creates a payment pass: an expiring token that lets any browser confirm this order's payment. It is
+/// the last part of the URL that the provider redirects back to. Each pass is unique, so it is also the
+/// confirmation's idempotency key. If encryption fails, returns a plain idempotency key, which is not a
+/// valid pass.
 pub(super) fn issue(v: &Visit, order: &str) -> String {
     let end = sealed_form::now() + LIFE_SECONDS;
     sealed_form::seal_until(&*v.host, &purpose(order), &Form::new(), end)
@@ -43,18 +44,20 @@ pub(super) fn is_valid(v: &Visit, order: &str, pass: &str) -> bool {
     sealed_form::open(&*v.host, &purpose(order), pass, sealed_form::now()).is_some()
 }
 
-/// Returns whether the submitted form has a valid payment pass and needs it, because `error` shows
-/// that the order's buyer is not logged in.
+/// Returns whether to authorize the request by its payment pass, the token from the provider's return
+/// URL. That is the case if the form has a valid pass, and `error`, from loading the order, shows that
+/// the order's buyer is not logged in.
 pub(super) fn is_needed(v: &Visit, order: &str, error: &PageError) -> bool {
     (matches!(error, PageError::Unauthenticated) || error.is_missing())
         && is_valid(v, order, v.form_value("key"))
 }
 
-/// Tries to confirm the payment of order `id` for its buyer, who is not logged in here. The page
-/// says whether it is paid, unpaid or still being checked, and has a login form that leads to
-/// `next`. A transient error other than `OutcomeUnknown` is returned, so that the form is sent
-/// again. The caller must have verified the payment pass. If the buyer has no open session
-/// anywhere, confirms nothing and redirects to the login.
+/// Confirms the payment of order `id` on behalf of its buyer, who is not logged in to this browser. The
+/// caller must have verified the payment pass from the return URL. Returns a page that says whether the
+/// order is paid, unpaid or still being checked, with a login form that leads to `next`.
+///
+/// Fails on a transient error other than `OutcomeUnknown`, so that the error page resubmits the form. If
+/// the buyer has no open session on any device, confirms nothing and redirects to the login.
 pub(super) async fn confirm(v: &Visit, id: &str, next: &str) -> Result<Page, PageError> {
     let Some(token) = id.parse().ok().and_then(|id| v.host.buyer_token(id)) else {
         return Ok(Page::Redirect(url::login(next)));

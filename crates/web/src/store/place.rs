@@ -53,9 +53,9 @@ pub(super) async fn row(v: &Visit, place: &WaitlistEntryBody) -> Markup {
     render(v, place, sale.as_deref(), product.as_deref(), is_not_drawn)
 }
 
-/// Renders a waitlist entry with its position or result and, while it waits, a
-/// button to leave. `sale` and `product` are `None` for a draft, which buyers cannot see.
-/// `is_not_drawn` means that the draw gave all units to others.
+/// Renders a waitlist entry with its position or result and, while it is waiting, a button to leave the
+/// waitlist. `sale` and `product` are `None` if they are unpublished, and so hidden from buyers.
+/// `is_not_drawn` means that the sale's lottery gave all units to other entrants.
 fn render(
     v: &Visit,
     place: &WaitlistEntryBody,

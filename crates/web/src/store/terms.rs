@@ -14,14 +14,14 @@ use crate::format::{is_ahead, money, ms_until, time};
 use crate::visit::Visit;
 use crate::words::{SLOT, fill, word};
 
-/// Renders the terms of a product, in `sale` if it is given: its pre-order date, whether it can be returned, and
-/// any limit on canceling.
+/// Renders a product's pre-order date, whether it can be returned, and any limit on canceling. If `sale`
+/// is given, uses the terms that apply in that sale.
 pub(super) fn of_product(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) -> Markup {
     html! { (labels(v, product, sale)) (returns(v, product)) }
 }
 
-/// Renders the labels that say how a product reaches its buyer, in `sale` if it is given: as a pre-order, or as a
-/// pick-up.
+/// Renders the labels that mark a product as a pre-order or as an item to pick up. If `sale` is given,
+/// uses the terms that apply in that sale.
 pub(super) fn labels(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) -> Markup {
     html! {
         @if let Some(day) = product.ships_from_in(sale) { (pre_order(v, day, product.no_shipping)) }
@@ -53,9 +53,9 @@ pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup 
     }
 }
 
-/// Renders a notice that the whole parcel waits for its latest pre-order. `days` has each item's
-/// first shipping day, or `None` if it ships at once. Renders nothing if all days are equal, or the
-/// latest has come.
+/// Renders a notice that the whole parcel will ship only when its last pre-ordered item is ready. `days`
+/// has each item's first shipping day, or `None` if it ships at once. Renders nothing if all days are
+/// equal, or if the last of them has been reached.
 pub(super) fn pre_order_delay_notice(v: &Visit, days: &[Option<&str>]) -> Markup {
     let Some(last) = days.iter().copied().max().flatten() else { return html! {} };
     let holds_others_up = is_ahead(v, last) && days.iter().any(|day| *day != Some(last));
@@ -73,7 +73,8 @@ fn pre_order(v: &Visit, day: &str, no_shipping: bool) -> Markup {
     } }
 }
 
-/// Returns where and when buyers get a product, in `sale` if it is given. Returns `None` unless it is a pick-up.
+/// Returns the pick-up instructions for a product: those of `sale` if it has any, or else the shop's.
+/// Returns `None` if the product is shipped, or there are no instructions.
 pub(super) fn pick_up<'a>(
     v: &'a Visit,
     product: &ProductBody,
@@ -116,8 +117,8 @@ pub(super) fn of_entry(
     }
 }
 
-/// Renders the terms that a waitlist entry's order would have now, such as the price, the shipping
-/// fee and the time to pay.
+/// Renders the terms that would apply if a waitlist entry became an order now, such as the price, the
+/// shipping fee and the time to pay.
 fn current(
     v: &Visit,
     entry: &WaitlistEntryBody,
@@ -162,8 +163,9 @@ pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
     }
 }
 
-/// Returns the sentence that says how long a buyer has to order and to pay once it is their turn.
-/// `seconds` is the time to pay. A draw's entrant (`is_entrant`) may also use all of that time to order.
+/// Returns the sentence that tells a buyer on a waitlist how long they will have to confirm the order,
+/// and to pay, once it is their turn. `seconds` is the time to pay. An entrant in a draw (`is_entrant`)
+/// has no earlier deadline for confirming.
 pub(super) fn time_at_turn(v: &Visit, seconds: i64, is_entrant: bool) -> String {
     let hold = TURN_HOLD_MS / 1_000;
     let time = v.locale.span(seconds);

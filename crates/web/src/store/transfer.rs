@@ -1,4 +1,4 @@
-//! Paying by bank transfer. The bank details are shown only once the order binds its buyer.
+//! Paying by bank transfer. The bank details are shown only after the buyer has committed to the order.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
@@ -17,11 +17,11 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
 /// Renders the bank transfer section of an order's page. `is_alone` is true if there is no other way to
-/// pay. Do not call this for an order whose bank details [`awaited`] renders.
+/// pay. Do not call this if [`awaited`] already renders the order's bank details.
 ///
-/// A reservation gets no bank details yet: it gets the button that commits to a transfer if `is_alone`,
-/// and otherwise a link to the transfer page. Other orders get the bank details, in a collapsible
-/// section unless `is_alone`.
+/// A buyer who has not committed to the order sees no bank details yet. They see the button that commits
+/// them to a transfer if `is_alone`, and otherwise a link to the transfer page. After committing, they
+/// see the bank details, in a collapsible section unless `is_alone`.
 pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: bool) -> Markup {
     let title = text!(v, "checkout-transfer");
     html! {
@@ -48,8 +48,9 @@ pub(super) fn awaited(v: &Visit, order: &OrderBody) -> Option<Markup> {
     )
 }
 
-/// Shows the page on which a buyer commits to paying by bank transfer. Redirects to the order
-/// unless it is a reservation that is ready to be paid here and the shop accepts transfers.
+/// Shows the page on which a buyer commits to an order and to paying by bank transfer. Redirects to the
+/// order's page if they have already committed, if the order is not ready to be paid in this shop, or if
+/// the shop accepts no transfers.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let is_open = order.reservation && order.allows(&OrderAction::Commit) && !order.external;

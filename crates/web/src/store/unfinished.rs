@@ -1,8 +1,9 @@
 //! Leads a buyer back to an order that they have not paid for.
 //!
-//! A cookie names each such order until its time to pay ends. A personal page links to the order
-//! from its header. A shared page has the same link hidden, and `header.js` fills it in from the
-//! cookie, so that the page stays cached and nobody makes another request.
+//! Each unpaid order is recorded in a cookie until its payment deadline. A personalized page links to
+//! the order from its header. A page that is cached for all visitors has the same link, but hidden, and
+//! `header.js` fills it in from the cookie. So the page stays cacheable, and the browser needs no extra
+//! request.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderStatus;
@@ -36,9 +37,10 @@ pub(super) fn note_placed(v: &Visit, order: &OrderBody, key: &str) {
     remember(v, order, Some(fingerprint(key)));
 }
 
-/// Sets a cookie for an unpaid order until its payment deadline, or deletes the cookie for any
-/// other status. `click` is the hash of the order's idempotency key. `None` keeps the stored hash.
-/// Without a deadline, the cookie lasts `OPEN_ENDED_SECONDS`.
+/// Sets the cookie that reminds the buyer of an unpaid order, or deletes it if the order no longer
+/// awaits payment. The cookie lasts until the payment deadline, or for `OPEN_ENDED_SECONDS` if there is
+/// none. `click` is a hash of the order's idempotency key to store in the cookie; `None` keeps the
+/// stored hash.
 fn remember(v: &Visit, order: &OrderBody, click: Option<String>) {
     let mut cookies = v.cookies.lock();
     if order.status != OrderStatus::PaymentPending {
@@ -90,10 +92,12 @@ pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Markup {
     }
 }
 
-/// Returns a confirmation page if this browser remembers an unpaid order for the general stock of
-/// one of these products. Returns `None` if not, if the buyer has confirmed, or if the idempotency `key` shows a
-/// retry. Also updates the cookies of the orders that it reads. Sales do not need this, because the
-/// API refuses a second unpaid order there.
+/// Guards against accidental duplicate orders. Returns a confirmation page if this browser's cookies
+/// name an unpaid order that has one of these products, bought outside a sale. Within a sale, the API
+/// itself refuses a second unpaid order.
+///
+/// Returns `None` if there is no such order, if the buyer has already confirmed, or if the idempotency
+/// `key` shows that this request is a retry. Also updates the cookies of the orders that it reads.
 pub(super) async fn ask_before_repeating(
     v: &Visit,
     products: &[&str],

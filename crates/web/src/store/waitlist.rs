@@ -45,9 +45,10 @@ pub(super) async fn join(v: &Visit) -> Result<Page, PageError> {
             return Err(price_changed(v, &shown, price));
         }
     }
-    // Use a new idempotency key for a draw, which allows only one entry per buyer anyway. With the key
-    // from a cached page, entering again after leaving would only replay the first response. A form
-    // resumed after a login already has its own key.
+    // For a draw, use a new idempotency key instead of the form's. That is safe, because a draw allows
+    // only one entry per buyer anyway. The key from a cached page may have been used already, so a buyer
+    // who leaves and enters again would only get the first response replayed. A form that is replayed
+    // after a login already has its own key.
     let key = if room == "draw" && !v.is_resumed { form::new_key() } else { key(v) };
     let error = match enter(v, target, quantity(v)?, &key).await {
         Ok(entry) if entry.draw.is_some() || !room.is_empty() => {

@@ -108,8 +108,9 @@ impl Visit {
         self.api(true).send_typed(request).await
     }
 
-    /// Waits briefly until this node has applied both `seen` and the revision in the browser's
-    /// cookie. If it succeeds, [`Self::read_own`] may read locally.
+    /// Waits briefly until this node has applied the log up to the index `seen`, and up to the index in
+    /// the browser's cookie. If it gets there in time, [`Self::read_own`] may read from this node's
+    /// local data.
     pub(crate) async fn catch_up(&self, seen: u64) {
         let seen = Revision::new(self.cookies.lock().seen.max(seen));
         self.is_caught_up.store(self.host.catch_up(seen).await, Ordering::Relaxed);
@@ -135,7 +136,7 @@ impl Visit {
         self.host.token_ends_at(self.cookies.lock().access.as_ref()?)
     }
 
-    /// Gives a request the idempotency key of this request's form, if that has one.
+    /// Adds the idempotency key from the visitor's submitted form, if there is one, to an API request.
     pub(crate) fn keyed<T>(&self, request: Request<T>) -> Request<T> {
         request.key_if_any(self.optional_form_value("key"))
     }
@@ -158,8 +159,8 @@ impl Visit {
         decode(response.body()).map_err(|why| Api::unreadable(request.call.is_write(), why))
     }
 
-    /// Reads something public from this node. On 404 it reads again, not locally: the object may be
-    /// too new to have reached this node.
+    /// Reads a public object from this node's local data. On 404, repeats the read with normal
+    /// consistency, because the object may be too new to have been replicated to this node.
     pub(crate) async fn get_local<T: Object>(
         &self,
         request: Request<T>,
@@ -190,9 +191,9 @@ impl Visit {
         Ok(self.api(true).open(&request.call).await?.into_body())
     }
 
-    /// Checks whether the node can refuse the visitor's order for `line` as sold out, without a
-    /// full API call. `key` is the order's idempotency key. `false` does not promise that units are
-    /// left.
+    /// Checks whether the requested item (`line`) is sold out, so that the visitor's order can be
+    /// refused without a full API call. `key` is the order's idempotency key. `false` does not promise
+    /// that units are left.
     pub(crate) async fn is_sold_out(&self, key: &str, line: RequestedLine) -> bool {
         let token = &self.cookies.lock().access.clone().unwrap_or_default();
         let click = Click { token, key, line, peer: self.peer, headers: &self.headers };
@@ -224,8 +225,9 @@ impl Visit {
         BrowserTokens { access: cookies.access.clone(), refresh: cookies.refresh.clone() }
     }
 
-    /// Closes the session through the API and clears its cookies. If the session may still be open, this
-    /// fails and keeps the cookies, because only they can close it.
+    /// Closes the session through the API and clears its cookies. If the API call fails and the session
+    /// may still be open, returns the error and keeps the cookies, because their tokens are needed to
+    /// try again.
     pub(crate) async fn log_out(&self) -> Result<(), PageError> {
         match self.send(op::log_out()).await {
             Ok(()) | Err(PageError::Unauthenticated) => {}
@@ -289,9 +291,10 @@ impl Visit {
         }
     }
 
-    /// Sends a call to this node's API, and returns a successful response with its body unread. A
-    /// refusal becomes a `PageError`, reworded for the visitor. Records the revision of a response
-    /// about a waitlist entry or order, for later local reads.
+    /// Sends a call to this node's API, and returns a successful response with its body unread. An error
+    /// response becomes a `PageError`, reworded for the visitor. For a response about a waitlist entry
+    /// or an order, remembers its log index (`x-revision`), so that later local reads can wait until the
+    /// node has applied it.
     async fn open(
         &self,
         call: &Call,
@@ -308,7 +311,7 @@ impl Visit {
         let headers = request.headers_mut();
         headers.extend(self.locale.tag().parse().map(|tag| (header::ACCEPT_LANGUAGE, tag)));
         // Forward the client's address and cookies, so that rate limits apply as if the browser had
-        // called the API. Cookies grant nothing there.
+        // called the API. The API does not accept cookies as credentials.
         for name in [header::HeaderName::from_static("x-forwarded-for"), header::COOKIE] {
             for value in self.headers.get_all(&name) {
                 headers.append(&name, value.clone());
@@ -350,8 +353,8 @@ impl Visit {
     }
 }
 
-/// Returns whether a call reads or changes a waitlist entry, or reads an order, which an entry may
-/// have turned into.
+/// Returns whether a call reads or changes a waitlist entry, or reads an order. Orders count because a
+/// waitlist entry turns into an order when the buyer's turn comes.
 fn shows_entry(call: &Call) -> bool {
     let operation = call.operation;
     operation.path.contains("/waitlist-entries") || operation.name == op::get_order::OPERATION.name

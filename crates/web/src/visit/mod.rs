@@ -39,21 +39,21 @@ static LONG_FORMS: Semaphore = Semaphore::const_new(64);
 
 /// The name of the form field that carries an access code.
 pub(super) const ACCESS_CODE: &str = "access_code";
-/// The query parameter with which staff confirm an action, after a warning that it can change who gets
-/// the units of a frozen draw.
+/// The query parameter with which staff confirm an action despite a warning that it can change who wins
+/// a draw (lottery) whose list of entrants is already final.
 pub(super) const INTERVENE: &str = "intervene";
 
 /// A request for a page.
 pub(super) struct Visit {
     pub(super) host: Arc<dyn Host>,
-    /// The priority of this request's API calls. `None` means that load shedding has refused it, so it
-    /// may make no calls.
+    /// The priority of the API calls made for this page request. `None` means that load shedding has
+    /// rejected the request, so it may make no API calls.
     pub(super) priority: Option<Priority>,
     /// Whether the form was submitted before the visitor logged in, and is being replayed after the
     /// login.
     pub(super) is_resumed: bool,
-    /// Whether this node is known to have applied the latest revision that the browser has seen, so that
-    /// it can read locally.
+    /// Whether this node is known to have applied the latest log entry that the browser has seen the
+    /// effects of. If so, reads can use this node's local data.
     is_caught_up: AtomicBool,
     pub(super) shop: Arc<Profile>,
     /// The visitor's role. It is only looked up for console pages.
@@ -202,8 +202,9 @@ impl Visit {
         (self.uri, self.form, self.is_resumed) = (action, form, true);
     }
 
-    /// Returns whether the request has the `x-manual-redirect` header. Scripts send it when they
-    /// cannot see a redirect's target, and so follow it manually.
+    /// Returns whether the request has the `x-manual-redirect` header. A script cannot see the target of
+    /// an ordinary redirect, so it sends this header to get a 204 response with a `Location` that it
+    /// follows itself.
     pub(super) fn redirects_by_script(&self) -> bool {
         self.headers.contains_key("x-manual-redirect")
     }
@@ -231,9 +232,9 @@ impl Visit {
         if self.path().starts_with("/console") { "/console" } else { "/" }
     }
 
-    /// Returns the key under which this page is cached if it is public, or `None` for a POST, a
-    /// request with an access code, or a closed shop. Ignores unknown query parameters, which links
-    /// from other sites add.
+    /// Returns the key under which this page is cached if it is public, or `None` for a POST, a request
+    /// with an access code, or a closed shop. The key omits unknown query parameters, such as those that
+    /// other sites add to their links.
     pub(super) fn cache_key(&self) -> Option<page_cache::Key> {
         let takes_query = !url::ignores_query(self.path());
         let known = ["q", "cursor", "variant"];
@@ -336,8 +337,8 @@ impl Visit {
         url::with_code(self.next_without_code(), self.access_code().as_deref())
     }
 
-    /// Returns the local page that `next` names in the form or query, or else the home page. It
-    /// keeps the chosen variant, but not the access code.
+    /// Returns the page of this site that the `next` form field or query parameter names, or else the
+    /// home page. Adds the chosen variant to its URL, but not the access code.
     pub(super) fn next_without_code(&self) -> String {
         let next = self.form.get("next").cloned().or_else(|| self.query_param("next"));
         let next = next.filter(|next| is_local_path(next));

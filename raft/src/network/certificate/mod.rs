@@ -1,8 +1,10 @@
-//! Mutual TLS with node certificates, issued by the cluster's own authority.
+//! Mutual TLS with node certificates, issued by the cluster's own certificate authority.
 //!
-//! A node's certificate has two DNS names: [`NodeCertificate::DOMAIN`], which the dialler asks for
-//! because it does not always know whom it calls, and `ID.DOMAIN`. Both ends compare that id with
-//! the handshake. Ids are never used again, so removing a member also revokes its certificate.
+//! A node's certificate has two DNS names. The first is [`NodeCertificate::DOMAIN`], common to all
+//! nodes, which the connecting side asks for because it does not always know which node it is calling.
+//! The second is `ID.DOMAIN`, where `ID` is the node's member id. Each end checks that id against the
+//! one in the peer protocol's handshake. Ids are never reused, so removing a member also revokes its
+//! certificate.
 
 #[cfg(test)]
 mod tests;
@@ -34,7 +36,8 @@ pub struct NodeCertificate {
 #[derive(Debug)]
 struct Holder {
     id: u64,
-    /// Whether the node has taken that id. One that waits to be added has none yet.
+    /// Whether the node has adopted `id` as its member id. A node that is waiting to be added to a
+    /// cluster has no member id yet.
     is_pinned: bool,
 }
 

@@ -23,7 +23,8 @@ const RESTARTS_MAX: u32 = 3;
 #[derive(Default)]
 pub(crate) struct SnapshotTransfers {
     numbered: Mutex<BTreeMap<u64, Receiver>>,
-    /// How often a snapshot was begun since the last one arrived, by term and member.
+    /// How many times this node has started to send a snapshot to a member since that member last
+    /// received a complete one, keyed by term and member id.
     attempts: Mutex<BTreeMap<(u64, u64), u32>>,
     /// Counts the snapshots that were at least partly delivered to a receiver.
     pub(crate) sent: Counter,
@@ -38,8 +39,8 @@ struct Receiver {
 
 /// The progress of a receiver that has its snapshot and is catching up from the log.
 struct CatchingUp {
-    /// The fewest entries by which the receiver has been behind the purge point so far. `since` is when
-    /// it got that close.
+    /// The smallest gap so far, in entries, between the receiver's progress and the index up to which
+    /// this node wants to purge its log. `since` is when the gap first became that small.
     distance: u64,
     since: Instant,
 }
@@ -76,11 +77,12 @@ impl SnapshotTransfers {
         self.attempts.lock().get(&(term, member)).is_some_and(|count| *count > RESTARTS_MAX)
     }
 
-    /// Returns how far the log may be purged: up to `upto`, but not what receivers still need.
+    /// Returns the index up to which the log may be purged: `upto`, or lower if a member that is being
+    /// sent a snapshot, or is catching up after one, still needs those entries.
     ///
-    /// `matched` returns up to where a member's log is known to equal this leader's, or `None` if
-    /// it is not a member or this node does not lead. A receiver that has not come closer for
-    /// `stall_timeout` is abandoned.
+    /// `matched` returns the index up to which a member's log is known to equal this leader's, or `None`
+    /// if the id is not a member or this node does not lead. Entries are no longer kept for a member
+    /// that has not come closer to `upto` for `stall_timeout`.
     pub(crate) fn purgeable(
         &self,
         upto: u64,

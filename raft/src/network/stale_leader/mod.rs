@@ -1,10 +1,12 @@
-//! A guard against a stale leader that pairs its vote with a later leader's snapshot.
+//! Prevents a deposed leader from sending, under its old term, a snapshot that contains a later leader's
+//! entries.
 //!
-//! openraft checks that a replication task still leads, and then opens the snapshot. A task that
-//! stalls in between, while leadership changes, sends its old vote with a position in a later
-//! leader's log. The header shows this: a leader that is still current has no entry of a later one.
+//! openraft's replication task first checks that its node still leads, and then opens the snapshot. If
+//! leadership changes between the two steps, the task sends its old vote with a position in the later
+//! leader's log. The snapshot header reveals this, because a current leader never has an entry from a
+//! later one.
 //!
-//! Both ends check, because either may be a node of release 0.1.0, which does not.
+//! Both sender and receiver check, because the other end may run release 0.1.0, which lacks the check.
 
 use std::io;
 

@@ -1,8 +1,8 @@
-//! Recovery from a permanent loss of quorum: one survivor becomes the only member.
+//! Recovery from a permanent loss of quorum: one surviving node becomes the only member.
 //!
-//! It keeps every entry of its log, committed or not, because the lost nodes may have confirmed any
-//! of them. The directory is changed in place. After a crash it refuses to serve, and [`recover`]
-//! can be run again.
+//! That node keeps every entry of its log, committed or not, because the lost nodes may have confirmed
+//! any of them. Its data directory is changed in place. If the recovery crashes midway, the node refuses
+//! to serve, and [`recover`] can be run again.
 
 #[cfg(test)]
 mod tests;
@@ -66,8 +66,8 @@ impl Survivor {
         let mut last = meta.last.map(LogId::into_raft);
         let mut log_time_ms = applied.now.get();
         let mut decoded = Ok(());
-        // A shop that closed because the backup bucket showed its data to be out of date has recorded
-        // that in its rows or its log.
+        // Check whether the shop was closed because the backup bucket had newer data than this node.
+        // That is recorded either in the node's state or in a log entry that it has not applied yet.
         let mut is_stale = dir.read(|rows| rows.get::<StaleData>(()).is_some()).unwrap_or(false);
         dir.entries(last.map_or(0, |id| id.index + 1)..u64::MAX, &mut |entry| {
             decoded = Entry::decode(entry.bytes).map(|entry| {
@@ -110,10 +110,11 @@ impl Survivor {
         })
     }
 
-    /// Returns the survivor with the most advanced log, as an election would choose. The order of
-    /// `survivors` does not matter, so that every machine chooses the same. Fails if none has data,
-    /// their histories differ, one is inactive, or they still form a majority. Damaged
-    /// survivors never count towards that, and are chosen only if `uses_damaged`.
+    /// Returns the surviving node with the most advanced log, as an election would choose. The order of
+    /// `survivors` does not matter, so that every machine makes the same choice. Fails if no survivor
+    /// has data, they are from different clusters or incarnations, one is inactive, or they still form a
+    /// majority. Damaged survivors never count towards that majority, and are chosen only if
+    /// `uses_damaged`.
     pub fn choose(survivors: &[Self], uses_damaged: bool) -> Result<&Self, Unrecoverable> {
         let is_damaged =
             |it: &Self| matches!(it.damage, Some(DamageKind::Corrupt | DamageKind::Forgotten));

@@ -1,8 +1,8 @@
-//! openraft's state machine on top of [`firstcome_storage::State`].
+//! openraft's state machine, implemented on top of [`firstcome_storage::State`].
 //!
-//! A chunk of committed entries is applied at once; answers go out right after, because the
-//! entries are already durable on a majority. What openraft calls a snapshot is our durable
-//! checkpoint, opened for reading.
+//! Committed entries are applied in chunks. Their results are sent right afterwards, without waiting for
+//! the disk, because the entries are already durable on a majority of nodes. An openraft snapshot is a
+//! durable checkpoint of the state, opened for reading.
 
 #[cfg(test)]
 mod tests;
@@ -33,15 +33,17 @@ use crate::store::applied::AppliedIndex;
 use crate::store::command;
 use crate::store::counters::Counters;
 
-/// The most entries that are applied at once, which takes about a millisecond. Readers keep their
-/// current view meanwhile, so only the next request to Raft's state machine has to wait.
+/// The most log entries that are applied at once, which takes about a millisecond. Reads are not blocked
+/// meanwhile, because they use the state from before these entries. Only Raft's next request to the
+/// state machine has to wait.
 const CHUNK_ENTRIES_MAX: usize = 256;
 
 /// The most bytes that are read and applied at once. Without this limit, entries with pictures could
 /// make a batch arbitrarily large.
 const APPLY_BYTES_MAX: usize = 1 << 20;
 
-/// Room for the entries of a usual chunk, so that it is not reallocated as it grows.
+/// The initial capacity of the buffer for log entries that are applied together. It fits the usual
+/// number of entries, which avoids reallocations.
 const CHUNK_ENTRIES_USUAL: usize = 64;
 
 /// A snapshot that is being sent or was received.
@@ -149,9 +151,9 @@ impl StateMachine {
         io::Error::other(error)
     }
 
-    /// Applies committed entries to the state, and sends the results to their proposers. At an
-    /// undecodable entry it fails, but first applies the earlier ones, which may give a better
-    /// error: that a later release raised the feature level.
+    /// Applies committed entries to the state, and sends the results to their proposers. If an entry
+    /// cannot be decoded, applies the entries before it and then fails. Applying those may give a more
+    /// helpful error: that the cluster's feature level was raised beyond what this release supports.
     fn apply_chunk(&mut self, chunk: Vec<EntryResponder<TypeConfig>>) -> Result<(), Error> {
         let mut unreadable = None;
         let mut committed = Vec::with_capacity(chunk.len());

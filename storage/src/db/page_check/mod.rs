@@ -35,7 +35,8 @@ const STEP_BYTES: u64 = if cfg!(test) { 8 << 10 } else { 1 << 20 };
 /// The page cache size for reading only a file's identity and applied position, which takes a few pages.
 const PEEK_CACHE_BYTES: usize = 1 << 20;
 
-/// Verifies the page checksums of the redb file that it opened last. Clones share the same check.
+/// Verifies the page checksums of one redb file: the one most recently opened through this checker.
+/// Clones share the same file and progress.
 #[derive(Clone, Default, Debug)]
 pub struct PageCheck(Arc<Mutex<Current>>);
 
@@ -96,8 +97,9 @@ impl PageCheck {
         *self.0.lock() = Current::default();
     }
 
-    /// Returns a corruption error if a damaged page was found, and otherwise `error`. After a
-    /// damaged page, redb gives all other callers only a generic I/O error.
+    /// Returns a corruption error if a damaged page was found, and otherwise `error`. This recovers the
+    /// real cause: once one read has hit a damaged page, redb gives all other callers only a generic I/O
+    /// error.
     pub(crate) fn explain(&self, path: &Path, error: Error) -> Error {
         self.0.lock().damage.clone().map_or(error, |damage| Error::corrupt(path, damage))
     }

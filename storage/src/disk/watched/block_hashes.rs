@@ -43,7 +43,8 @@ impl BlockHashes {
         self.hashes.shrink_to_fit();
     }
 
-    /// Records a write of `len` bytes. A block that it covers only in part becomes unknown.
+    /// Updates the block hashes after a write of `len` bytes at `offset`. `written` has the new hashes.
+    /// The hash of a block that was only partly overwritten becomes unknown.
     pub(super) fn replace(&mut self, offset: u64, len: usize, written: &[Hashed]) {
         let start = to_usize(offset);
         let end = to_usize(offset) + len;
@@ -75,7 +76,8 @@ impl BlockHashes {
         ranges
     }
 
-    /// Returns the offset of the first block that is known to have another hash.
+    /// Returns the file offset of the first block in `found` whose hash differs from the recorded one.
+    /// Blocks without a recorded hash are ignored.
     pub(super) fn first_mismatch(&self, found: &[Hashed]) -> Option<usize> {
         let differs = |(block, hash): &&Hashed| {
             self.hashes.get(*block).is_some_and(|known| *known != UNKNOWN && known != hash)

@@ -1,7 +1,9 @@
-//! An open file that remembers what it should hold.
+//! A wrapper around an open file that remembers the file's expected content, to detect changes from
+//! outside.
 //!
 //! The first read of a block is trusted here, because `db::page_check` compares it with the checksum
-//! that redb has stored. Every later read must give the same bytes, or those written since.
+//! that redb has stored. Every later read must return the same bytes, or the bytes that this process has
+//! written since.
 
 use std::io;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -13,8 +15,9 @@ use parking_lot::Mutex;
 use super::block_hashes::{self, BlockHashes};
 use crate::disk::{DiskFile, Inode};
 
-/// How many bytes of the last write are kept, to detect that the file was overwritten. The sizes cover
-/// redb's header, and the checksums of a log frame.
+/// How many bytes from the start of the last write are remembered, to detect that something else has
+/// overwritten the file. The size for databases covers redb's header, and the size for the log covers a
+/// frame's checksums.
 const DATABASE_SAMPLE_BYTES: usize = 320;
 const LOG_SAMPLE_BYTES: usize = 32;
 const CUT_SHORT: &str = "it was cut short while the node was running";
@@ -38,8 +41,8 @@ pub(super) struct WatchedFile {
 #[derive(Debug, Default)]
 struct Written {
     len: u64,
-    /// The offset of the last write, whose first bytes are in `sample`. An older copy of the file lacks
-    /// those bytes, so it is detected even if it was copied over this file and has the same length.
+    /// The offset of the last write, whose first bytes are in `sample`. Reading them back detects that
+    /// an older copy of the file was written over it, even if the length is the same.
     offset: u64,
     sample: Vec<u8>,
 }
@@ -86,7 +89,8 @@ impl WatchedFile {
         self.lost.get().copied()
     }
 
-    /// Returns whether an earlier write or check has found that the file is lost.
+    /// Returns whether an earlier write or check has found that the file was deleted, replaced,
+    /// overwritten or truncated.
     pub(super) fn is_known_lost(&self) -> bool {
         self.lost.get().is_some()
     }
@@ -96,9 +100,9 @@ impl WatchedFile {
         self.any_lost.store(true, Ordering::Release);
     }
 
-    /// Marks the file as lost if the start of the last write no longer reads back, or if `with_length`
-    /// is set and the file has shrunk. This also runs before each change, which would otherwise hide the
-    /// evidence.
+    /// Marks the file as lost if something else has changed it: the first bytes of the last write read
+    /// back differently, or the file has shrunk (checked only if `with_length` is set). This check also
+    /// runs before this process changes the file, because the change could hide the evidence.
     fn compare(&self, written: &Written, with_length: bool) {
         if with_length && self.file.len().is_ok_and(|len| len < written.len) {
             self.lose(CUT_SHORT);
@@ -123,8 +127,9 @@ impl WatchedFile {
         }
     }
 
-    /// Reads and verifies the known blocks among `len` bytes of a database, past the kernel's cache.
-    /// The other blocks are free space. Returns whether the file continues after these bytes.
+    /// Rereads `len` bytes of a database at `offset`, bypassing the kernel's cache, and verifies the
+    /// blocks that have a recorded hash. Blocks without one are free space. Returns whether the file
+    /// continues after these bytes.
     pub(super) fn scrub(&self, offset: u64, len: usize) -> io::Result<bool> {
         let known = self.hashes.as_ref().map(|it| it.lock().known_ranges(offset, len));
         self.file.evict(offset, len as u64);
@@ -161,8 +166,8 @@ impl DiskFile for WatchedFile {
         if mismatch()?.is_none() || armed(Bug::PageVerifiedOnce) {
             return Ok(());
         }
-        // A background check may have raced with a write to a free page, so read again with writers
-        // locked out.
+        // The mismatch may be a false alarm, because a background check can read a free page while it is
+        // being written. So block writers, and read again.
         let _written = self.written.lock();
         let Some(at) = mismatch()? else { return Ok(()) };
         let damage =

@@ -28,7 +28,8 @@ pub(crate) type Fault = (PathBuf, String);
 pub(crate) struct WatchedDisk {
     disk: Arc<dyn Disk>,
     files: Mutex<BTreeMap<PathBuf, Weak<WatchedFile>>>,
-    /// Held while names are changed or checked, so that a check never sees half of a change.
+    /// A lock that is held while file names are changed or checked, so that a check never sees a
+    /// half-finished change.
     naming: Mutex<()>,
     /// Whether any file was ever found deleted, replaced or truncated. This flag avoids checking each
     /// file after every write.
@@ -67,14 +68,16 @@ impl WatchedDisk {
         Ok(file)
     }
 
-    /// Returns the open files, except those with a temporary name, which the node can do without.
+    /// Returns the open files and their paths. Leaves out files with a temporary name, because losing
+    /// those does not harm the node.
     fn in_use(&self) -> Vec<(PathBuf, Arc<WatchedFile>)> {
         let files = self.files.lock();
         let named = files.iter().filter(|(path, _)| !name_of(path).contains(".new"));
         named.filter_map(|(path, file)| Some((path.clone(), file.upgrade()?))).collect()
     }
 
-    /// Compares each open file with what its path leads to, and returns the first that is lost.
+    /// Returns the first open file that was deleted, replaced, overwritten or truncated. Detects this by
+    /// comparing each open file with the file that is now at its path.
     pub(crate) fn lost(&self) -> Option<Fault> {
         let _naming = self.naming.lock();
         let mut files = self.in_use().into_iter();
@@ -93,8 +96,8 @@ impl WatchedDisk {
         self.in_use().into_iter().find_map(|(path, file)| Some((path, file.damage()?)))
     }
 
-    /// Reads `len` bytes of an open database past the kernel's cache, and verifies them. Returns
-    /// whether the file has more.
+    /// Rereads and verifies `len` bytes of an open database, bypassing the kernel's cache. Returns
+    /// whether the file continues after these bytes.
     pub(crate) fn scrub(&self, path: &Path, offset: u64, len: usize) -> io::Result<bool> {
         let file = self.files.lock().get(path).and_then(Weak::upgrade);
         file.map_or(Ok(false), |file| file.scrub(offset, len))

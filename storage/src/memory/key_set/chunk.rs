@@ -1,9 +1,9 @@
-//! A chunk of neighbouring keys, compressed by column.
+//! A chunk of neighbouring index keys, compressed by leaving out the bytes that all of them share.
 //!
-//! Keys that ascend with the log share most of their bytes with their neighbours: the pool, the
-//! status, the high bytes of times and tickets. Seen as a table of one key per row, most columns
-//! are constant. A compressed chunk keeps only the others, so its keys still have one width, and
-//! are searched and removed in place.
+//! Keys that are created in ascending order share most bytes with their neighbours, such as the stock
+//! pool's id, the status, and the high bytes of timestamps and log indexes. A compressed chunk stores
+//! only the byte positions (columns) in which its keys differ. The stored keys therefore still have a
+//! fixed width, and can be searched and removed in place.
 
 use std::cmp::Ordering;
 
@@ -17,7 +17,8 @@ type Columns = u64;
 /// The mask of an uncompressed chunk, which stores every byte position of its keys.
 const ALL: Columns = Columns::MAX;
 
-/// A chunk grows by this many keys. Doubling would leave a third of the memory of random keys unused.
+/// How many keys a full chunk's capacity grows by. Doubling the capacity instead would leave a third of
+/// the memory unused when keys arrive in random order.
 const GROWTH_KEYS: usize = if cfg!(test) { 2 } else { 32 };
 
 /// A compressed run of one or more keys, in ascending order.
@@ -59,8 +60,8 @@ impl Chunk {
         (&self.last, self.kept, &self.bytes[at * self.stride()..])
     }
 
-    /// Rebuilds a chunk from what [`Chunk::parts_from`] returned. The caller has verified a
-    /// checksum.
+    /// Rebuilds a chunk from the values that [`Chunk::parts_from`] returned. They are not validated
+    /// here, because the caller has verified their checksum.
     pub(crate) fn from_parts(last: Key, kept: Columns, bytes: &[u8]) -> Self {
         Self { last, kept, bytes: bytes.to_vec() }
     }
@@ -99,8 +100,8 @@ impl Chunk {
         key_of(key)
     }
 
-    /// Returns the number of its keys whose ordering against `bound` satisfies `is_before`. The
-    /// bound may have any width.
+    /// Returns how many of the chunk's keys come before `bound`. `is_before` decides this from the
+    /// result of comparing a key with `bound`, which may have any length.
     pub(super) fn partition_point(
         &self,
         bound: &Key,
@@ -111,8 +112,9 @@ impl Chunk {
         if self.kept == ALL || wanted.len() != last.len() {
             return partition_point(self.len(), |at| is_before(self.compare(at, bound)));
         }
-        // Compare the keys in compressed form. Only stored bytes before the first position at which all
-        // keys agree but the bound differs matter, because that position breaks any tie.
+        // Compare the keys without decompressing them. Find the first byte position at which all keys
+        // have the same value but `bound` has another. Only the stored bytes before that position need
+        // comparing: if they are equal, that position decides the order.
         let first = positions(differing(wanted, last) & !self.kept).next();
         let tie = first.map_or(Ordering::Equal, |at| last[at].cmp(&wanted[at]));
         let columns = positions(self.kept).take_while(|at| first.is_none_or(|first| *at < first));
@@ -131,7 +133,8 @@ impl Chunk {
         if self.kept != ALL {
             return self.key(at).cmp(bound);
         }
-        // Random keys differ in their first bytes, which are compared without a call of `memcmp`.
+        // Compare the first bytes separately. Random keys already differ there, so this avoids a call to
+        // `memcmp`.
         let line = self.line(at);
         let bound = bound.as_slice();
         let head = |key: &[u8]| key.first_chunk().copied().map(u64::from_be_bytes);

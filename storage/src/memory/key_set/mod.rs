@@ -1,7 +1,8 @@
 //! A compressed, sorted set of fixed-width keys.
 //!
-//! Keys lie side by side in chunks. Most keys ascend with the log, and for those a `BTreeSet` is at its
-//! worst: it compares each with some thirty others, and leaves its nodes half empty.
+//! Keys are stored contiguously in chunks. Most keys are inserted in ascending order, which is the worst
+//! case for a `BTreeSet`: it would compare each new key with about thirty others, and leave its nodes
+//! half empty.
 
 mod chunk;
 
@@ -41,7 +42,7 @@ fn prefix(key: &Key) -> u64 {
     u64::from_be_bytes(key.first_chunk().copied().unwrap_or_else(padded))
 }
 
-/// The first number below `end` for which `is_before` does not hold; `end` if there is none.
+/// Returns the first number in `0..end` for which `is_before` is false, or `end` if there is none.
 fn partition_point(end: usize, is_before: impl Fn(usize) -> bool) -> usize {
     let mut low = 0;
     let mut high = end;

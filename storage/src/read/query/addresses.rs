@@ -18,8 +18,9 @@ use crate::read::scan::Direction;
 use crate::read::view::{ReadView, RowReader};
 
 impl RowReader<'_> {
-    /// Reads a customer's default address from the memtables or the state file, as a cache entry valid
-    /// since revision `since`. The entry is empty if they have none.
+    /// Reads a customer's default address from the memtables or the state file, and returns it as a
+    /// cache entry that is valid from revision `since` on. The entry holds no row if the customer has no
+    /// default address.
     pub(crate) fn default_address(&self, customer: UserId, since: u64) -> Result<CachedRow, Error> {
         let end =
             |revision, id| Bound::Included(Key::of(&(customer, revision, AddressId::new(id))));

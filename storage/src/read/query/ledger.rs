@@ -18,7 +18,8 @@ use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Ledger rows in the order of the log, oldest first; of one pool, or of all.
+    /// Returns a page of stock movements, oldest first. If `pool` is given, returns only the movements
+    /// of that product's or sale's stock.
     pub fn ledger(
         &self,
         pool: Option<PoolId>,

@@ -50,8 +50,9 @@ impl TicketRange {
 }
 
 impl ReadView {
-    /// Merges the index ranges in `sources` by ticket (creation revision), within `tickets` and
-    /// past `after`. Calls `visit` once with each row's cursor, until it returns `false`.
+    /// Merges the index ranges in `sources` into one list, sorted by the log index at which each row was
+    /// created. Includes only rows whose log index is within `tickets`, and that come after the cursor
+    /// `after`. Calls `visit` once with each row's cursor, until it returns `false`.
     pub(super) fn merge<I: KeyPart + Copy + Ord>(
         &self,
         sources: &[IndexPrefix],

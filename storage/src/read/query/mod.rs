@@ -1,8 +1,9 @@
-//! Paginated lists: methods of [`ReadView`], one file for each list.
+//! Paginated list queries. They are methods of [`ReadView`], with one file for each list.
 //!
-//! A list follows an index in log order. It never sorts by id, because an id carries the clock of
-//! the node that took the request. A call examines a bounded number of rows, so a page may be short,
-//! even empty, and still have a `next`. `page`, `merge` and `scans` hold what the lists share.
+//! Lists are sorted in the order of the Raft log. They are never sorted by id, because an id's timestamp
+//! comes from the clock of whichever node took the request. A call examines a bounded number of rows, so
+//! a page may be short, or even empty, and still have a `next` cursor. The modules `page`, `merge` and
+//! `scans` hold the shared code.
 
 mod addresses;
 mod api_keys;

@@ -23,8 +23,9 @@ use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
-/// The most stock pools of one product whose order indexes are merged: each costs a scan, even if it is
-/// empty. For a product with more pools, all orders are searched.
+/// The most stock pools for which a product's orders are found by merging the pools' index ranges. The
+/// product and each of its variants and sales has a pool, and each pool costs a scan even if it has no
+/// orders. For a product with more pools, all orders are searched instead.
 const POOLS_MAX: usize = 64;
 
 /// The position of an order in a list.
@@ -44,9 +45,11 @@ pub struct OrderFilter {
     pub customer: Option<UserId>,
     /// In this status.
     pub status: Option<Status>,
-    /// Only orders with a line from this stock pool, or from a variant of this sale.
+    /// Only orders with an item from this product's or sale's stock. For a sale, the stock of its
+    /// variants counts too.
     pub pool: Option<PoolId>,
-    /// With a line of this product or of one of its variants, in any pool.
+    /// Only orders that contain this product or one of its variants, whether from general stock or from
+    /// a sale.
     pub product: Option<ProductId>,
     /// Only orders that have goods to ship (`true`), or only those that have none (`false`).
     pub has_parcel: Option<bool>,
@@ -86,9 +89,10 @@ impl OrderFilter {
 }
 
 impl ReadView {
-    /// Returns a page of the orders that match `filter`, ordered by creation. Scans the narrowest
-    /// index that the filter allows: concern, customer, stock pool, product (through its pools,
-    /// unless they are many), status, or all.
+    /// Returns a page of the orders that match `filter`, ordered by creation. Scans the narrowest index
+    /// that the filter allows. In order of preference, that is the index by reason for staff attention,
+    /// by customer, by stock pool, or by status, and otherwise that of all orders. A product filter uses
+    /// the index by stock pool, unless the product has too many pools.
     pub fn orders(
         &self,
         filter: OrderFilter,
@@ -115,8 +119,9 @@ impl ReadView {
         TicketRange { first: Revision::new(first), end }
     }
 
-    /// Returns the lowest creation revision from which on every order's placement time satisfies
-    /// `fits`. Log time never goes back, so a binary search finds it.
+    /// Returns the lowest log index such that all orders created at or after it have a placement time
+    /// that satisfies `fits`. Uses a binary search, which works because timestamps in the log never
+    /// decrease.
     fn first_ticket(&self, fits: impl Fn(Millis) -> bool) -> Revision {
         let newest = self.applied().revision.map_or(0, Revision::get);
         let mut low = 0;

@@ -22,8 +22,8 @@ pub enum Attention {
 }
 
 impl ReadView {
-    /// Returns a page of the orders whose payment needs this kind of attention, ordered by
-    /// creation.
+    /// Returns a page of the orders that are owed a refund, or of those whose payment staff must review,
+    /// as `attention` selects. They are ordered by creation.
     pub fn payments(
         &self,
         attention: Attention,

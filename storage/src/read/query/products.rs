@@ -20,9 +20,9 @@ use crate::read::view::ReadView;
 const NAMES_MAX: usize = 1000;
 
 impl ReadView {
-    /// Returns a page of the products that `keep` accepts, ordered by creation. `offered` leaves
-    /// discontinued ones out. The search text `name` only narrows the candidates, so `keep` must
-    /// still compare it.
+    /// Returns a page of the products that `keep` accepts, ordered by creation. If `offered` is set,
+    /// leaves out discontinued products. The search text `name` is only used to narrow down the
+    /// candidates, so `keep` must still check each product's name against it.
     pub fn products(
         &self,
         offered: bool,

@@ -38,10 +38,11 @@ impl ReadView {
         builder.finish()
     }
 
-    /// Returns the id of the sale of a product that was created last, whether or not it is closed. Drafts do
-    /// not count.
+    /// Returns the id of a product's most recently created sale, whether or not that sale is closed.
+    /// Ignores sales that are still drafts.
     pub fn last_sale_of(&self, product: ProductId) -> Option<SaleId> {
-        /// The most sales that are examined, of the open ones and of the closed ones.
+        /// The most sales that are examined. The limit applies separately to open sales and to closed
+        /// sales.
         const EXAMINED_MAX: usize = 50;
         let newest = |closed: bool| {
             let prefix = Key::of(&(product, closed));

@@ -22,8 +22,8 @@ use serde::{Deserialize, Serialize};
 pub use self::read::Backup;
 pub use self::write::BackupWriter;
 
-/// The format version of an unencrypted backup, which release 0.1.0 can read. Of the older versions, 2
-/// ends after the rows, and 1 also lacks a header checksum.
+/// The format version of an unencrypted backup. Release 0.1.0 can read this version. Version 2 had
+/// nothing after the rows, and version 1 also lacked the header checksum.
 const PLAIN: u32 = 3;
 /// The format of an encrypted backup.
 const ENCRYPTED: u32 = 4;
@@ -31,8 +31,9 @@ const ENCRYPTED: u32 = 4;
 pub const MAGIC: &[u8; 17] = b"firstcome backup\n";
 /// The maximum size of a backup's header. Every release refuses a longer one.
 const HEAD_BYTES_MAX: u32 = 64 << 10;
-/// The name that the encryption of a backup's attachment is bound to, so that the attachment cannot be
-/// mistaken for a part of the backup's body.
+/// The file identifier under which a backup's attachment (extra data in its header) is encrypted. It
+/// differs from the identifier of the backup's body, so that the attachment cannot be mistaken for a
+/// part of the body.
 const ATTACHMENT: &str = "backup attachment";
 /// The zstd compression level: fast, and the output is small enough.
 pub(crate) const ZSTD_LEVEL: i32 = 3;
@@ -58,14 +59,15 @@ pub struct BackupHeader {
     pub log_time_ms: i64,
     /// The state hash at the backup's revision, as `cluster hash` shows it.
     pub hash: String,
-    /// The versions of the master key that it needs; release 0.1.0 does not say.
+    /// The versions of the master key that are needed to use the backup. `None` in backups from release
+    /// 0.1.0, which did not record them.
     #[serde(default)]
     pub keys: Option<Vec<KeyVersion>>,
     /// The version of the master key that encrypts the backup, if it is encrypted.
     #[serde(default)]
     pub encrypted_with: Option<u32>,
-    /// Bytes that the node added, such as the settings of its host: compressed with zstd, sealed with
-    /// the same version of the master key, and written in hexadecimal.
+    /// Extra data that the node attached, such as its host's settings. It is compressed with zstd,
+    /// encrypted with the master key version in `encrypted_with`, and hex-encoded.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub attachment: Option<String>,
 }

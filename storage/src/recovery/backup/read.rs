@@ -22,7 +22,8 @@ const CHUNK_BYTES_MAX: u32 = 64 << 20;
 /// A backup that is read.
 pub struct Backup {
     head: BackupHeader,
-    /// The header exactly as it is in the file, because every sealed part is bound to these bytes.
+    /// The header exactly as it is in the file. Each encrypted part of the backup can be decrypted only
+    /// together with these exact bytes.
     head_json: String,
     input: Input,
     cipher: Option<Arc<dyn Cipher>>,
@@ -80,8 +81,9 @@ impl Backup {
         open().map(Some).ok_or_else(|| Error::corrupt(path, "its attachment cannot be decrypted"))
     }
 
-    /// Verifies the whole backup, replaces the rows of `state` with its rows, and stores its order
-    /// archive files. Returns the log position of the rows.
+    /// Restores the backup: verifies all of it, replaces the contents of `state` with the backup's rows,
+    /// and writes the backup's archive files of old orders to `files`. Returns the log position at which
+    /// the backup was taken.
     pub fn install(mut self, state: &State, files: &OrderFiles) -> Result<Applied, Error> {
         let applied = self.install_rows(state)?;
         if self.head.format >= PLAIN {

@@ -43,8 +43,8 @@ impl BackupWriter {
     }
 
     /// Prepares a backup of these rows and archive files, for the node with this `identity`. `keys`
-    /// are the versions that the rows and the encryption need. Only an encrypted backup gets the
-    /// `attachment`.
+    /// lists the versions of the master key that are needed to decrypt the backup and the data in its
+    /// rows. `attachment` is extra data for the header, and is included only if the backup is encrypted.
     pub fn new(
         rows: SnapshotReader,
         (files, file_ids): (OrderFiles, Vec<FileId>),

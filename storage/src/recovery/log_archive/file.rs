@@ -28,7 +28,8 @@ const MAGIC: &[u8] = b"firstcome log\n";
 const PLAIN: u8 = 1;
 const ENCRYPTED: u8 = 2;
 
-/// What the name of a file says: `FIRST-LAST-TIME[.WRITER].log`. Names sort by their first revision.
+/// The parsed name of a log archive file, which has the form `FIRST-LAST-TIME[.WRITER].log`. `FIRST` and
+/// `LAST` are the indexes of its first and last log entries. Names sort by `FIRST`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FileName {
     /// The revisions of its entries.
@@ -89,9 +90,9 @@ impl fmt::Display for Writer {
     }
 }
 
-/// Removes the files that a writer uploaded beyond the revision at which one with a greater fencing
-/// token took over. The successor had not seen them, so they may belong to a diverging branch of the
-/// log.
+/// Removes from `files` those that a former leader uploaded too late: they reach the log index at which
+/// a leader with a greater fencing token began to upload. That successor had not seen these files, so
+/// they may belong to a diverging branch of the log.
 pub fn remove_fenced(files: &mut Vec<FileName>) {
     if armed(Bug::FencedFilesRead) {
         return;
@@ -119,7 +120,8 @@ pub fn remove_fenced(files: &mut Vec<FileName>) {
 pub struct Batch {
     /// The log entries, of which there is at least one.
     pub entries: Vec<Entry>,
-    /// The state hash after the last of them, if the node still knew it.
+    /// The hash of the state after the batch's last entry was applied, or `None` if the node no longer
+    /// remembered it.
     pub hash: Option<StateHash>,
 }
 
@@ -132,8 +134,9 @@ struct BatchHeader {
 }
 
 impl Batch {
-    /// Returns the name and the bytes of this batch as a file of `history`, encrypted if
-    /// `encryption` is given. Returns `None` if there are no entries.
+    /// Encodes this batch as an archive file, encrypted if `encryption` is given, and returns the file's
+    /// name and bytes. `history` identifies the cluster, as `CLUSTER.INCARNATION`. Returns `None` if
+    /// there are no entries.
     pub fn encode(
         &self,
         history: &str,
@@ -158,7 +161,8 @@ impl Batch {
         Ok(Some((FileName { revisions: first.index..=last.index, time, writer: None }, bytes)))
     }
 
-    /// Verifies and decodes the bytes of the file `name` of `history`. Errors name `path`.
+    /// Verifies and decodes the bytes of the archive file `name`. `history` identifies the cluster that
+    /// the file must belong to, as `CLUSTER.INCARNATION`. `path` is used in error messages.
     pub fn decode(
         (path, name): (&Path, &FileName),
         history: &str,

@@ -26,7 +26,8 @@ use crate::error::Error;
 use crate::log::Entry;
 use crate::recovery::cipher::{Cipher, Encryption};
 
-/// The file being written. Always the same name, so that what a crash left is overwritten.
+/// The temporary name of an archive file while it is being written. The name is fixed, so that the next
+/// write overwrites a partial file left by a crash.
 const PART: &str = "part";
 
 /// Writes one node's folder of the log archive.
@@ -38,8 +39,8 @@ pub struct ArchiveWriter {
 }
 
 impl ArchiveWriter {
-    /// Creates the writer for a node's log archive folder in `dir`. It leaves `reserve_bytes` free,
-    /// because the disk may be the node's own.
+    /// Creates the writer for a node's log archive folder in `dir`. The writer leaves `reserve_bytes` of
+    /// disk space free, because the archive may share a disk with the node's data.
     pub fn new(dir: &Path, node: &Identity, reserve_bytes: u64) -> Self {
         let history = history(&node.cluster_uuid, node.incarnation);
         Self { folder: dir.join(format!("{history}.{}", node.name)), history, reserve_bytes }
@@ -79,7 +80,8 @@ impl ArchiveWriter {
         write().map_err(|error| Error::io(&self.folder, error))
     }
 
-    /// Removes the files from before `time`. The newest stays: it says where to resume.
+    /// Deletes the archive files that are older than `time`. Always keeps the newest file, because its
+    /// name shows where archiving must resume.
     pub fn prune(&self, time: Millis) -> Result<(), Error> {
         let mut files = files(&self.folder)?;
         files.pop();
@@ -100,9 +102,9 @@ pub struct Archive {
 }
 
 impl Archive {
-    /// Opens the log archive in `dir` for one incarnation of a cluster (its history between
-    /// restores), by listing its files and those of later incarnations. Returns `None` if there is
-    /// no folder for any of them.
+    /// Opens the log archive in `dir` for one incarnation of a cluster, which is the period between two
+    /// restores. Lists the files of this incarnation and of all later ones. Returns `None` if none of
+    /// these incarnations has a folder.
     pub fn open(
         dir: &Path,
         cluster_uuid: &str,
@@ -129,8 +131,8 @@ impl Archive {
         Ok(Some(Self { successors: found.into_iter().map(archive).collect(), ..own }))
     }
 
-    /// Returns the archives of the cluster's later incarnations, oldest first. Each began with a
-    /// restore or recovery, so a replay of this archive cannot continue into them.
+    /// Returns the archives that the cluster started after later restores or recoveries, oldest first. A
+    /// replay of this archive cannot continue into them.
     pub fn successors(&self) -> &[Self] {
         &self.successors
     }
@@ -207,9 +209,10 @@ impl Archive {
         self.retain(|file| file.path != path);
     }
 
-    /// Finds the first revision after `revision` at which files have different entries, as they do if
-    /// two clones have written to one archive. Returns one archive for each version of that entry,
-    /// without the files that contradict it. Returns an empty list if all readable files agree.
+    /// Splits the archive at the first log index after `revision` for which its files hold different
+    /// entries. That happens if two clones of a cluster have written to the same archive. Returns one
+    /// archive for each version of that entry, without the files that contradict that version. Returns
+    /// an empty list if all readable files agree.
     pub fn branches_after(&self, revision: u64) -> Vec<Self> {
         let Some(fork) = self.first_fork(revision) else { return Vec::new() };
         let entry_of = |file: &ArchiveFile| {
@@ -257,8 +260,8 @@ impl Archive {
         }
     }
 
-    /// Returns the files that contain `revision`. Those that begin with it come first, because they
-    /// most likely continue the file before.
+    /// Returns the files that contain the log entry `revision`. Files that begin with that entry come
+    /// first, because they are the most likely continuation of the previous file.
     fn holding(&self, revision: u64) -> Vec<&ArchiveFile> {
         let mut files: Vec<_> = self.at_or_after(revision).collect();
         files.retain(|file| file.name.revisions.contains(&revision));
@@ -271,7 +274,8 @@ impl Archive {
         Batch::decode(place, &self.history, &file.bytes()?, self.cipher.as_deref())
     }
 
-    /// Where the archive continues after a revision that it lacks; `None` if it ends there.
+    /// Returns the first archived log index after `missing`, an index that the archive lacks. Returns
+    /// `None` if the archive has no later entries.
     pub fn resumes_after(&self, missing: u64) -> Option<u64> {
         self.at_or_after(missing).map(|file| *file.name.revisions.start()).min()
     }
@@ -297,8 +301,8 @@ impl ArchiveFile {
     }
 }
 
-/// Returns the name that identifies one incarnation of a cluster in the archive's folders and files:
-/// `CLUSTER.INCARNATION`.
+/// Returns `CLUSTER.INCARNATION`, the name that identifies a cluster in the archive's folders and files.
+/// The incarnation number changes whenever the cluster is restored or recovered.
 pub fn history(cluster_uuid: &str, incarnation: u32) -> String {
     format!("{cluster_uuid}.{incarnation}")
 }

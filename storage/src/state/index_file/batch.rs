@@ -16,19 +16,21 @@ use crate::disk::DiskFile;
 use crate::memory::key_set::{Chunk, KeySet};
 use crate::memory::live_index::LiveIndexes;
 
-/// Kinds of record. Each begins with its kind, the position of its index, and a length-prefixed
-/// key.
+/// The tags of the record kinds in the index file. Each record begins with its tag, the number of the
+/// in-memory index that it belongs to, and a length-prefixed key.
 const REMOVED: u8 = 0;
 const ADDED: u8 = 1;
-/// A record that holds a compressed chunk of keys. Its key is the chunk's last, followed by the mask of
-/// stored byte positions, and then the length-prefixed bytes.
+/// The tag of a record that holds a compressed chunk of keys. The record's key is the last key in the
+/// chunk. It is followed by the mask of the byte positions that the chunk stores, and then by the
+/// chunk's length-prefixed bytes.
 const CHUNK: u8 = 2;
 
 /// The most chunks of keys that are copied each time the indexes' lock is taken.
 const CHUNKS_PER_LOCK: usize = if cfg!(test) { 2 } else { 32 };
 
-/// Identifies the build by the size and time of the program's file. Another build, even of the same
-/// release, may derive other keys from the same rows.
+/// An identifier of the running build, computed from the executable's size and modification time. Saved
+/// indexes are valid only for the build that wrote them, because another build, even of the same
+/// release, may derive different keys from the same rows.
 static BUILD: LazyLock<u64> = LazyLock::new(|| {
     let program = std::env::current_exe().and_then(std::fs::metadata).ok();
     let build = program.and_then(|it| Some((it.len(), it.modified().ok()?)));
@@ -72,8 +74,8 @@ fn take_head(rest: &mut &[u8]) -> Option<(u8, u8, Key)> {
     Some((kind, index, Key::from_slice(rest.split_off(..usize::from(length))?)?))
 }
 
-/// How far the in-memory indexes have been copied to an index file: all indexes before this position,
-/// and the one at this position up to a key.
+/// How far the in-memory indexes have been copied to an index file: the number of the index being
+/// copied, and the last key copied from it. All indexes with lower numbers are complete.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Default)]
 pub(super) struct Cursor(u8, Option<Key>);
 
@@ -120,8 +122,9 @@ impl Batch {
     }
 }
 
-/// Returns the hash that ends a batch. It identifies the checkpoint `meta`, and whether the file is
-/// complete with this batch.
+/// Returns the hash that is written at the end of a batch. It covers the metadata `meta` of the batch's
+/// checkpoint, and `is_complete`, which says whether the file holds all index keys once this batch is
+/// added.
 fn mark(is_complete: bool, meta: &StateMeta) -> [u8; 16] {
     xxh3_128(&codec::encode(&(is_complete, meta))).to_le_bytes()
 }
@@ -142,9 +145,9 @@ impl BatchFile {
         Self { file, at: 0, checksum: *BUILD, chunk_bytes: 0, change_bytes: 0 }
     }
 
-    /// Durably appends a batch of index chunks for the checkpoint `meta`, with the `changes` to
-    /// keys up to `cursor`. Changes to later keys are left out, because the chunks still to be
-    /// copied will include them.
+    /// Durably appends a batch of index keys for the checkpoint `meta`, together with the `changes` to
+    /// keys that have been copied so far, which are those up to `cursor`. Changes to later keys are left
+    /// out, because those keys will be copied later in their changed state.
     pub(super) fn append(
         &mut self,
         Batch(mut out): Batch,
@@ -166,8 +169,8 @@ impl BatchFile {
         }
         self.chunk_bytes += chunks_end - 8;
         out.extend_from_slice(&mark(*cursor == Cursor::END, meta));
-        // Count the batch's trailing hash as changes too, so that a file of otherwise empty batches is
-        // eventually rewritten instead of growing forever.
+        // Count the hash that ends the batch towards `change_bytes`, which triggers a rewrite of the
+        // file. Otherwise a file that gets only empty batches would grow forever.
         self.change_bytes += out.len() - chunks_end;
         let length = (out.len() - 8) as u64;
         out[..8].copy_from_slice(&length.to_le_bytes());

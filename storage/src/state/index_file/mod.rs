@@ -30,11 +30,13 @@ use crate::error::Error;
 use crate::memory::live_index::LiveIndexes;
 use crate::seeded;
 
-/// The index file is rewritten when its appended changes exceed the size of its key chunks divided by
-/// this number. A change is twice as long as a key in a chunk, and many times slower to load.
+/// The index file holds a full copy of the keys, followed by later changes. It is rewritten when the
+/// changes exceed the copy's size divided by this number. A change takes twice the space of a copied
+/// key, and is many times slower to load.
 const CHANGES_PART: usize = 4;
-/// Whatever the settings are, this limits the bytes of keys that one checkpoint copies to a new index
-/// file, and the bytes of changes that a small file collects before it is rewritten.
+/// An upper limit on two sizes, regardless of the configuration: the bytes of keys that one checkpoint
+/// copies to a new index file, and the bytes of changes that a small index file may collect before it is
+/// rewritten.
 const SLICE_BYTES_MAX: usize = 64 << 20;
 /// How many checkpoints pass after a failed write of the index file before it is tried again.
 const PAUSE_CHECKPOINTS: u32 = if cfg!(test) { 2 } else { 300 };
@@ -86,9 +88,10 @@ impl IndexFile {
         self.current.is_none() && self.next.is_some()
     }
 
-    /// Copies the next part of the in-memory indexes for a new index file, and starts such a file if one
-    /// is needed. Returns `None` if none is being written. A checkpoint calls this before it takes the
-    /// index changes, which must include every change that the copy reflects.
+    /// Copies the next part of the in-memory indexes, to be written to a new index file. Creates that
+    /// file first if one is needed. Returns `None` if no new file is being written. A checkpoint must
+    /// call this before it collects the recorded index changes, so that those include every change that
+    /// is already in the copy.
     pub(crate) fn slice(&mut self, indexes: &RwLock<LiveIndexes>) -> Option<Slice> {
         self.pause = self.pause.saturating_sub(1);
         let is_long = |file: &BatchFile| {
@@ -104,9 +107,9 @@ impl IndexFile {
         Some(Slice(Batch::of_chunks(indexes, cursor, self.slice_bytes)))
     }
 
-    /// Appends a checkpoint's slice and index changes to the index files, before its rows are
-    /// committed. `changes` is `None` if the rows are those of the last checkpoint. An error
-    /// discards the files.
+    /// Appends `changes` to the current and the new index file, and `slice`, the next part of the copied
+    /// indexes, to the new one. A checkpoint calls this before it commits its rows. `changes` is `None`
+    /// if no rows have changed since the last checkpoint. On an error, both files are deleted.
     pub(crate) fn append(
         &mut self,
         slice: Option<Slice>,
@@ -145,7 +148,8 @@ impl IndexFile {
         if let Err(error) = self.dir.disk.rename(&from, &to) {
             self.give_up(&error);
         }
-        // Other directory entries depend on this sync too, so its failure is returned as an error.
+        // Unlike other errors with the index file, a failure of this directory sync is returned, because
+        // other files in the directory depend on the sync too.
         let LockedDir { disk, path, .. } = &*self.dir;
         seeded::unless(Bug::RenameWithoutDirSync, || disk.sync_dir(path))
             .map_err(|error| Error::io(path, error))

@@ -13,8 +13,8 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::series::{self, Decided};
 
-/// Commands of one batch that are in flight together. They are few, so that buyers' commands do not queue
-/// behind them.
+/// The maximum number of commands that one batch has in flight at a time. It is low, so that buyers'
+/// commands do not queue behind a batch.
 pub(super) const AT_ONCE: usize = 8;
 const CHANGED: &str = "changed";
 
@@ -94,7 +94,8 @@ impl Entry {
         Ok(())
     }
 
-    /// Proposes a command for the order, at most once per `key`. Does nothing if the order is left out.
+    /// Proposes `action` for this order under the idempotency key `key`, so that it takes effect at most
+    /// once. Does nothing if the order has been excluded from the batch.
     pub(super) async fn decide(
         &mut self,
         call: &Call,
@@ -106,8 +107,8 @@ impl Entry {
         }
         match series::decide(call, key, &action, Some(self.version)).await? {
             Decided::Done(reply) => {
-                // Report the version that staff sent: a retry reads a later version of the order, but
-                // must get the same response.
+                // Report the order version from the request, not the one that was read. A retry reads a
+                // later version, but must get the same response.
                 self.result.version = Some(self.version);
                 self.reply = Some(reply);
             }

@@ -1,8 +1,9 @@
-//! Staff: applies one action to a fixed list of orders.
+//! Staff route that applies one action to a fixed list of orders. A list that exceeds the limit takes
+//! several requests.
 //!
-//! A batch has no domain rule or stored row of its own. Each order gets the command that the
-//! single-order route would send, on the condition that it still has the version which staff saw. A
-//! longer list takes several requests.
+//! The batch itself is neither a command nor a stored record. For each order, this proposes the same
+//! command as the single-order route, on the condition that the order still has the version that staff
+//! saw.
 
 mod entry;
 mod parcels;
@@ -81,8 +82,8 @@ async fn run(call: Call) -> Result<ApiResponse, Problem> {
         }
     }
     let replies = entries.iter_mut().filter_map(|entry| entry.reply.take());
-    // Use the newest reply for the response. If even that one is a replay, this request has changed
-    // nothing.
+    // Base the response on the result of the batch's last command in the log. If even that result was
+    // replayed from an earlier attempt, this request has changed nothing.
     let newest = replies.max_by_key(|reply| reply.decided.revision);
     let results = entries.into_iter().map(|entry| entry.result).collect();
     let body =
@@ -164,8 +165,9 @@ async fn act(
             if request.dry_run {
                 return entry.preview(call, command(entry.id));
             }
-            // An earlier attempt of this same batch may be what changed the order's version. Propose the
-            // command anyway, so that its stored outcome is replayed.
+            // The order's version differs from the one in the request, but an earlier attempt of this
+            // same batch may have caused that. Propose the command anyway: if it has run before, its
+            // stored result is returned.
             if entry.is_changed() && has_versions {
                 entry.result.left_out = None;
             }
@@ -231,8 +233,8 @@ async fn block_buyers(call: &Call, is_dry_run: bool, entries: &mut [Entry]) -> R
         }
         match series::decide(call, series::fresh_key(), &block, None).await? {
             Decided::Done(_) => _ = blocked.insert(id, BTreeSet::new()),
-            // The buyer could not be blocked, so leave their orders unchanged. Repeating the batch then
-            // finds them again.
+            // The buyer could not be blocked, so do not cancel their orders. That way the orders are
+            // still there to act on when staff repeat the batch.
             Decided::Refused(problem) => {
                 let is_intervention = problem.code() == Code::DrawIntervention;
                 let reason = if is_intervention { problem.cause() } else { "not_blocked" };

@@ -1,8 +1,8 @@
 //! The batch actions for parcels: printing packing slips, and exporting the courier's file.
 //!
-//! Both read the addresses first, and then mark each order as packed or exported if it has not changed.
-//! So a request that may not read addresses marks nothing, and the response has exactly the orders that
-//! were marked.
+//! Both first read the delivery addresses, and only then mark each order as packed or exported, provided
+//! that it has not changed. So a caller without permission to read addresses marks nothing, and the
+//! response has exactly the orders that were marked.
 
 use std::borrow::Cow;
 

@@ -1,9 +1,9 @@
-//! One HTTP/2 connection. Clients choose the protocol in the TLS handshake.
+//! Serves one HTTP/2 connection. Clients choose the protocol in the TLS handshake.
 //!
-//! HTTP/2 must not give a client more resources than HTTP/1.1 does. So each concurrent request
-//! after the first counts as a connection, apart from one event stream. Timeouts apply to requests and
-//! responses, not to the socket, which a client can keep busy with pings while it withholds the window for
-//! a response.
+//! HTTP/2 must not give a client more resources than HTTP/1.1 does. So each concurrent request after the
+//! first counts as another connection against the connection limits, except for one event stream.
+//! Timeouts apply to requests and responses, not to the socket, because a client could keep the socket
+//! active with pings while stalling a response through flow control.
 
 #[cfg(test)]
 mod tests;
@@ -44,21 +44,23 @@ const STREAMS_MAX: u32 = 100;
 /// Requests that a client may cancel within one [`LOOK_PERIOD`] (CVE-2023-44487).
 const CANCELED_MAX: u32 = 2 * STREAMS_MAX;
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
-/// The interval between timeout checks of a connection that is only waiting, as most are while a crowd
-/// waits for a sale.
+/// The interval between timeout checks of an HTTP/2 connection that is only waiting. Most connections
+/// are in that state just before a sale opens.
 const REST_PERIOD: Duration = Duration::from_secs(15);
 /// How long an evicted connection stays open so that its client can receive GOAWAY.
 const EVICTED_TIME: Duration = Duration::from_secs(1);
 const HEAD_BYTES_MAX: u32 = 32 * 1024;
 /// The maximum number of request headers, the same as hyper's limit for HTTP/1.1.
 const HEADERS_MAX: usize = 100;
-/// How much of a body a client may send before a route reads it; twice that per connection.
+/// The HTTP/2 flow-control window of one stream: how many bytes of a request body a client may send
+/// before the handler reads them. The window of the whole connection is twice as large.
 const WINDOW_BYTES: u32 = 64 * 1024;
 /// A response goes out in parts of this size, each within [`WRITE_TIME`].
 const PART_BYTES: usize = 16 * 1024;
 
-/// Serves a connection until it ends, or until the node stops and the last response is sent.
-/// `another` takes an additional connection slot for this client.
+/// Serves an HTTP/2 connection until it ends, or until the node stops and the last response is sent.
+/// Calling `another` reserves one more slot of the node's connection limit for this client, if one is
+/// available.
 pub(crate) async fn serve<P: Send + Sync + 'static>(
     stream: impl AsyncRead + AsyncWrite + Unpin + Send + 'static,
     peer: IpAddr,
@@ -187,8 +189,9 @@ async fn answer(
     Ok(Response::from_parts(head, Parts { body, rest: Bytes::new(), exchange: Arc::new(exchange) }))
 }
 
-/// Has a response's headers sent without HPACK's dynamic table. The table saves a few hundred bytes in each
-/// response, but takes about 5 KiB of memory for as long as the connection lasts.
+/// Keeps a response's headers out of HPACK's dynamic table, by marking them as sensitive. The table
+/// would save a few hundred bytes in each response, but takes about 5 KiB of memory for as long as the
+/// connection lasts.
 fn keep_out_of_header_table(headers: &mut HeaderMap) {
     // Set `Date` here. hyper would add it later, and every new value would take an HPACK table entry.
     if let Ok(date) = HeaderValue::try_from(httpdate::fmt_http_date(SystemTime::now())) {
@@ -229,7 +232,7 @@ struct State {
     /// The number of requests whose handlers are still running.
     unanswered: usize,
     is_own_place_taken: bool,
-    /// Whether the connection has an open event stream that does not count against a connection slot.
+    /// Whether the connection has an open event stream that is exempt from the node's connection limit.
     has_free_stream: bool,
     begun_at: Option<Instant>,
     ended_at: Option<Instant>,
@@ -271,8 +274,8 @@ impl State {
 /// Which connection slot a request uses.
 enum SlotUse {
     Own,
-    /// No slot: the request is an event stream that has released the connection's own slot for the next
-    /// request.
+    /// The request is an event stream that uses no slot of the connection limit. It has released the
+    /// slot that the connection itself holds, so that the next request can use it.
     Free,
     Another {
         _held: Box<dyn Send + Sync>,
@@ -309,9 +312,9 @@ impl Exchange {
         Self { shared: Arc::clone(shared), place, is_answered: false }
     }
 
-    /// Releases the connection's own slot if this request holds it and is the connection's first event
-    /// stream. The page that listens to the stream can then still send a purchase, even if the node has
-    /// no slot left.
+    /// Frees the connection's slot in the node's connection limit for the next request, if this event
+    /// stream occupies it and no other stream of the connection has done so. The page that listens to
+    /// the stream can then still send a purchase, even if the node has no other slot left.
     fn step_aside(&mut self) {
         let mut state = self.shared.state.lock();
         if matches!(self.place, SlotUse::Own) && !state.has_free_stream {
@@ -338,8 +341,9 @@ impl Drop for Exchange {
     }
 }
 
-/// A request body whose unread rest is drained for a while. Otherwise its stream is reset, and some
-/// clients, such as curl 7, then discard the error response.
+/// A request body that, when dropped, keeps reading and discarding its remaining bytes for a while.
+/// Otherwise the HTTP/2 stream would be reset, and some clients, such as curl 7, would then discard the
+/// error response.
 struct Lingering(Option<Incoming>);
 
 impl HttpBody for Lingering {

@@ -43,9 +43,9 @@ pub(super) async fn run(file: &Path) -> anyhow::Result<Exit> {
             }
             false
         });
-        // Keep running if a node was killed, because the others survive that. A node that fails by
-        // itself, as when its port is in use, needs the user's attention, and the others might wait for
-        // it forever.
+        // Stop all nodes if one exits with an error, such as a port in use: that needs the user's
+        // attention, and the other nodes might wait for it forever. Keep running if a node was killed by
+        // a signal, because the others survive that.
         if let Some(failure) = failure.filter(|_| exit == Exit::Done) {
             exit = failure;
             terminate(&nodes);

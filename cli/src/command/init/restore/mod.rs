@@ -179,9 +179,11 @@ pub(super) async fn run(
     Ok(Exit::Done)
 }
 
-/// Returns the host's own master key if it has every version of `given`, or `None` if it lacks one
-/// or cannot be loaded. Replacing it with an earlier copy would drop the later versions, and the
-/// next `keys add` would give their numbers to other keys.
+/// Returns the master key already installed on this host if it contains every version in `given`.
+/// Returns `None` if it lacks one or cannot be loaded.
+///
+/// Such a key must be kept: overwriting it with the older copy `given` would drop its newer versions,
+/// and the next `keys add` would reuse their version numbers for different keys.
 fn own_key_if_later(paths: &InstallPaths, given: &MasterKey) -> Option<MasterKey> {
     let own = credentials::load(&paths.key_file()).ok()?;
     let own_text = own.to_file_text();
@@ -263,9 +265,9 @@ impl Restore<'_> {
     async fn install(&self, lost: Option<&Config>) -> anyhow::Result<(Config, Report)> {
         let Self { paths, address, answers, request, ref master, ref input } = *self;
         paths.require_no_data()?;
-        // Wait for the next second. A restore's incarnation number is the second in which it begins, so
-        // two quick restores by a script could otherwise get the same number, and share a claim file in
-        // the bucket.
+        // Wait until the next second begins. A restored cluster is identified by the second in which its
+        // restore began (its incarnation number). Two quick restores by a script could otherwise get the
+        // same number, and would both write the same file in the backup bucket to announce it.
         let elapsed_ms = firstcome_terminal::rfc3339::now_ms().rem_euclid(1000).unsigned_abs();
         tokio::time::sleep(Duration::from_millis(1000 - elapsed_ms)).await;
         let staging = Staging::new(Path::new(&paths.data))?;
@@ -293,7 +295,8 @@ impl Restore<'_> {
             old.require_gone(&config, &source.head.cluster_uuid, master).await?;
         }
 
-        // Before level 4, a cluster can neither invite hosts nor serve a certificate from ACME.
+        // Raise the feature level of a backup from before level 4, because such a cluster could neither
+        // invite hosts nor serve an ACME certificate. A restore from a bucket always raises the level.
         let finalizes = !old.level.has(Feature::Invitations) || matches!(input, Input::Bucket(_));
         let choices = Choices {
             connections: Some(request.connections),

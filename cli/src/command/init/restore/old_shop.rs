@@ -67,7 +67,8 @@ impl OldShop {
         backup_dir: &str,
     ) -> Result<(SettingsFile, Option<BrowserPorts>), ExitError> {
         let mut saved = self.host.as_ref().map_or_default(|it| it.settings.clone());
-        // The saved settings have the shop's domain name from setup time, so prefer its current address.
+        // The saved settings hold the domain name that the shop had at setup, which may have changed
+        // since. Prefer the primary domain name in the restored data.
         if let Some(address) = self.names.as_ref().and_then(|it| it.address()) {
             let saved_url = saved.get("setup.url").and_then(|it| it.parse::<ShopUrl>().ok());
             let url = ShopUrl {
@@ -123,8 +124,9 @@ impl OldShop {
     /// certificate. Fails unless that yields an HTTPS URL with a DNS name.
     fn url(&self, answers: &Answers, saved: &SettingsFile) -> Result<ShopUrl, ExitError> {
         let certified = self.certificate().map(|it| it.name.as_str());
-        // The profile's URL is useful because it includes the port. It may point to a separate front
-        // end, though, so use it only if its host matches the certificate.
+        // The URL in the shop's public profile is useful because it includes the port. It may point to a
+        // separate front end, though, so ignore it if its host differs from the name in the stored
+        // certificate.
         let profile = self.profile_url.as_deref().and_then(|it| it.parse::<ShopUrl>().ok());
         let profile = profile.filter(|url| certified.is_none_or(|name| name == url.host));
         let parsed = |text: Option<&str>| text?.parse::<ShopUrl>().ok();
@@ -145,7 +147,8 @@ impl OldShop {
         })
     }
 
-    /// Fails if an old member, or an address of the shop's name, still answers as this shop.
+    /// Fails if the shop being restored is still running elsewhere: at the address of one of its old
+    /// cluster members, or at an IP address that its domain name resolves to.
     pub(super) async fn require_gone(
         &self,
         config: &Config,

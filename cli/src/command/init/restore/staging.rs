@@ -1,4 +1,5 @@
-//! The directory that a backup is restored into, until the host is ready for it.
+//! The temporary directory that a backup is restored into. The data stays there until the host is ready
+//! for it to be moved to its final location.
 
 use std::fs::{self, File};
 use std::path::{Path, PathBuf};
@@ -13,7 +14,8 @@ use crate::command::backup::source::Source;
 /// mistaken for a node's data.
 const DIR: &str = ".restoring";
 
-/// A staging directory. Dropping it removes it, and the empty directories that were created for it.
+/// The temporary directory that a backup is restored into. Dropping this value deletes the directory,
+/// and any parent directories that were created for it and are empty.
 pub(super) struct Staging {
     dir: PathBuf,
     /// The directories above it that did not exist before, the innermost first.
@@ -50,7 +52,8 @@ impl Staging {
         self.dir.join("data")
     }
 
-    /// Returns the directory for files from a bucket, which does not exist at first.
+    /// Returns the path of the directory for files downloaded from a bucket. Does not create the
+    /// directory.
     pub(super) fn downloads(&self) -> PathBuf {
         self.dir.join("downloads")
     }

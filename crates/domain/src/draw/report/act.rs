@@ -1,5 +1,6 @@
-//! The stored list of staff interventions in a draw (called acts). It holds only those that no other
-//! field of the draw's report shows.
+//! The stored list of staff interventions in a draw, that is, staff actions that can change who gets its
+//! units. The list holds only those that the draw's report does not show in another field. The code
+//! calls them acts.
 
 use serde::{Deserialize, Serialize};
 
@@ -8,8 +9,9 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// The most staff interventions that a draw lists separately, each with its time. Beyond that, a new one
-/// is added to the count of the latest of its kind.
+/// The maximum number of staff interventions in a draw that are listed separately, each with its time.
+/// Once the list is full, a new intervention only raises the count of the latest listed one of the same
+/// kind.
 const ACTS_MAX: usize = 100;
 
 /// The kind of a staff intervention in a draw. `docs/reference/draws.md` defines each kind.
@@ -21,8 +23,9 @@ pub enum ActKind {
     Closing,
     /// Staff took units out of the sale while entrants were waiting.
     UnitsWithdrawn,
-    /// Staff added stock when they could already know who would get it: they gave a draw its first units
-    /// after the shuffle, or restocked scrapped units.
+    /// Staff added stock at a time when they could already know who would get it. Either they added a
+    /// draw's first units only after its entrants were shuffled, or they put scrapped units back into
+    /// stock.
     UnitsHeldBack,
     /// A winner's units went back into stock, although the buyer did not ask for that.
     UnitsTakenBack,

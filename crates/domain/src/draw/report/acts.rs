@@ -32,8 +32,8 @@ use crate::waitlist::queue;
 /// The kinds of intervention that one command made in one draw, each with its count.
 type Found = BTreeMap<ActKind, u64>;
 
-/// Detects whether this staff command has affected who gets the units of any draw, and on what terms.
-/// Records each such intervention in that draw's `DrawActs` row.
+/// Detects whether the current staff command has changed who gets the units of any draw, or on what
+/// terms. Records each such change as a staff intervention in that draw's `DrawActs` row.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     if !draft.has(Feature::Acts) {
         return;
@@ -81,8 +81,8 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
     }
 }
 
-/// Returns the sales whose draw this decision may have affected, possibly with duplicates. A change
-/// of the shop or its settings affects every draw. Changes to entrants' accounts are not
+/// Returns the sales whose draw the current command may have affected, possibly with duplicates. A
+/// change of the shop's profile or settings affects every draw. Changes to entrants' accounts are not
 /// considered.
 fn concerned(draft: &Draft<'_>) -> Vec<SaleId> {
     let base = draft.base();
@@ -108,16 +108,17 @@ fn concerned(draft: &Draft<'_>) -> Vec<SaleId> {
     pools.filter_map(|pool| if let PoolId::Sale(id) = pool { Some(id) } else { None }).collect()
 }
 
-/// Returns whether this decision already counts as an intervention in the sale's draw report, or
-/// will when the draw reaches the affected entrant. If so, it needs no separate entry in
-/// `DrawActs`.
+/// Returns whether the report of the sale's draw already shows the current command as a staff
+/// intervention, or will show it once the draw reaches the affected entrant. If so, the command need not
+/// also be listed in `DrawActs`.
 fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
     let count = |it: &DrawReport| {
         (it.count(PlaceStatus::RemovedByShop), it.units.past_entrants, it.changes.len())
     };
     let is_blocked = |it: &DrawPlace| it.is_blocked_by_staff;
-    // Do not treat a skipped entrant as an intervention that the report shows. They may still be served
-    // later with fewer units, which would leave no trace in the report.
+    // The status `Waiting` here marks an entrant who is being skipped because of a staff action. Do not
+    // rely on the draw's report to show that: the entrant may still be served later with fewer units,
+    // which leaves no trace in the report.
     let may_be_served = |fate| fate == PlaceStatus::Waiting && draft.has(Feature::WholeSaleActs);
     draft
         .written::<DrawReport>()
@@ -130,13 +131,13 @@ fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
         })
 }
 
-/// Returns the kinds of change that this decision made to the sale, its product, the shipping rules or
-/// the settings, and that may disadvantage the draw's entrants. A kind may be repeated.
+/// Returns the kinds of change by the current command that may disadvantage a draw's entrants: changes
+/// to the sale, its product, the shipping rules or the settings. A kind may be repeated.
 ///
-/// Changed terms, a pause or a closing count only if entrants are still waiting (`is_waited_for`). A
-/// pause of the sale counts only once `draw` is frozen. Closing the sale now counts only if units are
-/// still held and it is not called off. A decision that closes the sale is not also counted for a worse
-/// price, limit or time to pay.
+/// Changing the terms, pausing and closing count only if entrants are still waiting (`is_waited_for`).
+/// Pausing the sale counts only once the entry list of `draw` is frozen. Closing the sale now counts
+/// only if unpaid orders still hold units and the sale is not called off. If the command closes the
+/// sale, a worse price, limit or time to pay is not counted as well.
 fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -> Vec<ActKind> {
     let base = draft.base();
     let after = draft.after();
@@ -147,7 +148,9 @@ fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -
         return Vec::new();
     };
     let closes = new.closed && !old.is_over(draft.now());
-    // Unpaid orders keep their own copy of the terms, so most changes matter only while entrants wait.
+    // Maps a changed detail of the offer to a kind of staff intervention in the draw. Most changes
+    // matter only while entrants are still waiting, because a winner's unpaid order keeps its own copy
+    // of the terms.
     let kind = |detail| match detail {
         // These changes are not interventions here: entrants are notified of a postponed opening, units
         // are counted by their stock movements, and tax is checked with the settings.
@@ -164,8 +167,8 @@ fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -
     let products = base.get::<Product>(old.product).zip(after.get::<Product>(old.product));
     let others = [
         (ActKind::Pause, is_waited_for && new.paused && !old.paused && draw.root.is_some()),
-        // Calling off the sale is not recorded as an intervention, because the report already shows the
-        // places whose orders it cancels.
+        // Calling off the sale is not recorded as a staff intervention, because the draw's report
+        // already shows which winners lose their orders as a result.
         (ActKind::Closing, is_waited_for && closes && holds && new.extra.called_off_at.is_none()),
         (ActKind::Terms, is_waited_for && mask_harmless_sale_fields(old, &new) != *old),
         (
@@ -412,8 +415,9 @@ fn won_line(order: &Order, sale: SaleId) -> Option<&Line> {
 fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &mut Found) {
     let base = draft.base();
     let sale = draw.sale;
-    // Adding a draw's first units after the shuffle is an intervention: staff already know who would
-    // win, and could have closed the sale unnoticed instead.
+    // Adding a draw's first units only after its entrants were shuffled counts as a staff intervention.
+    // By then, staff know who would win, and could have closed the sale unnoticed instead of adding the
+    // units.
     let units = base.get::<DrawReport>(sale).map(|it| it.units);
     let is_empty = units.is_some_and(|it| it.at_freeze.saturating_add(it.added) == it.withdrawn);
     let is_untouched = draw.randomness.is_some() && draw.cursor == 0 && is_empty;
@@ -434,8 +438,8 @@ fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &
                         .map_or(0, |line| it.quantity.saturating_sub(asked(line).into())),
                 )
             }
-            // Restocking scrapped units is the only way to bring units back without an order, so record
-            // it as an intervention.
+            // Restocking scrapped units is the only way to return units to a sale without involving an
+            // order, so record it as a staff intervention in the draw.
             (UnitState::Scrapped, UnitState::Available, _) if draw.root.is_some() => {
                 (ActKind::UnitsHeldBack, it.quantity)
             }
@@ -451,9 +455,9 @@ fn find_stock_acts(draft: &Draft<'_>, draw: &Draw, is_waited_for: bool, found: &
     }
 }
 
-/// Returns the sales with a draw in which staff have just changed the account of a waiting entrant, or
-/// of a winner who has not paid. A change to an account that is blocked before or after it counts only
-/// if the role changed, because the draw's report already shows blocking.
+/// Returns the sales in whose draw staff have just changed the account of a waiting entrant, or of a
+/// winner who has not paid. If the account was blocked or is now blocked, only a change of its role
+/// counts, because the draw's report already shows blocking.
 fn changed_entrants(draft: &mut Draft<'_>) -> BTreeSet<SaleId> {
     let is_changed = |old: &User, new: &User| {
         let is_block =

@@ -16,8 +16,8 @@ use crate::seeded::draws as seeded;
 use crate::stock::row::{PoolId, Reason};
 use crate::waitlist::row::{EntryEnd, WaitlistEntry};
 
-/// Returns whether the draw should advance: `units` are enough for at least one entry that has not had
-/// its turn yet. Entries that staff have removed count too.
+/// Returns whether the draw should move on to its next entry, which is when `units` are enough for at
+/// least one entry that it has not reached yet. Entries that staff have removed count too.
 pub(crate) fn has_fitting(draft: &mut Draft<'_>, draw: &Draw, units: u8) -> bool {
     let fits = |least: u32| least <= units.into() && draw.cursor < draw.entries;
     draw.has_fitting(units) || least_removed(draft, draw.sale).is_some_and(fits)
@@ -37,9 +37,10 @@ pub(crate) fn is_removed(draft: &mut Draft<'_>, sale: SaleId, lot: Lot) -> bool 
         .is_some_and(|it| it.fate == PlaceStatus::RemovedByShop)
 }
 
-/// Records the first status of the place (position in the drawn order) whose turn has just come, and
-/// consumes any `EarlyStatus` stored for its entry. `index` is the entry's Merkle leaf index. Returns
-/// `false`, and does nothing, if the draw has no report.
+/// Records in the draw's report that the draw has reached its next entry, whose Merkle leaf index is
+/// `index`. Stores the entry's initial status under its position in the drawn order, using and deleting
+/// any `EarlyStatus` that was saved for it. Returns `false`, and does nothing, if the draw has no
+/// report.
 pub(crate) fn reach(
     draft: &mut Draft<'_>,
     draw: &Draw,
@@ -70,14 +71,15 @@ pub(crate) fn reach(
     true
 }
 
-/// Returns an entry's place in its draw's report, or `None` if there is no report or the draw has
-/// not reached the entry.
+/// Returns the row of the draw's report that tracks this waitlist entry, or `None` if there is no report
+/// or the draw has not reached the entry.
 pub(crate) fn of_entry(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> Option<DrawPlace> {
     get(draft, entry.pool, entry.lot?.passed_at)
 }
 
-/// Records for the draw's report that an entry ended without an order: it left, was over the limit,
-/// or was removed by the shop. Records nothing if it ended because the sale closed.
+/// Records for the draw's report that a waitlist entry ended without an order: the customer left, was
+/// over the purchase limit, or was removed by the shop. Records nothing if the entry ended because the
+/// sale closed.
 pub(crate) fn end_entry(draft: &mut Draft<'_>, entry: &WaitlistEntry, why: EntryEnd) {
     let fate = match why {
         EntryEnd::SaleClosed => return,
@@ -96,9 +98,9 @@ pub(crate) fn end_entry(draft: &mut Draft<'_>, entry: &WaitlistEntry, why: Entry
     note(draft, entry, fate);
 }
 
-/// Records in the draw's report that an entrant is being skipped, because staff placed an order of
-/// another variant for them that is still unpaid. If the entrant's turn has already come, their place
-/// counts as removed by the shop. Does nothing for an entry outside a draw.
+/// Records in the draw's report that an entrant is being skipped, because they have an unpaid order that
+/// staff placed for another variant of the sale. If the draw has already reached the entrant, they count
+/// as removed by the shop. Does nothing for a waitlist entry that is not in a draw.
 pub(crate) fn mark_entry_blocked(draft: &mut Draft<'_>, entry: &WaitlistEntry) {
     note(
         draft,
@@ -115,8 +117,9 @@ pub(crate) fn lower(draft: &mut Draft<'_>, entry: &WaitlistEntry, quantity: u32)
     }
 }
 
-/// If a new order's line was won in a draw, sets the winner's place in the draw's report to `Holding`.
-/// If staff had removed that place, also records a staff intervention.
+/// Sets a winner's status in the draw's report to `Holding` when their order is created. If the status
+/// was `RemovedByShop`, also records a staff intervention. Does nothing for an order line that was not
+/// won in a draw.
 pub(crate) fn hold(draft: &mut Draft<'_>, line: &Line) {
     if let Some(place) = of_line(draft, line) {
         if place.fate == PlaceStatus::RemovedByShop {
@@ -130,9 +133,9 @@ pub(crate) fn hold(draft: &mut Draft<'_>, line: &Line) {
     }
 }
 
-/// Sets the status of the draw place that won this order line, if any, after the line was paid for
-/// or lost units. A place that the shop removed keeps that status. If staff blocked the place,
-/// `Unpaid` and `OverLimit` are stored as `RemovedByShop`.
+/// Sets a winner's status in the draw's report to `fate`, after their order line was paid for or lost
+/// units. Does nothing if the line was not won in a draw, or the status is already `RemovedByShop`. If
+/// staff blocked the winner or the order, `Unpaid` and `OverLimit` are stored as `RemovedByShop`.
 pub(crate) fn settle(draft: &mut Draft<'_>, line: &Line, fate: PlaceStatus) {
     if let Some(place) = of_line(draft, line) {
         advance(draft, place, fate);
@@ -160,10 +163,11 @@ pub(crate) fn release(draft: &mut Draft<'_>, order: &Order, line: &Line, reason:
     settle(draft, line, fate);
 }
 
-/// Notes in the draw's report that staff recorded a withdrawal from the purchase on a winner's behalf,
-/// which nobody else can verify. If the withdrawal takes the units away at once (`removes`), the
-/// winner's place counts as removed by the shop. Otherwise it is listed as a staff intervention, but
-/// only with `Feature::Acts`. Does nothing for a line that was not won in a draw.
+/// Notes in the draw's report that staff recorded a winner's withdrawal from the purchase, since nobody
+/// else can verify that the winner asked for it. If the withdrawal takes the units away at once
+/// (`removes`), the winner counts as removed by the shop. Otherwise the withdrawal is listed as a staff
+/// intervention, but only with `Feature::Acts`. Does nothing for an order line that was not won in a
+/// draw.
 pub(crate) fn note_withdrawal_by_staff(draft: &mut Draft<'_>, line: &Line, removes: bool) {
     match of_line(draft, line) {
         Some(place) if removes => advance(draft, place, PlaceStatus::RemovedByShop),
@@ -183,8 +187,8 @@ pub(crate) fn note_refusal_to_release(draft: &mut Draft<'_>, order: &Order) {
     }
 }
 
-/// For each line of the order that was won in a draw, adds `change` to that draw's count of places
-/// whose order was closed in the external shop.
+/// Adds `change` to a draw's count of winners whose order was closed in the seller's external shop. Does
+/// so for each line of `order` that was won in a draw.
 pub(crate) fn count_closed_elsewhere(draft: &mut Draft<'_>, order: &Order, change: i32) {
     for line in &order.lines {
         if let Some(DrawPlace { sale, .. }) = of_line(draft, line) {
@@ -194,8 +198,8 @@ pub(crate) fn count_closed_elsewhere(draft: &mut Draft<'_>, order: &Order, chang
     }
 }
 
-/// Marks the draw places that won this order as blocked by staff, if it is unpaid. If it then ends
-/// unpaid, they count as removed by the shop.
+/// Marks the winner of an unpaid order as blocked by staff, in the report of each draw in which the
+/// order was won. If the order then ends unpaid, the winner counts as removed by the shop.
 pub(crate) fn mark_order_blocked(draft: &mut Draft<'_>, order: &Order) {
     for line in order.lines.iter().filter(|_| order.status == Status::PaymentPending) {
         if let Some(place) = of_line(draft, line) {
@@ -204,8 +208,8 @@ pub(crate) fn mark_order_blocked(draft: &mut Draft<'_>, order: &Order) {
     }
 }
 
-/// Marks the draw places of all the customer's unpaid orders as blocked by staff, since a blocked
-/// customer cannot pay.
+/// Marks a customer as blocked by staff in the report of each draw in which they won an order that is
+/// still unpaid, since a blocked customer cannot pay.
 pub(crate) fn mark_customer_blocked(draft: &mut Draft<'_>, customer: UserId) {
     for order in unpaid::of_customer(draft, customer) {
         mark_order_blocked(draft, &order);
@@ -221,12 +225,12 @@ fn get(draft: &mut Draft<'_>, pool: PoolId, place: Option<u32>) -> Option<DrawPl
     draft.get::<DrawPlace>((sale, place)).map(|row| *row)
 }
 
-/// Records a waitlist entry's new status for the draw's report. If the entry's turn has come, this
-/// updates its `DrawPlace`. Otherwise the status waits in an `EarlyStatus` row, and a removal by the
-/// shop is also counted in `RemovedAhead`.
+/// Records a waitlist entry's new status for the draw's report. If the draw has reached the entry, this
+/// updates its `DrawPlace` row. Otherwise the status is saved in an `EarlyStatus` row until then, and a
+/// removal by the shop is also counted in `RemovedAhead`.
 ///
-/// Does nothing for an entry outside a draw, without `Feature::DrawReports`, or if the draw was frozen
-/// without a report.
+/// Does nothing for an entry outside a draw, without `Feature::DrawReports`, or if the draw's entry list
+/// was frozen without starting a report.
 fn note(draft: &mut Draft<'_>, entry: &WaitlistEntry, fate: PlaceStatus) {
     let (PoolId::Sale(sale), Some(lot)) = (entry.pool, entry.lot) else { return };
     let is_collecting = draft.get::<Draw>(sale).is_some_and(|draw| draw.root.is_none());
@@ -259,9 +263,9 @@ fn count_removed(draft: &mut Draft<'_>, early: &EarlyStatus, change: i32) {
     }
 }
 
-/// Sets a draw place's status to `fate`, unless it is `RemovedByShop`, which only a new order
-/// replaces. Also updates the counts in the draw's report. If staff blocked the place, `Unpaid` and
-/// `OverLimit` are stored as `RemovedByShop`.
+/// Sets an entrant's status in the draw's report to `fate`, and updates the report's counts. Does
+/// nothing if the status is `RemovedByShop`, which only a new order replaces. If staff blocked the
+/// entrant or their order, `Unpaid` and `OverLimit` are stored as `RemovedByShop`.
 fn advance(draft: &mut Draft<'_>, place: DrawPlace, fate: PlaceStatus) {
     let is_by_shop =
         place.is_blocked_by_staff && matches!(fate, PlaceStatus::Unpaid | PlaceStatus::OverLimit);

@@ -1,7 +1,8 @@
 //! Previews a command's effect on draw reports, to warn staff before they intervene in a draw.
 //!
-//! The command is decided on one node's rows, and the decision is discarded. So the warning comes
-//! from the rules themselves, and no route has to know which requests count as interventions.
+//! The command is run against one node's state, and its writes are discarded. So the warning comes from
+//! the same code that would execute the command, and no API route has to know which requests count as
+//! interventions.
 
 use std::collections::BTreeSet;
 
@@ -44,8 +45,9 @@ pub fn interventions(
     let mut found = BTreeSet::new();
     for (before, now) in written::<DrawReport>(&changes) {
         let grows = |count: fn(&DrawReport) -> u64| before.map_or(0, count) < count(now);
-        // Calling off a sale cancels its orders over many log entries, so this decision may not
-        // show them.
+        // Calling off a sale cancels its orders over many later log entries, so this dry run may not
+        // show the cancellations. Predict them from the number of winners who have an unpaid or paid
+        // order.
         let undoes_orders = grows(|it| (it.state == ReportState::CalledOff).into())
             && (now.count(PlaceStatus::Holding), now.count(PlaceStatus::Paid)) != (0, 0);
         let fields = [

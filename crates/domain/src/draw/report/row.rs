@@ -29,8 +29,8 @@ pub struct DrawReport {
     pub terms: DrawTerms,
     /// Changes to the terms since the freeze, while entrants were waiting.
     pub changes: Vec<TermsChange>,
-    /// Earlier draws of the same product in which units bypassed waiting entrants
-    /// ([`Units::past_entrants`]).
+    /// Earlier draws of the same product in which some units did not go to a waiting entrant who could
+    /// have had them ([`Units::past_entrants`]).
     pub earlier_draws: Vec<SaleId>,
     /// What became of the units.
     pub units: Units,

@@ -1,4 +1,5 @@
-//! Records changes of a sale's terms in its draw report while entrants wait, whichever rule made them.
+//! Records in a draw's report each change to the sale's terms that is made while entrants wait,
+//! whichever command made it.
 
 use super::row::{DrawReport, DrawTerms, LISTED_MAX, ReportState, Term, TermsChange};
 use crate::draft::Draft;
@@ -58,8 +59,9 @@ fn compare(draft: &mut Draft<'_>, id: SaleId, has_new_shipping: bool) {
     }
 }
 
-/// Returns whether an entry of the draw was waiting before this decision. The decision itself may
-/// already have served it on the new terms.
+/// Returns whether any entrant of the sale's draw was waiting in `view`, the state before the current
+/// command. The state after it cannot tell, because the command may already have served the entrant on
+/// the changed terms.
 fn had_entrants(view: &dyn RowSource, sale: SaleId) -> bool {
     let pool = PoolId::Sale(sale);
     let draw = view.get::<Draw>(sale);

@@ -76,8 +76,8 @@ pub(crate) fn count(draft: &mut Draft<'_>, pool: &Pool, movement: Movement, part
     if is_taken && (party == Party::Shop || (party == Party::Other && reason == Reason::Hold)) {
         pass(draft, &mut outcome, (&sale, pool), quantity);
     }
-    // A closed sale has returned its unsold units to the product. If staff move them back into the sale,
-    // do not count them as added a second time.
+    // When a sale closes, its unsold units go back to the product's stock. If staff then move those
+    // units into the sale again, do not count them as `added` a second time.
     let own = if sale.closed && reason == Reason::Allot { outcome.units.free() } else { 0 };
     let Units { added, withdrawn, to_the_draw, to_others, .. } = &mut outcome.units;
     match (party, is_taken) {
@@ -91,9 +91,9 @@ pub(crate) fn count(draft: &mut Draft<'_>, pool: &Pool, movement: Movement, part
     outcome.store(draft);
 }
 
-/// Records in the draw's report, if there is one, that its sale was closed or called off. Available
-/// units that an entrant could have had count as `past_entrants`. Must run before the waitlist is
-/// closed.
+/// Records in the draw's report, if there is one, that its sale was closed or called off. If a waiting
+/// entrant could still have been served, the available units count as withheld from entrants
+/// (`past_entrants`). Must run before the waitlist is closed.
 pub(crate) fn close(draft: &mut Draft<'_>, sale: &Sale, pool: &Pool) {
     let outcome = DrawReport::of(draft, sale.id).filter(|it| it.state != state_of(sale));
     if let Some(mut outcome) = outcome {
@@ -110,9 +110,9 @@ const fn state_of(sale: &Sale) -> ReportState {
     }
 }
 
-/// Counts `quantity` units as having bypassed the entrants (`past_entrants`), if an entrant could have
-/// been served with the available stock. The first time, also lists this sale in the reports of the
-/// product's later draws. The caller must store the report, `outcome`.
+/// Counts `quantity` units as withheld from a draw's entrants (`past_entrants`), if the available stock
+/// could have served one of them. The first time that this happens, also lists the sale in the reports
+/// of the product's later draws. The caller must store the updated report, `outcome`.
 fn pass(
     draft: &mut Draft<'_>,
     outcome: &mut DrawReport,

@@ -1,7 +1,7 @@
-//! The benchmark of a draw: all buyers enter, the winners get their orders, and `firstcome verify draw`
-//! checks the result.
+//! Benchmarks a draw, the lottery for a sale's units: all buyers enter, the winners get their orders,
+//! and `firstcome verify draw` checks the result.
 //!
-//! It starts its own nodes, so that their memory use reflects only the draw.
+//! The benchmark starts its own nodes, so that their memory use reflects only the draw.
 
 mod opening;
 
@@ -27,8 +27,8 @@ use crate::{draw, purchase, requests};
 
 /// Units in the draw.
 const UNITS: u64 = 500;
-/// The time limit for all entrants to enter the draw. It allows five million at 500 a second, and is
-/// shorter than their tokens' lifetime.
+/// The time limit for all buyers to enter the draw. It is enough for five million buyers at 500 a
+/// second, and ends before their access tokens expire.
 const ENTERING: Duration = Duration::from_hours(3);
 
 /// What was measured.
@@ -147,8 +147,8 @@ impl Drawn {
         })
     }
 
-    /// Formats the draw's results as text, including the number of leader elections during the
-    /// purchases.
+    /// Formats the draw benchmark's results as text. The reported number of leader elections includes
+    /// `elections`, those of the purchase benchmark.
     pub(super) fn to_text(&self, to_purchases: Option<f64>, elections: u64) -> String {
         let Self { entries, entrants, opening, .. } = self;
         let mut lines = vec![

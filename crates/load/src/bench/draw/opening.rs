@@ -1,6 +1,8 @@
-//! Measures the opening of a draw, both in log time and by this client's clock.
+//! Measures how long a draw takes once its sale opens, both by the timestamps in the Raft log and by
+//! this client's clock.
 //!
-//! Everything in one log entry has the same log time, so log time alone could hide a slow entry.
+//! All events of one log entry share a timestamp, so the log's timestamps alone could hide an entry that
+//! is slow to process.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -23,7 +25,8 @@ pub(super) struct Opening {
     pub(super) winners: u64,
     /// Entries that are still in line.
     pub(super) waiting: u64,
-    /// The log time from the freezing of the draw's list until its randomness was recorded.
+    /// The time from freezing the draw's list of entrants until its randomness was recorded, measured by
+    /// the timestamps in the Raft log.
     freeze_to_randomness_ms: i64,
     randomness_to_first_order_ms: i64,
     randomness_to_last_order_ms: i64,
@@ -69,7 +72,8 @@ impl Opening {
     }
 }
 
-/// For each type of event after a revision, the log times of the first and the last.
+/// Fetches the events after the log index `after`, and returns the timestamps of the first and the last
+/// event of each type.
 async fn event_times(admin: &Client, after: u64) -> anyhow::Result<BTreeMap<String, (i64, i64)>> {
     let mut times = BTreeMap::new();
     let mut cursor = None;

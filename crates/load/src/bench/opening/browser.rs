@@ -20,7 +20,8 @@ use crate::html::attribute;
 use crate::label;
 
 const ORIGIN: &str = "https://shop.test";
-/// The address of browser 0. Addresses below it belong to the nodes and to staff.
+/// The loopback IP address of the first simulated browser. Lower addresses are reserved for the nodes
+/// and for staff clients.
 const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 1, 0, 0);
 /// What Chrome on a phone sends with each request. A node decodes these, and keeps them for as long as
 /// the connection lasts.
@@ -130,7 +131,8 @@ impl Browser {
         }
     }
 
-    /// Closes the connection. The next one goes to any node, as it does when DNS names them all.
+    /// Closes the connection, and picks a random node for the next one, as a real browser would if DNS
+    /// listed all nodes.
     pub(super) fn disconnect(&mut self) {
         self.connection = None;
         self.node = rand::random_range(0..self.site.nodes.len());

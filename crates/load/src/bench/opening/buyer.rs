@@ -11,8 +11,8 @@ use super::browser::{Browser, Failure, Page, next_part};
 use crate::html::{Form, attribute};
 use crate::label;
 
-/// The response label (here only a status) of a buy form that has won a unit. A form that came too late
-/// gets `SOLD_OUT`.
+/// The label under which the response to a successful buy form is counted: just the redirect's HTTP
+/// status. The response to a buyer who came too late has the label `SOLD_OUT`.
 pub(super) const WON: &str = "303";
 pub(super) const SOLD_OUT: &str = "409 sold_out";
 /// How long the page waits for the response to a form before it sends the form again.
@@ -32,7 +32,8 @@ pub(super) async fn visit(browser: &mut Browser, sale_id: &str) -> Result<Form, 
         .ok_or_else(|| format!("{}: no buy form", page.label()))
 }
 
-/// Listens to the sale's event stream, or polls if the node has no stream left. Never returns.
+/// Listens to the sale's event stream, and falls back to polling if the node refuses another stream or
+/// the stream ends. Never returns.
 pub(super) async fn wait(browser: &mut Browser, sale_id: &str) -> Infallible {
     let events = op::watch_sale(sale_id).local().query("view", "brief").target();
     if let Ok(mut response) = browser.send(&events, None).await
@@ -83,7 +84,8 @@ pub(super) async fn click(browser: &mut Browser, form: &Form, opened_at: Instant
     }
 }
 
-/// Opens the order that a click has won, pays in the sandbox, and reads the result.
+/// Follows the redirect `won` to the page of the buyer's new order, pays through the sandbox payment
+/// provider, and checks that the order is paid.
 async fn pay(browser: &mut Browser, won: &Page) -> Result<(), String> {
     let order = follow(browser, won).await?;
     let form = Form::find(&order.text(), "/payments").ok_or("no payment form")?;

@@ -51,8 +51,8 @@ async fn take_steps() -> anyhow::Result<()> {
     while let Some(line) = lines.next_line().await? {
         tokio::select! {
             done = crowd.take(serde_json::from_str(&line)?) => done?,
-            // The benchmark sends nothing while it awaits a reply, so this fires only when the
-            // benchmark has ended.
+            // The parent process sends no command while it waits for a reply, so this branch fires only
+            // when the parent has ended and closed stdin.
             _ = lines.next_line() => break,
         }
         let tally = crowd.site.as_ref().map_or_default(|site| site.tally.take());
@@ -88,8 +88,8 @@ impl Crowd {
             sleep_until(opens_at + visitor.delay).await;
             visitor.signal.send(opens_at).map_err(|_| anyhow!("a buyer has left"))?;
             tasks.push(visitor.task);
-            // Yield, so that a process that is behind first serves the connections that it has already
-            // opened. Otherwise a node would take them for stalled clients.
+            // Yield, so that this process, even when it is behind schedule, serves its open connections
+            // before it opens more. Otherwise a node would treat those connections as stalled clients.
             yield_now().await;
         }
         for task in tasks {
@@ -99,7 +99,8 @@ impl Crowd {
     }
 }
 
-/// Loads the page for a buyer, and starts the task that waits for their signal.
+/// Loads the sale's page for a buyer, and spawns a task that submits the buy form when it is signaled
+/// that the sale has opened.
 async fn visit(
     site: &Rc<Site>,
     sale_id: &Rc<str>,

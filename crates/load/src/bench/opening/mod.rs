@@ -38,9 +38,10 @@ use super::{accounts, until_interrupted};
 use crate::local_cluster::LocalCluster;
 use crate::{requests, usage};
 
-/// The nodes' arguments. Each browser has its own IP address and the normal rate limits. Two limits are
-/// relaxed for the set-up: one admin creates all variants, and creating the accounts counts as purchases
-/// from one address.
+/// The arguments for the benchmark's nodes. Each browser has its own IP address and is subject to the
+/// normal rate limits. Two limits are relaxed for the set-up: the limit per admin, because one admin
+/// creates all variants, and the purchase limit per IP address, because creating the accounts counts
+/// against it.
 const NODE_ARGUMENTS: [&str; 6] = [
     "--bench-routes",
     "--set=mail.transport=none",
@@ -154,8 +155,8 @@ fn assign(
     Ok(assignments)
 }
 
-/// Connects the buyers who keep the sale's page open, and measures the nodes' CPU time and memory for
-/// them until the opening.
+/// Connects the buyers who keep the sale's page open, and measures how much CPU time and memory these
+/// waiting buyers cost the nodes until the sale opens.
 async fn wait(
     plan: &Plan,
     target: &Target,

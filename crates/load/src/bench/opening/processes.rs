@@ -19,8 +19,8 @@ pub(super) fn files_max() -> u64 {
     getrlimit(Resource::Nofile).maximum.unwrap_or(u64::MAX)
 }
 
-/// Returns how many browsers fit into one process. A quarter of its files is left for connections that are
-/// still closing.
+/// Returns how many simulated browsers one process can run. A quarter of the open-file limit is reserved
+/// for connections that are still closing.
 pub(super) fn capacity() -> usize {
     let files = files_max();
     usize::try_from(BROWSERS_MAX.min(files - files / 4)).unwrap_or(1)
@@ -63,7 +63,8 @@ impl Process {
 pub(super) struct Processes(Vec<Process>);
 
 impl Processes {
-    /// Starts a process for each assignment, and waits until its buyers have loaded the page.
+    /// Starts one child process for each group of buyers in `assignments`, and waits until all these
+    /// buyers have loaded the sale's page.
     pub(super) async fn add(&mut self, assignments: Vec<Assignment>) -> anyhow::Result<Tally> {
         let visits = assignments.into_iter().map(async |assignment| {
             let mut process = Process::start()?;

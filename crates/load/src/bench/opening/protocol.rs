@@ -13,7 +13,8 @@ pub(super) enum Step {
     Visit(Assignment),
     /// Reports what has happened since the last step.
     Count,
-    /// Lets each buyer click after this Unix time in milliseconds, and waits until all are finished.
+    /// Makes each buyer submit the buy form after the sale opens at this Unix time in milliseconds, and
+    /// waits until all buyers are finished.
     Click { opens_at_ms: i64 },
 }
 
@@ -44,7 +45,7 @@ pub(super) struct Buyer {
 pub(super) struct Tally {
     /// Handshakes, streams and polls, by kind.
     pub(super) traffic: BTreeMap<String, u64>,
-    /// How often each response (status and error code) came to a buyer's first attempt to order.
+    /// The number of responses to buyers' first attempts to order, by status and error code.
     pub(super) first_answers: BTreeMap<String, u64>,
     /// The responses that buyers saw in the end, after the page's retries.
     pub(super) answers: BTreeMap<String, u64>,
@@ -54,7 +55,8 @@ pub(super) struct Tally {
     pub(super) payments_us: Vec<u64>,
     /// The winners who could not pay, by reason.
     pub(super) failed_payments: BTreeMap<String, u64>,
-    /// The time from the opening until the last click was sent, and until it was answered.
+    /// The time from the sale's opening until the last buyer clicked to buy. The next field is the time
+    /// until the last response arrived.
     pub(super) last_click_ms: u64,
     pub(super) last_answer_ms: u64,
 }

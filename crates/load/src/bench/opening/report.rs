@@ -49,7 +49,8 @@ impl Clicks {
         if unanswered > 0 {
             found.push(format!("{unanswered} buyers got neither an order nor \"sold out\""));
         }
-        // Skip this check with variants: one size may be sold out while another still has units.
+        // Check that no buyer was told "sold out" while units were left. Skip that for a sale with
+        // variants, where one size may be sold out while another still has units.
         let winners = self.winners();
         if plan.variants == 0 && self.tally.answers.contains_key(SOLD_OUT) && winners < plan.units {
             found.push(format!("buyers were told \"sold out\", but only {winners} have won"));

@@ -26,8 +26,9 @@ pub(super) fn like_a_browser() -> Result<ClientConfig, Error> {
     Ok(config)
 }
 
-/// Accepts every certificate. The benchmark only calls nodes that it has started on loopback, and checking
-/// their signatures would take more CPU time than making them does.
+/// A certificate verifier that accepts every certificate. That is safe because the benchmark only calls
+/// nodes that it has started on loopback. Verifying their signatures would cost the benchmark more CPU
+/// time than signing costs the nodes.
 #[derive(Debug)]
 struct AnyCertificate;
 

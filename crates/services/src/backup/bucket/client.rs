@@ -107,8 +107,9 @@ impl Client {
         }
     }
 
-    /// Sends a request on the idle connection, or on a new one if that fails. The server may have
-    /// closed it, and every request to S3 can be repeated.
+    /// Sends a request on the idle connection, and sends it again on a new connection if that fails,
+    /// since the server may have closed the idle one. This is safe because every S3 request can be
+    /// repeated.
     async fn exchange(
         &self,
         url: &WebUrl,

@@ -27,13 +27,17 @@ pub struct BucketLogin {
     pub key_id: String,
     /// The secret of the access key.
     pub secret: String,
-    /// Whether this URL was connected at feature level 6 or later, when backup names began to include
-    /// the cluster's id. If so, backups in this bucket without such an id belong to another shop.
+    /// Whether the shop began to use this bucket URL at feature level 6 or later, from which backup
+    /// names include the cluster's id. If so, any backup in this bucket without a cluster id in its name
+    /// belongs to another shop.
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub has_only_new_names: bool,
-    /// The previous bucket's settings, if the URL was changed while the shop was closed after a restore,
-    /// with the cluster's incarnation at that time. The hosts from before the restore still use that
-    /// bucket, so reopening the shop must check it and write its claim file there too.
+    /// The settings of the previous bucket, if the bucket URL was changed between a restore and the
+    /// reopening of the shop. The number is the cluster's incarnation at that time, which changes with
+    /// each restore.
+    ///
+    /// The hosts from before the restore still use the previous bucket. So reopening must check that
+    /// bucket too, and write a claim file there that marks the restored shop as the current one.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left: Option<(u32, Box<Self>)>,
     /// In a copy of the shop that was restored for a rehearsal, the id under which the copy stores its

@@ -56,8 +56,8 @@ pub(super) enum Listing<'a> {
     All,
     /// Only the names that sort after this one.
     After(&'a str),
-    /// Only the names without a further slash after the prefix, and the subfolders, each with a trailing
-    /// slash.
+    /// Lists like a directory: the names that have no further slash after the prefix, and the
+    /// subfolders, each with a trailing slash.
     Folders,
 }
 
@@ -135,8 +135,8 @@ impl Bucket {
         let body = action.clone().body().expect("the tags were read as visible ASCII");
         let read = |reply: &Response<Bytes>| xml::is_completed(text(reply)).then_some(());
         let Err(error) = self.client.send(action, body, read).await else { return Ok(()) };
-        // If completing the upload succeeded but the response was lost, the retry fails with an unknown
-        // upload. So check whether the object exists.
+        // The upload may have completed despite the error: if the first response was lost, the retry
+        // fails because S3 no longer knows the upload id. So check whether the object exists.
         let exists = self.list(name).await.is_ok_and(|names| names.iter().any(|it| it == name));
         if exists { Ok(()) } else { Err(error) }
     }

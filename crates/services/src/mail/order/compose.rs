@@ -1,7 +1,7 @@
-//! What each mail about an order says.
+//! Composes the text of each mail about an order.
 //!
-//! Each function writes a body and returns the id of its subject, or `None` if the notice is out of
-//! date.
+//! Each function writes a mail's body and returns the translation id of its subject, or `None` if the
+//! mail is out of date.
 
 use firstcome_domain::Millis;
 use firstcome_domain::effect::row::OrderNotice;
@@ -62,8 +62,8 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             w.say("mail-order-questions");
             "mail-cancellation-rejected-subject"
         }
-        // Send no mail for these statuses: a return request has a separate notice, and `Confirmed` needs
-        // none.
+        // These two statuses get no status mail: a return request is acknowledged by a separate mail,
+        // and `Confirmed` needs none.
         Topic::Entered(Status::ReturnRequested | Status::Confirmed) => return None,
         Topic::Changed(OrderNotice::TotalChanged) => {
             say_balance(w, order);
@@ -161,16 +161,16 @@ fn promoted(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some(subject)
 }
 
-/// Returns whether this order was won in a draw, as opposed to promoted for a buyer who joined the
-/// waitlist later.
+/// Returns whether the buyer won this order in a sale's random draw, rather than getting it by joining
+/// the waitlist after the draw.
 fn is_won(order: &Order) -> bool {
     order.lines.iter().any(|line| line.extra.draw_place.is_some())
 }
 
-/// Writes the mail about a new unpaid order or reservation, which shops that accept bank transfers
-/// send, and returns its subject. A reservation's buyer is only asked to complete the order; a
-/// binding order is confirmed with a request for payment and the legal texts. Returns `None` if the
-/// order no longer waits for payment.
+/// Writes the mail about a new unpaid order, and returns its subject. Shops that accept bank transfers
+/// send this mail. If the order is only a non-binding reservation, it just asks the buyer to complete
+/// the order. Otherwise it confirms the order, requests payment and includes the legal texts. Returns
+/// `None` if the order no longer waits for payment.
 fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     let order = &facts.order;
     if order.awaits_commitment() {
@@ -184,10 +184,10 @@ fn placed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-free-subject")
 }
 
-/// Writes the mail about a transfer that has not paid the order, because it is too small or the
-/// address is missing, and returns its subject. If the transfer made a reservation binding, the
-/// mail also confirms the order. Returns `None` if the order holds no transferred money, as when
-/// all of it was reversed, or if it no longer waits for payment.
+/// Writes the mail about a bank transfer that arrived but left the order unpaid, because the amount is
+/// too small or the delivery address is missing, and returns its subject. If the transfer turned a
+/// reservation into a binding order, the mail also confirms the order. Returns `None` if the order no
+/// longer waits for payment, or has no transferred money, as when staff have reversed every transfer.
 fn part_received(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     // If staff have reversed the transfer meanwhile, the mail about the reversal replaces this one.
     let order = Some(&facts.order).filter(|it| it.payment.deposit() > 0)?;
@@ -223,8 +223,8 @@ fn extended(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some(unless_reserved(order, "mail-order-extended-subject"))
 }
 
-/// Returns `subject`, or the subject for a reservation if the buyer has not committed to the order
-/// yet.
+/// Returns `subject` for a binding order. If the order is still a reservation that the buyer has not
+/// confirmed, returns the subject for reservations instead.
 fn unless_reserved(order: &Order, subject: Subject) -> Subject {
     if order.awaits_commitment() { "mail-order-reserved-subject" } else { subject }
 }
@@ -243,8 +243,9 @@ fn reinstated(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-reinstated-subject")
 }
 
-/// Appends a sentence that money transferred for the replaced order now counts towards this one, if
-/// there is any. An earlier mail about the replaced order had promised to refund it.
+/// If this order replaces an earlier one and has taken over its bank transfers, appends a sentence that
+/// this money now counts towards the new order. The buyer had been told by mail that it would be
+/// refunded.
 fn say_carried_over(w: &mut Writer<'_>, order: &Order) {
     let mut transfers = order.payment.extra.balance.iter().flat_map(|it| &it.transfers);
     if let Some(moved) = transfers.find(|it| it.status == TransferStatus::CarriedOver) {
@@ -330,7 +331,8 @@ fn confirmation(w: &mut Writer<'_>, facts: &OrderFacts) -> Subject {
     if order.amount_due() != order.total {
         w.say_amount("mail-order-accepted-amount", order.amount_due());
     }
-    // An overpayment that arrived with the payment or before it gets no separate mail, so mention it here.
+    // Mention the pending refund of any overpayment here. If the buyer overpaid before or at the moment
+    // when the order became paid, no separate mail tells them.
     let beyond = order
         .payment
         .extra
@@ -418,13 +420,14 @@ fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
         "mail-order-delivered-assumed-subject"
     };
     w.items("mail-order-items", in_parcel);
-    // The report of a delivery can come after the period for returning it has ended.
+    // Check whether the return period is already over, because a delivery may be reported only after
+    // that period has ended.
     let is_over = return_by <= order.row.updated.now.plus(1);
     if is_over {
         w.say("mail-order-return-over");
     } else if order.lines.iter().any(|line| line.returnable_units() > 0) {
-        // A period of whole days ends at midnight.
-        // Show the instant before, so that readers do not assume an extra day.
+        // A return period that is counted in whole days ends at midnight. Show the last instant of its
+        // final day, so that the buyer does not think that the following day is included.
         let is_whole_days = order.extra.withdrawal_period.is_some();
         w.say_time("mail-order-return-by", return_by.plus(-i64::from(is_whole_days)));
         w.items("mail-order-not-returnable", final_units);
@@ -522,8 +525,8 @@ fn address_changed(w: &mut Writer<'_>, facts: &OrderFacts) -> Option<Subject> {
     Some("mail-order-address-changed-subject")
 }
 
-/// Writes the message `why` about a change to an order's items, and lists the current items.
-/// Returns `None` if the order has ended without a sale.
+/// Writes the message `why` about a change to an order's items, and lists the current items. Returns
+/// `None` if the order has ended with nothing sold, for example because it was canceled.
 fn new_items(w: &mut Writer<'_>, order: &Order, why: &str) -> Option<()> {
     if !order.is_unshipped() && !order.status.is_sold() {
         return None;
@@ -547,8 +550,9 @@ fn tracking_changed(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
 /// whatever the order's status is by now.
 fn return_requested(w: &mut Writer<'_>, order: &Order, at: Millis) -> Subject {
     w.say_time("mail-order-return-requested", at);
-    // List the items only while the return is still open. For a mail that was queued below feature level
-    // 6, the return may have ended since, and its items are then unknown.
+    // List the returned items only while the return is still open. If this mail was queued while the
+    // cluster was below feature level 6, the return may have ended since then, and its items are no
+    // longer known.
     if order.status == Status::ReturnRequested {
         w.items("mail-order-return-items", Line::returning_units);
         w.items("mail-order-not-returnable", final_units);

@@ -111,8 +111,9 @@ pub(super) struct OrderFacts {
 }
 
 impl OrderFacts {
-    /// Collects the data for the mail `mail` about the order `now`. The address and signature are left
-    /// unset. Returns `None` if the mail is no longer needed.
+    /// Collects the data needed to render the queued mail `mail`. `now` is the current version of its
+    /// order. The delivery address and the signature are left unset. Returns `None` if the mail is no
+    /// longer needed.
     pub(super) fn read(
         rows: &dyn RowSource,
         mail: EffectId,

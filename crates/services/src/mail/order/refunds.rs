@@ -9,9 +9,9 @@ use firstcome_domain::payment::refunds::listed;
 
 use super::writer::Writer;
 
-/// Appends the amount, status, reason and items of the refund `id`, which did not end its order.
-/// Returns `None` and writes nothing if the refund is unknown, or has failed but no money is owed
-/// any more.
+/// Appends the amount, status, reason and items of the refund `id`, for a refund that did not end the
+/// order. Returns `None` and writes nothing if there is no such refund, or if it failed and the shop no
+/// longer owes the buyer money.
 pub(super) fn write_partial(w: &mut Writer<'_>, order: &Order, id: RefundId) -> Option<()> {
     let refund = order.payment.extra.refunds.iter().find(|refund| refund.id == id)?;
     let state = match refund.status {
@@ -97,8 +97,8 @@ pub(super) fn write_owed(w: &mut Writer<'_>, order: &Order, otherwise: &str) {
     }
 }
 
-/// Adds a sentence that the refund will come by bank transfer, if the capture at this index was a
-/// transfer.
+/// Adds a sentence that the refund will come by bank transfer, if the refunded payment was itself a bank
+/// transfer. `capture` identifies that payment among those received for the order.
 pub(super) fn write_way_back(w: &mut Writer<'_>, order: &Order, capture: u32) {
     if order.payment.capture(capture).is_some_and(|it| it.provider.is_none()) {
         w.say("order-refund-by-transfer");

@@ -7,8 +7,8 @@ use firstcome_domain::order::{Line, Order, Status};
 use super::refunds;
 use super::writer::Writer;
 
-/// Writes the mail that acknowledges a buyer's withdrawal: what was declared, when, and its effect
-/// on the order. `name` is the name with which the buyer signed it.
+/// Writes the mail that acknowledges a buyer's legal withdrawal from a purchase: what they declared,
+/// when, and its effect on the order. `name` is the name with which they signed the declaration.
 pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdrawal, name: &str) {
     w.say_exact_time("mail-withdrawal-received", statement.at);
     w.say_with("mail-withdrawal-statement", "name", name);
@@ -47,8 +47,9 @@ pub(super) fn acknowledge(w: &mut Writer<'_>, order: &Order, statement: &Withdra
     }
 }
 
-/// Writes the mail about the withdrawal that staff rejected at time `at`, with their reason.
-/// Returns `None` if a later withdrawal has replaced it, or the verdict has no reason.
+/// Writes the mail that tells a buyer why staff rejected their withdrawal from the purchase. `at` is the
+/// time of the rejection. Returns `None` if a later withdrawal has replaced the rejected one, or staff
+/// gave no reason.
 pub(super) fn reject(w: &mut Writer<'_>, order: &Order, at: Millis) -> Option<()> {
     let mut statements = order.extra.withdrawals.iter();
     let statement = statements.rfind(|it| it.verdict.as_ref().is_some_and(|it| it.at == at))?;

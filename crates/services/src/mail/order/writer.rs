@@ -59,7 +59,8 @@ impl<'a> Writer<'a> {
         self.say_with(id, "time", &self.locale.exact_date_time(at.get(), &self.shop.zone));
     }
 
-    /// Adds a message with a `$span` of time, in the largest unit that keeps it exact.
+    /// Adds the translated message `id`, with its `$span` variable set to this duration. The duration is
+    /// shown in the largest unit that expresses it exactly.
     pub(super) fn say_span(&mut self, id: &str, span_ms: i64) {
         self.say_with(id, "span", &self.locale.span(span_ms / 1_000));
     }
@@ -96,16 +97,16 @@ impl<'a> Writer<'a> {
         self.order.may_get_transfer(self.shop.payment_instructions.is_some())
     }
 
-    /// Adds a warning that the parcel may still ship with an outdated label, if the order already
-    /// had a shipping label.
+    /// Adds a warning that the parcel may still ship as first ordered, if the order was changed or
+    /// canceled after a shipping label may have been printed.
     pub(super) fn earlier_label(&mut self) {
         if self.order.extra.had_label {
             self.say("order-earlier-label");
         }
     }
 
-    /// Appends the amount due and the shop's bank transfer instructions, unless it has none or the
-    /// order is paid in another shop.
+    /// Appends the amount due and the shop's bank transfer instructions. Does nothing if the shop has no
+    /// such instructions, or the order is paid through an external shop.
     pub(super) fn transfer(&mut self) {
         if let Some(instructions) = self.shop.payment_instructions.as_ref()
             && !self.order.is_external()
@@ -182,8 +183,8 @@ impl<'a> Writer<'a> {
         self.list("mail-order-address", lines);
     }
 
-    /// Attaches the terms and the returns policy, as far as the shop has them. A link would not do, because
-    /// the shop can change the page behind it.
+    /// Attaches the shop's terms and its returns policy as text files, each if it exists. They are
+    /// attached rather than linked, because the shop could later change a linked page.
     pub(super) fn legal_texts(&mut self, agreed: &Agreed) {
         let files = [
             (text!(self.locale, "mail-file-terms"), &agreed.terms),

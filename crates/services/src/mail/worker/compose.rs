@@ -28,7 +28,8 @@ pub(super) enum ComposeError {
     Failed(&'static str),
     /// The mail is out of date, which is not a failure.
     Obsolete,
-    /// This node lacks a version of the master key, which the next leader may have.
+    /// This node lacks the version of the master key that is needed to decrypt the mail's data. A later
+    /// leader may have it.
     KeyMissing,
     /// This node cannot read its rows now.
     ReadFailed,
@@ -179,8 +180,8 @@ impl MailWorker {
         let now =
             self.read(|rows| rows.get::<Order>(id))?.ok_or(ComposeError::Failed("no_order"))?;
         if topic == Topic::Promoted && now.status == Status::Expired {
-            // The order that the customer got from the waitlist expired before they were notified.
-            // Report that as a failure, so that staff learn of it.
+            // The waitlist gave this customer an order, but it expired before this mail could tell them.
+            // Report the mail as failed, so that staff learn of it.
             return Err(ComposeError::Failed("order_over"));
         }
         let facts = self.read(|rows| OrderFacts::read(rows, mail, topic, &now))?;

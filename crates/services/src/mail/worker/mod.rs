@@ -1,10 +1,11 @@
-//! The outbox: the leader sends mail, the most urgent first, and reports the results.
+//! The outbox worker: the leader sends queued mail, the most urgent first, and records each result in
+//! the replicated log.
 //!
-//! The queue is an index over the rows. Only mails that are being sent or reported are held here,
-//! however many wait.
+//! The queue is an index in the replicated state. However long it is, the worker keeps in memory only
+//! the mails that it is sending or recording.
 //!
-//! A mail may go out twice: when the leader changes, or dies, between sending and reporting. Both
-//! copies have the same `Message-ID`. No request waits for any of this.
+//! A mail may go out twice if the leader changes or dies between sending it and recording the result.
+//! Both copies have the same `Message-ID`. No client request waits for this worker.
 
 mod compose;
 
@@ -37,19 +38,21 @@ const IDLE_PERIOD: Duration = Duration::from_secs(1);
 /// Sending pauses once this many send results are not yet recorded in the log, because the next leader
 /// would send those mails again.
 const UNSETTLED_MAX: usize = 128;
-/// How long a new leader holds mass mail back. Meanwhile a former leader that is still running finishes and
-/// reports the mails that it had started, so that they are not sent twice.
+/// How long a new leader waits before it sends bulk mail. This gives a former leader that is still
+/// running time to finish its sends and record their results, so that those mails are not sent twice.
 const HANDOVER_TIME: Duration = Duration::from_secs(3);
-/// How long a mail waits after an attempt that is not counted as its failure.
+/// The retry delay after a send attempt that is not counted as a failure of the mail.
 const REQUEUE_WAIT: Duration = Duration::from_millis(500);
 const REQUEUE_WAIT_MAX: Duration = Duration::from_secs(2);
 /// The retry delay of a mail that is held because the server or the account does not work. The mailer's
 /// circuit breaker decides when it is actually tried.
 const HELD_WAIT_MS: i64 = 1_000;
-/// The longest time for which a mail is set aside while all mail is held. It exceeds the circuit
-/// breaker's pause, so that other mails get to be the trial mail.
+/// The longest time for which the worker skips a failed mail while the circuit breaker blocks sending.
+/// It exceeds the breaker's pause, so that a different mail is used to test whether the server works
+/// again.
 const PARKED_TIME: Duration = Duration::from_secs(25);
-/// The longest wait between two attempts at an urgent mail, and at recording a result.
+/// The longest delay between retries, both for sending an urgent mail and for recording a send result in
+/// the log.
 const SHORT_WAIT_MAX_MS: i64 = 30_000;
 /// The timeout for recording a send result, from proposing it until this node has applied it.
 const REPORT_TIME: Duration = Duration::from_mins(1);
@@ -88,8 +91,8 @@ impl MailWorker {
         Self { node, keys: keyring.keys(), keyring, mailer, gate: Arc::default() }
     }
 
-    /// Makes this worker wait at `gate` before it sends a mail about an order or a sale, until the
-    /// backup bucket has the log entry that caused the mail.
+    /// Makes this worker delay each mail about an order or a sale until `gate` reports that the log
+    /// entry which caused the mail has been uploaded to the backup bucket.
     #[must_use]
     pub fn behind(self, gate: Arc<BucketGate>) -> Self {
         Self { gate, ..self }
@@ -150,11 +153,13 @@ impl MailWorker {
         }
     }
 
-    /// Selects the due mails to send next, by priority and as far as the mailer has capacity beyond
-    /// the `in_flight` sends. Skips the mails in `taken`, and those that wait for the bucket.
-    /// Bulk mails need `may_send_bulk`, and use
-    /// up rate limit slots unless the mailer is only probing the relay. While a restored shop is on
-    /// hold, only alarm mails are selected.
+    /// Selects the due mails to send next, by priority, up to the mailer's capacity minus the
+    /// `in_flight` sends. Skips the mails in `taken`, and those that must wait until their log entry is
+    /// backed up.
+    ///
+    /// Bulk mails are selected only if `may_send_bulk` is set. They count against the bulk rate limit,
+    /// unless the mailer is only testing whether the server works again. While the shop is paused after
+    /// a restore from backup, only alarm mails are selected.
     fn due(
         &self,
         taken: &BTreeSet<EffectId>,
@@ -169,8 +174,8 @@ impl MailWorker {
         let one = in_flight + 1;
         let queues = match capacity {
             Capacity::Held => return Vec::new(),
-            // For the trial mail, prefer one that has not been refused yet, because it shows best
-            // whether the server refuses all mail.
+            // The circuit breaker allows one trial mail. Prefer a mail that has not been refused yet,
+            // because it shows best whether the server refuses all mail.
             Capacity::Probe => [
                 (Urgent, false, one),
                 (Normal, false, one),
@@ -207,8 +212,8 @@ impl MailWorker {
         let others = if self.node.runs_effects() { &queues } else { &[][..] };
         let alarms = [(Alarm, false, all)];
         let held_alarms = [(Alarm, true, all)];
-        // When probing, try other mails before held alarms, in case the server refuses only mail to
-        // an admin.
+        // When only one trial mail may be sent, try alarm mails that were already refused last, in case
+        // the server refuses only mail to an admin.
         let queues = match capacity {
             Capacity::Connections(_) => [&alarms, &held_alarms, others].concat(),
             _ => [&alarms, others, &held_alarms].concat(),
@@ -262,8 +267,9 @@ impl MailWorker {
     }
 
     fn after_error(&self, effect: &Effect, error: &MailError) -> Next {
-        // Requeue the mail if the failure was not caused by this mail. Such a failure is recorded in the
-        // log only once the circuit breaker has stopped all mail.
+        // Requeue the mail without recording a failure if the mail itself was not the cause, for example
+        // if the server is down. Such failures are recorded in the log only once the circuit breaker has
+        // stopped all mail.
         if error.retry_in.is_some() || error.is_hold() && !self.is_held() {
             tracing::debug!(effect = %effect.id, "a mail is put back: {error}");
             return Next::Requeue(
@@ -288,8 +294,8 @@ impl MailWorker {
         !matches!(self.mailer.capacity(), Capacity::Connections(_))
     }
 
-    /// Returns whether reporting a failure now could abandon the mail. Below feature level 2, any
-    /// such report abandons a mail whose deadline has passed.
+    /// Returns whether recording a failed attempt now could make the cluster give up on this mail. Below
+    /// feature level 2, recording any failure abandons a mail whose deadline has passed.
     fn would_be_given_up(&self, effect: &Effect) -> bool {
         let reported_by = self.node.log_time().plus(SHORT_WAIT_MAX_MS);
         effect.give_up_at <= reported_by
@@ -315,9 +321,9 @@ impl MailWorker {
         effect.id
     }
 
-    /// Records a send attempt in the cluster, retrying until this or another leader's report is
-    /// stored. Only the report is repeated, so that the mail is not resent while the cluster takes
-    /// no writes.
+    /// Records the result of a send attempt in the cluster, retrying until it is stored or another
+    /// leader has recorded the attempt. Only the write is retried, so that the mail is not sent again
+    /// while the cluster accepts no writes.
     async fn record(&self, report: EffectReport) {
         let id = report.id;
         let attempts = report.attempts;
@@ -346,8 +352,8 @@ impl MailWorker {
     }
 }
 
-/// Returns whether a mail tells a buyer about an order, a place in line or a sale. A restore must not
-/// lose what such a mail has said.
+/// Returns whether a mail tells a buyer about an order, a waitlist entry or a sale. Such a mail must
+/// wait until the facts that it reports are backed up, so that a restore cannot lose them.
 const fn is_about_trade(effect: &Effect) -> bool {
     let Work::Mail(Mail::Notice { notice, .. }) = &effect.work else { return false };
     matches!(

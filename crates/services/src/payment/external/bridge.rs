@@ -52,13 +52,13 @@ impl Bridge {
         signing::is_valid(&self.secret, headers, body, now)
     }
 
-    /// Asks the bridge to open, close, flag or read the external order of a payment link, as
-    /// `request.call` says, and returns that order's state. `Release` is sent as a read with
-    /// `release: true`. With `stays_open_for_transfer`, `Close` reads the order first, and closes
-    /// it only if it is open and does not await a bank transfer.
+    /// Asks the bridge to create, close, flag or read the external shop's order at which a buyer pays,
+    /// as `request.call` says, and returns that order's state. `Release` is sent as a read with
+    /// `release: true`. If `request.stays_open_for_transfer` is set, `Close` reads the order first, and
+    /// closes it only if it is open and does not await a bank transfer.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
-        // The buyer may have chosen a bank transfer, whose money is still on its way. So the order
-        // is read first, and closed only if it is plainly open.
+        // The buyer may have chosen a bank transfer that has not arrived yet. So read the external order
+        // first, and close it only if it is open and not waiting for a transfer.
         if request.call == LinkCall::Close && request.stays_open_for_transfer {
             let answer = self.send_action("read", request).await?;
             if answer.seen.state != LinkState::Open {
@@ -74,10 +74,10 @@ impl Bridge {
         self.send_action(action, request).await
     }
 
-    /// Posts `action`, such as `open` or `read`, for a payment link to the bridge, and returns the
-    /// external order's state and payment URL. A 422 is an error if the order is known to exist,
-    /// and gives `Answer::NONE` otherwise. An unknown state is an error too. Unexpected responses
-    /// are recorded as incidents.
+    /// Posts `action`, such as `open` or `read`, to the bridge for one order in the external shop, and
+    /// returns that order's state and payment URL. A 422 is an error if the order is known to exist, and
+    /// gives `Answer::NONE` otherwise. An unknown state is an error too. Unexpected responses are
+    /// recorded as incidents for the alarms.
     async fn send_action(
         &self,
         action: &str,
@@ -90,13 +90,14 @@ impl Bridge {
         if *call == LinkCall::Open {
             add_order(&mut body, &Cart::of(order), buyer);
         } else if *call == LinkCall::Release {
-            // `release` is a field rather than an action, so that bridges that do not know it still respond.
+            // Send a release as a `read` action with an extra field, not as an action of its own, so
+            // that bridges that do not support releases still respond.
             body["release"] = true.into();
         }
         let reply = self.send(request.permit, &body).await?;
         if reply.status == StatusCode::UNPROCESSABLE_ENTITY {
-            // Record a refusal as an incident only if the link is being created or is known to exist. It
-            // is normal that the bridge cannot find a link that was never created.
+            // Record the 422 as an incident only if the external order is being created or is known to
+            // exist. It is normal that the bridge cannot find an order that was never created.
             let exists = link.seen.as_ref().is_some_and(|it| it.number.is_some());
             if *call == LinkCall::Open || exists {
                 self.http.notes.refused(REFUSAL, &self.code_of(&reply), request.permit);
@@ -116,8 +117,8 @@ impl Bridge {
         let number = number.map(|it| it.as_str().map_or_else(|| it.to_string(), str::to_owned));
         let total = match total {
             Some(total) => amount_in(&total, order.currency),
-            // Once the payment link has been offered to the buyer, the bridge may omit the total if it
-            // has not changed.
+            // Once the buyer has been given the payment URL, the bridge may omit the total if it has not
+            // changed.
             None if link.url.is_some() => {
                 link.seen.as_ref().and_then(|it| it.total).or(Some(order.total))
             }
@@ -141,9 +142,9 @@ impl Bridge {
         }
     }
 
-    /// Checks the bridge's connection and that each item has a SKU, and reports what would keep
-    /// buyers from paying. A refused secret is a finding, but any other failure of the connection
-    /// test is an error. If all is well and `sale.makes_order` is set, also creates and closes a
+    /// Tests the connection to the bridge, checks that each item has a SKU, and reports what would keep
+    /// buyers from paying. A rejected secret is listed in the report, but any other connection failure
+    /// is returned as an error. If all is well and `sale.makes_order` is set, also creates and closes a
     /// test order, since only that shows whether the bridge knows the SKUs.
     pub(super) async fn test_sale(
         &self,

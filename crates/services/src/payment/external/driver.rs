@@ -18,14 +18,15 @@ use crate::payment::gateway::{Buyer, CallError, Failure};
 use crate::payment::incidents::{Notes, REACH};
 use crate::payment::limiter::Permit;
 
-/// The endpoint name under which the rate limiter counts all requests to the other shop, because a small
-/// shop has one limit for all its routes.
+/// The single endpoint name under which the rate limiter counts all requests to the seller's external
+/// shop, because a small shop has one limit for all its routes.
 pub(super) const ENDPOINT: &str = "shop";
 pub(super) const KEY_REFUSED: &str = "secret_key_refused";
 /// The first version of WooCommerce that stores `created_via` and filters by it.
 pub(super) const WOOCOMMERCE_MIN: (u32, u32) = (9, 9);
 
-/// Records for the alarms whether a call reached the other shop, and returns `answer` unchanged.
+/// Records whether a call reached the seller's external shop, so that a failure can raise an alarm.
+/// Returns `answer` unchanged.
 pub(in crate::payment) fn note_reach<T>(
     notes: &Notes,
     permit: &Permit<'_>,
@@ -41,8 +42,8 @@ pub(in crate::payment) fn note_reach<T>(
     answer
 }
 
-/// Converts a link's state to one that the cluster's feature level can store. Level 4 has no `OnHold`
-/// state.
+/// Converts the state of an order in the external shop to one that the cluster's feature level can
+/// store. Level 4 has no `OnHold` state, so `Open` is used instead.
 pub(in crate::payment) fn state_at(node: &Node, state: LinkState) -> LinkState {
     let compares = node.read(View::level).is_ok_and(|it| it.has(Feature::ComparedStates));
     if state == LinkState::OnHold && !compares { LinkState::Open } else { state }
@@ -60,7 +61,8 @@ pub(in crate::payment) fn attempt_at(
     attempt
 }
 
-/// Returns the command that reports a link's state, together with its buyer's attempt if there is one.
+/// Builds the command that records the state of an order in the external shop. It includes `attempt`,
+/// the buyer's progress with paying there, if that is given.
 pub(in crate::payment) fn report(report: LinkReport, attempt: Option<LinkAttempt>) -> Action {
     match attempt {
         Some(attempt) => Action::LinkAttemptReport(LinkAttemptReport { report, attempt }),
@@ -68,7 +70,8 @@ pub(in crate::payment) fn report(report: LinkReport, attempt: Option<LinkAttempt
     }
 }
 
-/// What an order in the other shop is made from. Its amounts include our tax.
+/// The data from which an order is created in the seller's external shop. Its amounts include the tax
+/// that this shop has calculated.
 pub(in crate::payment) struct Cart {
     /// Our number of the order.
     pub(in crate::payment) number: String,
@@ -143,8 +146,8 @@ impl CheckoutReport {
         self.findings.push(CheckoutFinding::of(code, sku));
     }
 
-    /// Adds the finding `total_differs` if the other shop's total, `theirs`, is missing or outside
-    /// the range that is allowed for the sample cart.
+    /// Adds the problem `total_differs` to this report if `theirs`, the external shop's total for the
+    /// test order, is missing or outside the allowed range.
     pub(super) fn compare_total(&mut self, sale: &SampleSale, theirs: Option<i64>) {
         let cart = &sale.cart;
         let amounts = cart.lines.len() + usize::from(cart.shipping.amount > 0);
@@ -169,10 +172,11 @@ pub(in crate::payment) struct LinkRequest<'a> {
     pub(in crate::payment) link: &'a PaymentLink,
     /// Whether the other shop has certainly never been asked to create this link.
     pub(in crate::payment) is_first_request: bool,
-    /// Whether closing leaves the link open if its buyer has chosen a bank transfer.
+    /// Whether a request to close the external order leaves it open if the buyer has chosen to pay by
+    /// bank transfer.
     pub(in crate::payment) stays_open_for_transfer: bool,
-    /// If the buyer's payment attempt is in one of these states, a request to close the link leaves it
-    /// open.
+    /// A request to close the external order leaves it open if the buyer's payment attempt is in one of
+    /// these states.
     pub(in crate::payment) stays_open_for: Vec<LinkAttempt>,
     /// The buyer's details. They are empty unless the call creates the link.
     pub(in crate::payment) buyer: Buyer,
@@ -200,8 +204,8 @@ impl Answer {
     };
 }
 
-/// Returns the system time in milliseconds since 1970, rounded down to a whole second. Log time
-/// would not do, because the other shop does not follow the test clock.
+/// Returns the system time in milliseconds since 1970, rounded down to a whole second. The replicated
+/// log's clock is not used, because tests can shift it and the external shop's clock would not follow.
 pub(super) fn now_ms() -> i64 {
     i64::try_from(access::now()).unwrap_or_default().saturating_mul(1_000)
 }

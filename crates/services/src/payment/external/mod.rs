@@ -34,17 +34,17 @@ use crate::outbound::WebUrl;
 use crate::webhook::WebhookSender;
 
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
-/// The longest `Retry-After` for which all requests to the external shop pause. A small shop that asks
-/// for a pause needs it from all requests, not only from the one that it refused.
+/// The longest `Retry-After` that pauses all requests to the external shop. When a small shop asks for a
+/// pause, it needs relief from every request, not only from the one that it refused.
 pub(super) const REST_MAX: Duration = Duration::from_mins(1);
 const NOT_SUPPORTED: CallError = CallError::refused("not_supported");
 
 /// A client of the seller's other shop.
 pub(super) struct OtherShop {
     driver: Driver,
-    /// When this client was created. If an order was placed after that, the log records every request to
-    /// the external shop about it. Only a restore could lose such a record, and a restore restarts the
-    /// node.
+    /// When this client was created. For an order that was placed later, the replicated log is known to
+    /// record every request that was sent to the external shop about it. Only a restore from backup
+    /// could lose such a record, and a restore restarts the node, which resets this time.
     pub(super) connected_at: Millis,
 }
 
@@ -104,8 +104,8 @@ impl OtherShop {
         }
     }
 
-    /// Creates, reads or changes a payment link's order in the external shop, as `request.call`
-    /// says, and returns that order's state. Also records whether the shop was reachable.
+    /// Creates, reads or changes the external shop's order at which a buyer pays, as `request.call`
+    /// says, and returns that order's state. Also records whether the external shop was reachable.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         let answer = match &self.driver {
             Driver::WooCommerce(it) => it.ask(request).await,
@@ -114,8 +114,8 @@ impl OtherShop {
         note_reach(self.own_notes(), request.permit, answer)
     }
 
-    /// Returns the polling interval of an unpaid payment link. It is longer for `WooCommerce`,
-    /// whose list of changed orders is polled too.
+    /// Returns how often an unpaid order in the external shop is polled individually, in milliseconds.
+    /// The interval is longer for `WooCommerce`, whose list of changed orders is polled too.
     pub(super) const fn poll_ms(&self) -> i64 {
         if matches!(self.driver, Driver::Bridge(_)) { 15_000 } else { 60_000 }
     }
@@ -163,7 +163,8 @@ impl Gateway for OtherShop {
         Some(self.own_notes())
     }
 
-    /// Tests the connection to the other shop. Looks up no payment, and returns `true` on success.
+    /// Tests the connection to the external shop, and returns `true` on success. Despite its name, this
+    /// implementation looks up no payment.
     fn has_payment<'a>(&'a self, permit: &'a Permit<'a>, _: Option<&'a str>) -> Response<'a, bool> {
         Box::pin(async {
             match &self.driver {

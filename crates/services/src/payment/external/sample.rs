@@ -64,7 +64,8 @@ impl SampleSale {
         let settings = rows.get::<SettingsExtra>(());
         let settings = settings.unwrap_or_default();
         Some(Self {
-            // Skip the test order if the total is zero, because a free order gets no payment link.
+            // Skip the test order if the total is zero, because free orders are never sent to the
+            // external shop for payment.
             makes_order: makes_order && cart.total() > 0,
             cart,
             units,

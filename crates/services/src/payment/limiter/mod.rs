@@ -1,8 +1,9 @@
-//! Keeps the calls to one provider within its limits, buyers first.
+//! Keeps the calls to one payment provider within its rate and concurrency limits, giving priority to
+//! calls that a buyer is waiting for.
 //!
-//! A call needs a [`Permit`], which bounds concurrency; each of its requests then waits for its turn
-//! at its endpoint. Requests are spaced evenly, and no second has more of them than the limit.
-//! A 429 or a 503 lowers the rate of its endpoint, which then recovers by itself.
+//! A call needs a [`Permit`], which bounds concurrency. Each HTTP request of the call then waits for its
+//! endpoint's rate limit. Requests are spaced evenly, and never exceed the limit within any second. A
+//! 429 or a 503 lowers the endpoint's rate, which then recovers automatically.
 
 use std::collections::{BTreeMap, VecDeque};
 use std::sync::Arc;
@@ -25,11 +26,11 @@ const SLOW_DOWN: f64 = 0.7;
 const RECOVERY: f64 = 1.05;
 /// Above this rate, requests are not paced, because the gap between them is below the timer's resolution.
 const RATE_MAX: f64 = 2_000.0;
-/// The minimum and the default maximum pause of all requests to an endpoint after a 429. A longer
-/// `Retry-After` applies only to the call that received it.
+/// The lower bound and the default upper bound for how long all requests to an endpoint pause after
+/// a 429. A `Retry-After` above the upper bound applies in full only to the call that received it.
 const REST: (Duration, Duration) = (Duration::from_millis(250), Duration::from_secs(2));
-/// How far requests may fall behind their schedule and still catch up in a burst. Under heavy load,
-/// threads keep waking up late.
+/// How far requests may fall behind their evenly spaced schedule and still catch up in a burst. Without
+/// this allowance the rate would drop under heavy load, when threads keep waking up late.
 const CATCH_UP: Duration = Duration::from_millis(200);
 /// How often a background request checks whether buyers are still waiting.
 const GIVE_WAY: Duration = Duration::from_millis(20);
@@ -86,10 +87,10 @@ impl Limiter {
         Self { rest_max, ..self }
     }
 
-    /// Returns how many more provider calls of this kind may start now. Background calls, for which
-    /// no buyer waits, may use half of the concurrency limit in total and a quarter per kind. The
-    /// number of started calls that still wait for the rate limit is capped too, so that a backlog
-    /// stays in the stored queue.
+    /// Returns how many more provider calls of this kind may start now. Background calls, for which no
+    /// buyer waits, may use half of the concurrency limit in total and a quarter per kind. The number of
+    /// started calls that still wait for the rate limit is capped too, so that a backlog waits in the
+    /// replicated outbox rather than in memory.
     pub(super) fn room(&self, kind: CallKind) -> usize {
         let running = |counts: &dyn Fn(CallKind) -> bool| -> usize {
             let kinds = CallKind::ALL.into_iter().filter(|it| counts(*it));
@@ -118,8 +119,9 @@ impl Limiter {
         Permit { limiter: self, kind, is_unsent, explanation }
     }
 
-    /// Returns a permit that goes ahead of all waiting calls, once the concurrency limit allows it. Its
-    /// requests are as urgent as those of buyers.
+    /// Waits until the concurrency limit allows another call, and returns a permit for it ahead of all
+    /// other waiting calls. Requests made with this permit have the same priority as those that a buyer
+    /// is waiting for.
     pub(super) async fn next_permit(&self) -> Permit<'_> {
         // Take the permit before waiting, so that no other call gets the next free slot.
         let permit = self.permit(CallKind::Confirm);
@@ -193,8 +195,9 @@ impl Drop for Permit<'_> {
 /// Lets requests through one at a time, at a pace.
 struct Pacer {
     pace: Mutex<Pace>,
-    /// The FIFO queue in which buyers' requests wait to be sent. Background requests wait in
-    /// `background_line`, and only the first of them competes with buyers' requests.
+    /// A fair mutex that serves as the FIFO queue for requests that a buyer is waiting for. Background
+    /// requests queue in `background_line`, and only the one at the head of that queue competes with the
+    /// requests here.
     line: tokio::sync::Mutex<()>,
     background_line: tokio::sync::Mutex<()>,
 }

@@ -69,9 +69,9 @@ impl Stripe {
         Err(CallError::refused("create_refused"))
     }
 
-    /// Asks Stripe for a `PaymentIntent` with manual capture, for which it offers only methods that can hold
-    /// money. The request needs no idempotency key: if a reply gets lost, a second intent does no harm,
-    /// because nobody ever sees the first.
+    /// Asks Stripe for a `PaymentIntent` with manual capture, so Stripe offers only payment methods that
+    /// can authorise now and capture later. The request needs no idempotency key: if a reply gets lost,
+    /// a second intent does no harm, because nobody ever sees the first.
     pub(super) async fn post_intent(
         &self,
         permit: &Permit<'_>,

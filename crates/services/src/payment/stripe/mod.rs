@@ -55,8 +55,9 @@ const AMOUNT_MAX: i64 = 999_999_999_999;
 /// How far back to look for refunds that have failed since. A Stripe refund can fail up to 30 days after
 /// it was made.
 const REFUND_FAILS_MS: i64 = 31 * 24 * 60 * 60 * 1_000;
-/// Reasons of declines that a buyer can do something about; others are `card_declined`. Stripe asks shops
-/// not to reveal that a card is lost or stolen (<https://docs.stripe.com/declines/codes>).
+/// The decline codes that are passed on to the buyer, because the buyer can act on them. Any other code
+/// is reported as `card_declined`. Stripe asks shops not to reveal that a card is lost or stolen
+/// (<https://docs.stripe.com/declines/codes>).
 const DECLINED: &[&str] = &[
     "authentication_required",
     "card_not_supported",
@@ -103,9 +104,9 @@ type WebhookSecret = (Millis, Zeroizing<String>);
 type ApiResult<T> = Result<T, (StatusCode, ApiError)>;
 
 impl Gateway for Stripe {
-    /// Returns why Stripe would refuse this amount, if it is too small or too large. The minimum is
-    /// that of the account's settlement currency, so only the common ones are known here
-    /// (<https://docs.stripe.com/currencies>). Stripe refuses the rest itself.
+    /// Returns why Stripe would refuse this amount, if it is too small or too large. Stripe's minimum
+    /// depends on the account's settlement currency, so this checks only the minimums of common
+    /// currencies (<https://docs.stripe.com/currencies>), and leaves the others to Stripe.
     fn refusal(&self, Money { amount, currency }: Money) -> Option<Unpayable> {
         let (least, most) = match currency.as_str() {
             "AUD" | "CAD" | "CHF" | "EUR" | "JPY" | "NZD" | "SGD" | "USD" => (50, AMOUNT_MAX),
@@ -489,8 +490,8 @@ impl Stripe {
     }
 
     /// Returns the charge that a payment intent has captured, fetching its refunds and dispute from
-    /// Stripe, or `None` if nothing was captured. `may_have_refunds` fetches refunds even if the
-    /// intent shows none, because it omits failed ones.
+    /// Stripe, or `None` if nothing was captured. If `may_have_refunds` is set, refunds are fetched even
+    /// when the intent shows none, because an intent does not show failed refunds.
     async fn charge(
         &self,
         permit: &Permit<'_>,

@@ -225,8 +225,9 @@ pub(super) struct Statuses {
 }
 
 impl Statuses {
-    /// Returns the first status in the response that this release does not know, as
-    /// `OBJECT_STATUS`. Other code treats such a status as not finished.
+    /// Returns the first status in the response that this release does not know, prefixed with its
+    /// object's type and `_`. The rest of the client treats an object with an unknown status as still in
+    /// progress.
     pub(super) fn unknown(&self) -> Option<String> {
         let object = self.object.as_deref().unwrap_or_default();
         let known = match object {

@@ -76,7 +76,8 @@ impl Stripe {
         Ok(warnings.into_iter().filter(|it| it.0).map(|it| it.1).collect())
     }
 
-    /// Creates the intent of a test, in `currency` or else in dollars, which every account takes.
+    /// Creates the `PaymentIntent` for a test payment in `currency`. If that is `None` or Stripe does
+    /// not accept it, uses US dollars, which every Stripe account accepts.
     async fn create_test_intent(
         &self,
         permit: &Permit<'_>,

@@ -126,8 +126,9 @@ impl Gateway for Toss {
         })
     }
 
-    /// Fetches the charges of all of the order's payment attempts from Toss, and the state of the
-    /// last. Money may still arrive for an abandoned attempt.
+    /// Fetches from Toss the charges of all of the order's payment attempts, and the state of the latest
+    /// attempt. Earlier attempts are included because money may still arrive for one that the buyer
+    /// abandoned.
     fn inspect<'a>(&'a self, request: &'a ProviderRequest<'a>) -> Response<'a, PaymentState> {
         Box::pin(async move {
             let order = request.order;
@@ -327,9 +328,9 @@ impl Toss {
         Ok(Self { http: HttpClient::new(url, headers)?, client_key: client_key.to_owned() })
     }
 
-    /// Returns the progress of a Toss payment, after canceling it if it is a virtual account that
-    /// awaits a deposit. A transfer that comes hours later would find no units, and could not be
-    /// refunded without the buyer's bank account.
+    /// Returns the progress of a Toss payment. A payment that awaits a bank transfer into a virtual
+    /// account is canceled first: the transfer could arrive hours later, when the order's units are no
+    /// longer reserved, and could not be refunded without the buyer's bank account.
     async fn progress(
         &self,
         request: &ProviderRequest<'_>,

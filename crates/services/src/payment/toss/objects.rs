@@ -78,10 +78,10 @@ pub fn attempt_of(order_id: &str) -> Option<(PaymentId, u32)> {
 }
 
 impl Payment {
-    /// Converts a Toss payment to a charge with its refunds, or `None` if its status shows that no
-    /// money was taken. Refunds follow the amounts, because a full refund may have the status
-    /// `PARTIAL_CANCELED`. Money missing from the balance without a listed cancellation becomes one
-    /// more refund.
+    /// Converts a Toss payment to a charge with its refunds, or `None` if its status shows that no money
+    /// was taken. Refunds are derived from the amounts and not from the status, because a fully refunded
+    /// payment may still be `PARTIAL_CANCELED`. If the payment's balance is lower than its listed
+    /// cancellations explain, the difference becomes one more refund.
     pub(super) fn charge(&self) -> Option<Charge> {
         if !matches!(self.status.as_str(), "DONE" | "CANCELED" | "PARTIAL_CANCELED") {
             return None;

@@ -44,10 +44,11 @@ const BUYER_WAIT_MAX_MS: i64 = 5_000;
 const LOOK_WAIT_MAX_MS: i64 = 60 * 1_000;
 /// The wait after a 429 without `Retry-After`. The limiter has slowed down already.
 const BUSY_WAIT_MS: i64 = 500;
-/// The longest wait before a failed refund is retried without logging the failure, so that the retry
-/// keeps its idempotency key.
+/// The longest wait before retrying a refund whose failure is not recorded in the replicated log. Such a
+/// failure is left unrecorded so that the retry uses the same idempotency key.
 const KEEP_KEY_WAIT_MAX: Duration = Duration::from_mins(1);
-/// The code of a call that has to be made again because something is still open at the provider.
+/// The reason code for retrying a call because the payment or refund is still in progress at the
+/// provider.
 const OPEN: &str = "open_at_provider";
 /// The decline code, at feature level 1, of a payment attempt that never reached the provider.
 pub const NOT_ATTEMPTED: &str = "not_attempted";
@@ -78,8 +79,8 @@ pub(super) enum Next {
     Report(ProviderReport),
     /// The same call is made again later.
     Retry(&'static str),
-    /// The same call is retried in a day. Only feature level 1 needs this, because it cannot record the
-    /// provider's result in a report.
+    /// The same call is retried in a day. This is needed only at feature level 1, which has no command
+    /// to record this result from the provider.
     RetryTomorrow(&'static str),
     /// Nothing is proposed, because the call is no longer needed or this node has lost its quorum.
     Nothing,
@@ -189,9 +190,10 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Fetches the provider's full record of the payment, and returns what to record from it. A two-phase
-    /// payment that is authorized or under way is reported to the cluster at once. `news` is set for a
-    /// requested check, such as after a webhook, whose start is first committed to the log.
+    /// Fetches the provider's full record of the payment, and returns the result to record in the log.
+    /// If the payment is under way, or is authorized and awaits capture, that fact is recorded
+    /// immediately. `news` is set if something, such as a webhook, requested this check. In that case
+    /// the start of the check is committed to the log before the provider is called.
     async fn check(&self, news: Option<Revision>) -> Result<Next, CallError> {
         let request = self.request();
         let inspected = self.gateway()?.inspect(&request);
@@ -280,8 +282,8 @@ impl ProviderCall<'_> {
         })
     }
 
-    /// Returns whether the order holds its units for long enough to ask the provider for the money.
-    /// The hold must not end before the provider answers.
+    /// Returns whether there is still time to ask the provider to take the money. The order's units must
+    /// stay reserved until the provider has answered.
     fn may_take_money(&self) -> bool {
         let start_by = hold::answer_by(&self.order).map(|end| end.plus(-LAST_START_MS));
         let is_held = self.order.status == Status::PaymentPending;
@@ -371,10 +373,10 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// Returns how long to wait before retrying a failed refund without recording the failure, or
-    /// `None` if the failure can be recorded normally. Recording is unsafe when it would change the
-    /// idempotency key while the old request may still be running, because the provider could then
-    /// make a partial refund twice.
+    /// Returns how long to wait before retrying a failed refund without recording the failure, or `None`
+    /// if the failure can be recorded normally. The idempotency key depends on the last recorded
+    /// failure. If recording would change the key while the old request may still be running, the
+    /// provider could make a partial refund twice.
     fn wait_to_keep_key(&self, error: &CallError) -> Option<Duration> {
         let is_refund = self.wanted.call.kind() == CallKind::Refund;
         let wait = match error.kind {
@@ -438,9 +440,9 @@ impl ProviderCall<'_> {
         self.report_attempt(attempt).await;
     }
 
-    /// Commits a log entry that the provider call begins, and then runs `call`.
-    /// Returns `None` without running it if the entry was not accepted, this node has stopped
-    /// leading an open shop, or another refund is next.
+    /// Records in the log that this provider call is starting, and then runs `call`. Returns `None`
+    /// without running it if the log entry was not accepted, this node is no longer the leader, the shop
+    /// is on hold after a restore, or the order now needs a different refund.
     pub(super) async fn begun<T>(&self, call: Response<'_, T>) -> Result<Option<T>, CallError> {
         if !seeded::calls_before_logging() {
             let begun = self.report_attempt(Attempt::Begun).await;
@@ -472,8 +474,9 @@ impl ProviderCall<'_> {
             && refunds::next_to_send(order) == refunds::next_to_send(&self.order)
     }
 
-    /// Checks whether this is a refund call whose refund is no longer the one that the order needs
-    /// next. All refunds of a capture are the same [`Call`], so only the order tells them apart.
+    /// Returns whether this call is for a refund that is no longer the next one that the order needs.
+    /// All refunds of one captured payment have the same [`Call`] value, so this has to read the current
+    /// order to tell them apart.
     fn is_another_refund_next(&self) -> bool {
         let order = || self.node.read(|rows| rows.get::<Order>(self.order.id)).ok().flatten();
         self.wanted.call.kind() == CallKind::Refund
@@ -512,8 +515,8 @@ impl ProviderCall<'_> {
         ProviderRequest { order, effect, permit, now, shop, may_take_money }
     }
 
-    /// Returns the buyer's data key, which seals what their browser needs to pay, and their decrypted
-    /// details. Returns `None` if they cannot be read.
+    /// Returns the buyer's encryption key and their decrypted details, or `None` if these cannot be
+    /// read. The key is used to encrypt the data that the buyer's browser needs in order to pay.
     pub(super) fn buyer(&self) -> Option<(DataKey, Buyer)> {
         self.keyring.follow().ok()?;
         let keys = self.keyring.keys();

@@ -1,8 +1,9 @@
-//! Watches the payment links (orders in the seller's other shop) that we have not yet tried to close.
+//! Watches for payment links that are due to be closed, but that we have not yet tried to close. A
+//! payment link is an order in the seller's external shop, at which a buyer pays for an order here.
 //!
-//! An order keeps its units until some time after the first attempt to close its link, so a backlog
-//! raises an alarm. A call that the circuit breaker blocks counts as an attempt, because the outage is
-//! the other shop's and not ours.
+//! Our order keeps its units reserved until some time after the first attempt to close its link, so a
+//! backlog raises an alarm. A call that the circuit breaker blocks counts as an attempt, because the
+//! delay is then caused by the external shop and not by us.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -28,7 +29,8 @@ const BACKLOG_MS: i64 = 5 * 60_000;
 /// The most queued calls that the backlog alarm examines.
 const COUNTED_MAX: usize = 1_000;
 
-/// Returns an alarm text if links have waited long for our first attempt to close them.
+/// Returns an alarm text if any payment link has been due to be closed for `BACKLOG_MS`, and we have not
+/// yet tried to close it.
 pub(crate) fn backlog_alarm(rows: &ReadView, now: Millis) -> Option<String> {
     let waiting = unattempted(rows, now.plus(-BACKLOG_MS), COUNTED_MAX).len();
     if waiting == 0 {
@@ -40,7 +42,8 @@ pub(crate) fn backlog_alarm(rows: &ReadView, now: Millis) -> Option<String> {
     ))
 }
 
-/// Records an attempt for each link that is not closed because the breaker is open. Never returns.
+/// Records an attempt for each payment link that we cannot try to close because the external shop's
+/// circuit breaker is open. Never returns.
 pub(super) async fn record_blocked_attempts(node: &Node, providers: &Providers) {
     let breaker = providers.link(Provider::External).breaker(CallKind::Void);
     loop {

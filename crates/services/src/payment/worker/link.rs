@@ -16,7 +16,8 @@ use crate::payment::external::driver::{Answer, LinkRequest, attempt_at, report, 
 use crate::payment::gateway::CallError;
 use crate::payment::incidents::{REFUSAL, TOTAL, WAIT};
 
-/// The longest polling interval of a paid link. The interval doubles until it reaches this.
+/// The longest interval between polls of a payment link that has been paid. The interval doubles until
+/// it reaches this.
 const POLL_MAX_MS: i64 = 6 * 3_600_000;
 /// Admins get an alarm if a buyer has waited this long for their first link.
 const LONG_WAIT_MS: i64 = 3 * 60_000;
@@ -69,8 +70,8 @@ impl ProviderCall<'_> {
         };
         let answer = if matches!(call, LinkCall::Read(_) | LinkCall::LastRead | LinkCall::Poll) {
             let response = shop.ask(&request).await?;
-            // Discard the response if polling the changed orders recorded a newer state while it
-            // was in flight.
+            // A separate poller lists the external shop's changed orders. Discard this response if that
+            // poller recorded a newer state of the order while the request was in flight.
             if self.has_same_report(number, link) { Some(response) } else { None }
         } else {
             self.begun(Box::pin(shop.ask(&request))).await?
@@ -116,8 +117,9 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// Records an incident if a new link cannot be offered, because it has no URL or a total that we do
-    /// not accept. A tax rate that differs between the shops causes such a total.
+    /// Records an incident if a new payment link cannot be offered to the buyer: either it has no URL,
+    /// or its total in the external shop differs too much from our order's total. Different tax rates in
+    /// the two shops cause such a difference.
     fn note_unusable_link(
         &self,
         shop: &OtherShop,
@@ -141,16 +143,18 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// Returns whether the link's last report is still the one that it had when this call began.
+    /// Returns whether the recorded state of payment link `number` is still the same as in `before`, the
+    /// copy from when this call began.
     fn has_same_report(&self, number: u32, before: &PaymentLink) -> bool {
         let order = self.node.read(|rows| rows.get::<Order>(self.order.id)).ok().flatten();
         let external = order.as_ref().and_then(|it| it.payment.extra.external.as_ref());
         external.and_then(|it| it.link(number)).is_some_and(|now| now.seen == before.seen)
     }
 
-    /// Returns whether the state `seen` in the other shop and the buyer's attempt are already recorded for
-    /// the link, so that no log entry is needed. With `Feature::ComparedStates`, the order's review flag
-    /// must be up to date too, and the total must be unchanged unless the external order is closed.
+    /// Returns whether the payment link's state in the external shop (`seen`) and the buyer's payment
+    /// `attempt` are already recorded, so that no log entry is needed. With `Feature::ComparedStates`,
+    /// our order's flag for staff review must be up to date too, and the external order's total must be
+    /// unchanged unless that order is closed.
     fn is_known(
         &self,
         (number, link): (u32, &PaymentLink),

@@ -1,9 +1,10 @@
 //! The payment worker: the leader makes the provider calls that are queued in the replicated state, as
 //! fast as each provider allows.
 //!
-//! Each provider has a queue for each kind of call. The queues are an index over the stored rows, so
-//! only in-flight calls are held here, and a provider that is down or slow delays no other. A call that
-//! waits for the backup bucket stays in its queue, and takes no permit.
+//! Each provider has a queue for each kind of call, so a provider that is down or slow delays no other.
+//! The queues are an index over the stored rows, and the worker itself holds only the calls in flight.
+//! Some calls must wait until the log has been uploaded to the backup bucket. Such a call stays in its
+//! queue, and does not count against the provider's limits.
 
 mod call;
 mod closing;
@@ -71,8 +72,8 @@ impl PaymentWorker {
         Self { node, keyring, providers, gate: Arc::default() }
     }
 
-    /// Makes this worker wait at `gate`, for the log to reach the backup bucket, before it changes
-    /// anything at a provider.
+    /// Makes this worker wait until the log has been uploaded to the backup bucket before it changes
+    /// anything at a payment provider. `gate` tracks the upload.
     #[must_use]
     pub fn behind(self, gate: Arc<BucketGate>) -> Self {
         Self { gate, ..self }
@@ -254,9 +255,9 @@ const fn may_change_provider(call: Call) -> bool {
     }
 }
 
-/// Returns `effect` with its provider call marked as begun, if the call was pending at the latest
-/// restore. The call may have been made, because the restore may have lost the log entry that recorded
-/// its start.
+/// Returns `effect` with its provider call marked as begun, if the call was pending in the data of the
+/// latest restore. Such a call may already have reached the provider, and the log entry that recorded
+/// its start may have been lost in the restore.
 fn assume_begun_if_restored(rows: &ReadView, effect: Arc<Effect>) -> Arc<Effect> {
     let Work::Payment(call @ PaymentCall { begun_at: None, .. }) = effect.work else {
         return effect;

@@ -1,5 +1,5 @@
-//! Waits for a busy node. During a rush, a node refuses reads without a token, and says when to
-//! come back.
+//! Retries reads that a busy node has refused. Under heavy load, a node refuses reads that carry no
+//! access token, and its `Retry-After` header says when to try again.
 
 use std::time::{Duration, Instant};
 

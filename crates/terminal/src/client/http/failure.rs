@@ -10,8 +10,9 @@ use tokio_rustls::rustls::{self, AlertDescription};
 use super::{CONNECT_LIMIT, Client};
 
 impl Client {
-    /// Probes whether an `http://` URL names a TLS-only port, with two reads that carry no token.
-    /// If so, returns a message that nothing was changed and `https://` is needed.
+    /// Checks whether an `http://` URL points to a port that accepts only TLS, by sending it two `GET`
+    /// requests without an access token. If so, returns an error message that tells the user that
+    /// nothing was changed and to use `https://`.
     pub(super) async fn wants_tls(&self, node: &str) -> Option<String> {
         let rest = node.strip_prefix("http://")?;
         let uri: Uri = node.parse().ok()?;

@@ -189,8 +189,8 @@ impl Client {
         Self { token, ..self }
     }
 
-    /// Sets whether staff writes that intervene in a draw are allowed, refused, or need
-    /// confirmation.
+    /// Sets whether staff commands that could change who wins a lottery draw are allowed, refused, or
+    /// need confirmation.
     pub(super) fn with_interventions(self, interventions: Interventions) -> Self {
         Self { interventions, ..self }
     }
@@ -311,9 +311,9 @@ impl Client {
         self.send_as(request, Some(&stored.session.access_token), Some(stored)).await
     }
 
-    /// Sends a request with `token` and reads the whole response within the timeout, without
-    /// renewing the token. If `of` names the token's session, only nodes of that session's cluster
-    /// get the request.
+    /// Sends a request with `token` and reads the whole response within the timeout, without renewing
+    /// the token. If the token belongs to a login session, pass that session as `of`: the request then
+    /// goes only to nodes of that session's cluster.
     async fn send_as(
         &self,
         request: &Call,
@@ -348,8 +348,8 @@ impl Client {
     }
 
     /// Sends a request to the node that answered last, and tries the others in turn if it cannot be
-    /// reached. Remembers the node that answers. If `of` names the token's session, nodes outside
-    /// that session's cluster are skipped.
+    /// reached. Remembers the node that answers. If `of` holds the login session that the token belongs
+    /// to, nodes outside that session's cluster are skipped.
     async fn send_with_failover(
         &self,
         request: &Call,

@@ -24,9 +24,9 @@ impl Client {
     }
 
     /// Returns a token signed with the master key as a fallback for a login that does not work, and
-    /// prints a note that begins with `why`. This is allowed only for operator requests such as
-    /// `doctor`, so that a stale login does not lock the host's root user out of them. Returns `None`
-    /// for other requests, or if the client has no such token.
+    /// prints a note that begins with `why`. The fallback is limited to the requests of operator
+    /// commands such as `doctor`, which the host's root user must be able to run even with a stale
+    /// login. Returns `None` for other requests, or if the client has no such token.
     pub(super) fn token_of_root(&self, request: &Call, why: &str) -> Option<&str> {
         let of_root = [
             op::get_diagnosis::OPERATION,
@@ -47,9 +47,9 @@ impl Client {
     }
 }
 
-/// Checks whether a call may fall back to the master key during an outage: only reads of the
-/// cluster or keyring, and reloading certificates. Changes to the shop or its members must stay
-/// attributed to the user.
+/// Returns whether a call may fall back to the master key during an outage. Only calls that read the
+/// cluster or keyring, or reload certificates, may do so. Changes to the shop or to the cluster's
+/// membership need a login, so that they are attributed to the user who made them.
 fn is_for_outages(call: &Call) -> bool {
     let is_below = |root: &Operation| call.operation.path.starts_with(root.path);
     let is_about_nodes =

@@ -1,8 +1,8 @@
-//! Decides which nodes a session's tokens may be sent to: those named at login, and those that prove
-//! that they belong to the same cluster.
+//! Decides which nodes a login session's tokens may be sent to: those whose URLs were given at login,
+//! and those that prove that they belong to the same cluster.
 //!
-//! The proof is requested each time, so no new login is needed when members join or leave. The server
-//! that is asked learns the session's id, but no token.
+//! The proof is requested when needed and is not stored with the session, so no new login is needed when
+//! nodes join or leave. Asking a server for proof reveals the session's id to it, but no token.
 
 use std::sync::atomic::Ordering;
 
@@ -100,8 +100,8 @@ impl Client {
     }
 }
 
-/// Returns the index in `all` of a session whose login named `url`, preferring one that had it as its
-/// first URL.
+/// Returns the index in `all` of a session for which `url` was given at login. Prefers a session for
+/// which it was the first URL given.
 pub(in crate::client) fn named_by_login(all: &[StoredSession], url: &str) -> Option<usize> {
     let first = all.iter().position(|stored| stored.url == url);
     first.or_else(|| all.iter().position(|stored| stored.trusts(url)))

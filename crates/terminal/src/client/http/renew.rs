@@ -1,8 +1,8 @@
-//! Renews a session whose access token has expired.
+//! Renews a login session whose access token has expired.
 //!
-//! Several processes may do this at once. A node returns the same new refresh token to everyone who
-//! presents the old one, as it does after a lost response. A process that comes later finds the new
-//! token in the session file.
+//! Several processes may do this at once. That is safe, because a node returns the same new refresh
+//! token to every request that presents the old one, just as it does for a retry after a lost response.
+//! A process that starts renewing later finds the new token in the session file.
 
 use firstcome_api_types::auth::RefreshRequest;
 use firstcome_api_types::op;

@@ -1,8 +1,9 @@
-//! The actions behind the console's buttons.
+//! The actions behind the staff console's buttons.
 //!
-//! A form at `/console/PATH` calls the API operation with the same path, and the suffix `/removal`
-//! stands for `DELETE`. A second form for the same operation has one more path segment, such as
-//! `/correction`. A `variant` field replaces the id in the path.
+//! A form that posts to `/console/PATH` calls the API operation with the same path, and the suffix
+//! `/removal` stands for `DELETE`. If an operation has a second form, that form's path has one more
+//! segment, such as `/correction`. If a form for a sale or product has a `variant` field, its value
+//! replaces the id in the path, so the action applies to that variant.
 
 mod list;
 
@@ -109,8 +110,8 @@ impl Action {
         self.note.is_some() || !self.required.is_empty() || !self.optional.is_empty()
     }
 
-    /// Renders the submitted form again with the entered values. `seen` holds the hidden fields
-    /// with the order's version.
+    /// Renders the submitted form again with the values that the user entered. `seen` is the markup of
+    /// hidden fields that say which version of the order the user is looking at.
     fn as_typed(&self, v: &Visit, path: &str, seen: &Markup) -> Markup {
         let given = html! {
             (seen)

@@ -1,5 +1,5 @@
-//! The state of a batch action on orders, which its forms pass from step to step, and the orders that it
-//! has skipped.
+//! The state of a batch action on several orders, which is passed in form fields from one page to the
+//! next. Also tracks the orders that the action has skipped.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -27,7 +27,8 @@ pub(super) const PATH: &str = "/console/batches";
 pub(super) const FILTER: &str = "filter";
 /// The checkbox that selects all orders that match the order list's filters.
 pub(super) const ALL: &str = "all";
-/// The field with the time of the newest order that the list showed. Later ones are not selected.
+/// The form field with the creation time of the newest order that the order list showed. Orders placed
+/// after that time are not included in the batch.
 pub(super) const NEWEST: &str = "newest";
 /// The form field with the batch's fixed list of order ids and versions.
 pub(super) const ORDERS: &str = "orders";
@@ -181,7 +182,8 @@ impl Batch {
         }
     }
 
-    /// Renders the notice that more orders match than the batch has, if they do.
+    /// Renders a notice if the batch was cut short, so that it holds only some of the orders that match
+    /// the filter.
     pub(super) fn cut_short_notice(&self, v: &Visit) -> Markup {
         html! { @if self.is_cut_short { p.waiting { (text!(v, "console-batch-cut-short")) } } }
     }

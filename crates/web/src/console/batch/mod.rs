@@ -22,8 +22,9 @@ use crate::form::hidden;
 use crate::page::Page;
 use crate::visit::Visit;
 
-/// Wraps the table of an order list in the form that selects orders, with a bar of actions. `newest` is
-/// when the newest order that matches was placed, if the page shows it.
+/// Wraps the table of an order list in a form for selecting orders, with a bar of batch actions.
+/// `newest` is the creation time of the newest order that matches `filter`, if that order is on this
+/// page.
 pub(super) fn selection(
     v: &Visit,
     filter: &OrderFilter,

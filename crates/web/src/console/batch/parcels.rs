@@ -19,7 +19,8 @@ use crate::visit::Visit;
 /// The most slips on one page.
 const SLIPS_MAX: usize = 1_000;
 
-/// Marks the orders as being packed, and shows their slips with the next steps for the same orders.
+/// Marks the batch's orders as being packed, and shows their packing slips, with buttons for the next
+/// steps on those orders.
 pub(super) async fn slips(v: &Visit, batch: Batch, can_export: bool) -> Result<Page, PageError> {
     let mut results = Vec::new();
     for orders in batch.orders.chunks(ORDERS_MAX).take(SLIPS_MAX / ORDERS_MAX) {
@@ -71,8 +72,8 @@ pub(super) async fn courier_file(v: &Visit, batch: Batch) -> Result<Page, PageEr
     for orders in batch.orders.chunks(ORDERS_MAX) {
         let body = match batch.send(v, orders, false).await {
             Ok(body) => body,
-            // Some orders may already be marked although no file was delivered, so the retry must
-            // include them.
+            // Some orders may already be marked as being packed, although staff never received the
+            // courier's file. So the retry must include orders with that mark.
             Err(error) if is_passing(&error) => {
                 return Ok(left_out_page(v, &batch, &checked, true));
             }
@@ -98,8 +99,9 @@ fn left_out_page(v: &Visit, batch: &Batch, results: &[BatchResult], include_pack
         batch.narrowed(results, |result| result.left_out.is_none() && result.warnings.is_empty());
     let with_repeats = batch.narrowed(results, |result| result.left_out.is_none());
     let is_changed = |result: &BatchResult| result.left_out.as_deref() == Some("changed");
-    // The batches below add orders that have not been checked yet. Leave them unconfirmed, so that staff
-    // are warned again of any that were in an earlier file.
+    // The retry buttons below add orders that were skipped, and so have not been checked for warnings.
+    // Leave those batches unconfirmed, so that staff are warned if any such order was already exported
+    // to the courier.
     batch.is_confirmed = false;
     let with_packed =
         batch.narrowed(results, |result| result.left_out.is_none() || is_packed(result));
@@ -121,7 +123,8 @@ fn is_packed(result: &BatchResult) -> bool {
     result.left_out.as_deref() == Some("being_packed")
 }
 
-/// Renders the button that repeats a batch with the orders that are already being packed, if `results` have any.
+/// Renders a button that repeats the batch action, this time including the orders that were skipped
+/// because they are already being packed. Renders nothing if `results` has no such order.
 fn packed_too_button(v: &Visit, batch: &Batch, results: &[BatchResult]) -> Markup {
     let mut batch = batch.clone();
     batch.request.include_packed = true;

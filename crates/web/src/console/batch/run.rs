@@ -1,4 +1,5 @@
-//! The batches that change orders: a confirmation, then steps that show their progress, then the result.
+//! Batch actions that change many orders at once. Staff confirm the batch, it runs as a series of
+//! requests (steps) that each show the progress, and the last page shows the result.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::{Duration, Instant};
@@ -18,7 +19,8 @@ use crate::page::Page;
 use crate::visit::{INTERVENE, Visit};
 use crate::words::{SLOT, fill, word};
 
-/// How long a step works before it shows its progress. The script then submits the next one.
+/// How long one request (step) of a batch processes orders before it responds with a progress page. The
+/// browser's script then submits the next step.
 const STEP_TIME: Duration = Duration::from_secs(1);
 /// How long one step of a batch works without JavaScript. It is longer, because staff must press a
 /// button for each step, but stays below the one-minute timeout of proxies.
@@ -33,8 +35,8 @@ pub(super) async fn confirmation(v: &Visit, batch: Batch) -> Result<Page, PageEr
     let blocked: BTreeSet<_> =
         results.iter().filter_map(|it| it.blocked_customer_id.as_ref()).collect();
     let causes: BTreeSet<_> = results.iter().flat_map(|result| &result.interventions).collect();
-    // An order that staff were told is excluded stays excluded, even if it becomes eligible before
-    // it is processed.
+    // If the confirmation page shows an order as excluded from the batch, keep it excluded, even if it
+    // becomes eligible before the batch runs.
     let mut confirmed =
         batch.narrowed(&results, |it| it.left_out.is_none() || it.blocked_customer_id.is_some());
     confirmed.is_confirmed = true;

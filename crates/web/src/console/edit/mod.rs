@@ -47,7 +47,7 @@ struct Edit {
     current: Value,
     version: String,
     fields: Vec<Field>,
-    /// The fields that the form shows: an open sale and a variant have fewer.
+    /// The subset of `fields` that the form shows. Some are left out for an open sale or a variant.
     offered: Vec<Field>,
     /// What to know before filling in the form.
     note: Option<String>,
@@ -93,8 +93,8 @@ async fn has_entries(v: &Visit, sale: &SaleBody) -> Result<bool, PageError> {
     Ok(line.lines.iter().any(|line| line.entries > 0))
 }
 
-/// Returns the fields of a sale that can be edited now, and an optional note on why others are
-/// locked. `is_entered` says that its draw has entries.
+/// Returns the fields of a sale that can be edited now, and an optional note on why others are locked.
+/// `is_entered` is true if buyers have already entered the sale's draw.
 fn of_sale(
     v: &Visit,
     sale: &SaleBody,
@@ -203,8 +203,8 @@ impl Edit {
         self.current["price"]["currency"].as_str()
     }
 
-    /// Returns whether a field must be filled in. An empty one is sent as `null`, which not every
-    /// field allows.
+    /// Returns whether a field must be filled in. An empty input is sent to the API as `null`, which the
+    /// API does not accept for every field.
     fn is_required(&self, field: Field) -> bool {
         matches!(
             field.0,
@@ -212,8 +212,8 @@ impl Edit {
         ) || (matches!(self.subject, Subject::Settings) && matches!(field.1, Number))
     }
 
-    /// Returns the hidden form value that records what each field showed, for detecting concurrent
-    /// edits.
+    /// Returns the value of the hidden input that holds a hash of each field's displayed value, for
+    /// detecting concurrent edits.
     fn shown(&self) -> String {
         shown::of(self.offered.iter().copied(), &self.current)
     }
@@ -270,8 +270,9 @@ impl Edit {
         Ok(touched.filter(|(field, new)| field.differs(new, field.of(&self.current))).collect())
     }
 
-    /// Builds the JSON body of the API request that makes `changes`. Fails if the admission
-    /// settings are invalid, or if a draw that has entries would open earlier.
+    /// Builds the JSON body of the API request that applies `changes`. Fails if the settings for
+    /// admitting buyers are invalid, or if the opening time is moved earlier although buyers have
+    /// already entered the sale's draw.
     fn request(
         &self,
         v: &Visit,

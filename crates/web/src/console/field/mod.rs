@@ -205,8 +205,8 @@ impl Field {
         }
     }
 
-    /// Returns the entered value, for the API; `null` if the input is empty. The error is shown to
-    /// the user. Checks that the API can make are left to it.
+    /// Parses this field's submitted text into a JSON value for the API, or `null` if it is empty. The
+    /// error is a message for the user. Does not duplicate the API's own validation.
     pub(super) fn entered(self, v: &Visit, currency: Option<&str>) -> Result<Value, String> {
         let name = self.name();
         let text = v.form_value(name);

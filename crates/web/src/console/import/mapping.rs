@@ -1,4 +1,5 @@
-//! The inputs with which staff choose a file's sheet, and say what its columns are.
+//! The import form's inputs for choosing a sheet of the uploaded file, and for mapping its columns to
+//! fields.
 
 use firstcome_api_types::import::ImportedFile;
 use firstcome_api_types::operation::Request;

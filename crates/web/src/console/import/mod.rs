@@ -1,7 +1,8 @@
-//! Imports, in two steps: an upload is a dry run, and its report has the button that imports.
+//! File imports, in two steps. Uploading a file does a dry run and shows a report, and a button on that
+//! report runs the real import.
 //!
-//! The report carries the file in a hidden field, so nobody has to choose it twice and no node has to
-//! keep it.
+//! The report carries the file in a hidden field, so the user does not have to choose it twice and no
+//! node has to store it.
 
 mod mapping;
 mod report;
@@ -125,8 +126,8 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
                 @if let Some(value) = publish { (form::hidden("publish", value)) }
                 (upload.carried()) (content)
                 @if what != "statements" { (settings) }
-                // Collapse a statement's column settings, which are rarely wrong.
-                // A CAMT file has no columns to show.
+                // For a bank statement, collapse the column settings, because they rarely need
+                // correcting. A statement in CAMT (XML) format has no columns to show.
                 @else if !outline.columns.is_empty() { details open[is_wrong] { summary { (text!(v, "console-statement-settings")) } (settings) } }
             }
         }

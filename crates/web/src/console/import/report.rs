@@ -57,7 +57,8 @@ pub(super) fn render(v: &Visit, done: &ImportBody, page: usize) -> Markup {
     }
 }
 
-/// Renders an import's notes on lines, and the sheets and columns that it ignored.
+/// Renders an import's notes about particular lines of the file, and lists the sheets and columns that
+/// the import ignored.
 fn notes(v: &Visit, done: &ImportBody) -> Markup {
     let notes = done.notes.iter().filter(|note| !note.lines.is_empty());
     let rows = notes.clone().map(|note| {

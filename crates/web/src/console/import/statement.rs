@@ -1,5 +1,5 @@
-//! The report on an imported bank statement. The lines that staff must decide come first, each with its
-//! choices.
+//! The report on an imported bank statement. Statement lines that staff must resolve manually come
+//! first, each with the available choices.
 
 use std::collections::BTreeSet;
 
@@ -95,7 +95,8 @@ fn date_orders(v: &Visit) -> Vec<(String, String)> {
         .into()
 }
 
-/// Renders what was recorded, and the lines that staff had chosen but the rules refused.
+/// Renders the result of importing a bank statement: how many transfers were recorded, and each line
+/// that staff chose to record but the API refused.
 fn result(v: &Visit, done: &StatementBody, choices: &Choices) -> Markup {
     let is_chosen = |line: &StatementLineBody| {
         choices.by_line.get(&line.line).is_some_and(|it| it != LEAVE_OUT)
@@ -174,7 +175,8 @@ async fn lines(
     })
 }
 
-/// Renders the order that a statement line matches and, if staff must decide the line, the reason.
+/// Renders a link to the order that a bank statement line matches. If staff must resolve the line
+/// manually, also renders why.
 fn outcome(v: &Visit, line: &StatementLineBody) -> Markup {
     html! {
         @if let Some(order) = &line.order { a href={ "/console/orders/" (order.id) } target="_blank" { code { (order.name()) } } }
@@ -191,7 +193,8 @@ fn reason(v: &Visit, line: &StatementLineBody) -> String {
     lookup(v, &format!("undecided.{reason}")).or_else(of_problem).unwrap_or_else(|| word(v, reason))
 }
 
-/// Renders the list of a line's choices, and for a line without a matching order a field for another one.
+/// Renders the drop-down of choices for a bank statement line. Unless the line was matched to an order
+/// automatically, adds a text field in which staff can name another order.
 fn inputs(
     v: &Visit,
     line: &StatementLineBody,
@@ -213,8 +216,9 @@ fn inputs(
         parts.into_iter().flatten().collect::<Vec<_>>().join(" · ")
     };
     let offered = statement_choices::offered(v, line, chosen, describe);
-    // Preselect an order that staff typed only if the dry run accepted it. Use the order's own name,
-    // because staff may have spelled its number differently.
+    // Preselect an order that staff typed in only if the dry run accepted it. Identify it by
+    // `order.name()` instead of the typed text, because staff may have formatted the order number
+    // differently.
     let selected = match (chosen, &line.order) {
         (Some(choice), Some(order)) if line.outcome == StatementOutcome::Recorded => {
             format!("{}{}", order.name(), choice.find(':').map_or("", |at| &choice[at..]))

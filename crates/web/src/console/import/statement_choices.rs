@@ -1,8 +1,8 @@
-//! The decisions that staff have made about the lines of a bank statement, and the choices that they
-//! have.
+//! The choices for handling each line of a bank statement: which ones are offered, and which ones staff
+//! have selected.
 //!
-//! A choice names an order, and what the money is for in that order. It is a value of the API's `assign`
-//! parameter without the line number.
+//! A choice names an order, and how to apply the money to it. Its format is that of the API's `assign`
+//! parameter, without the line number.
 
 use std::collections::BTreeMap;
 
@@ -57,8 +57,8 @@ impl Choices {
     }
 }
 
-/// Returns the choices for a line, each with its label. The first is what happens unless staff choose.
-/// `chosen` is what they have chosen so far, and `describe` names an order.
+/// Returns the choices for a bank statement line as value and label, with the default first. `chosen` is
+/// the choice that staff have made so far, and `describe` formats an order for a label.
 pub(super) fn offered(
     v: &Visit,
     line: &StatementLineBody,
@@ -109,8 +109,8 @@ pub(super) fn offered(
                 text!(v, "console-statement-reinstate-from-other-sale", order = &name),
             );
         }
-        // Extra money for a paid order first covers any waived amount, so the label does not
-        // promise a refund.
+        // The label for a paid order does not promise a refund, because the extra money first covers any
+        // part of the total that staff had waived.
         let label = if has_ended {
             text!(v, "console-statement-pay-back", order = &name)
         } else {

@@ -23,7 +23,7 @@ pub(super) struct Upload {
 }
 
 impl Upload {
-    /// Reads the submitted form. Returns `None` if it has no file, or that is too large or incomplete.
+    /// Reads the submitted upload form. Returns `None` if the file is missing, too large or incomplete.
     pub(super) async fn read(v: &Visit) -> Option<Self> {
         let (body, media) = v.take_upload()?;
         let parts = multipart::parts(media, body, UPLOAD_BYTES_MAX, UPLOAD_BYTES_MAX).await?;
@@ -33,7 +33,7 @@ impl Upload {
         (file.len() <= FILE_BYTES_MAX).then_some(Self { file, parts })
     }
 
-    /// Returns the fields other than the file that have a text, with their names.
+    /// Returns the name and trimmed value of each non-empty text field of the form, excluding the file.
     pub(super) fn texts(&self) -> impl Iterator<Item = (&str, &str)> {
         let fields = self.parts.iter().filter(|part| !part.name.starts_with("file"));
         let texts = fields.filter_map(|part| {
@@ -58,8 +58,8 @@ impl Upload {
         self.text(PAGE).and_then(|page| page.parse::<u16>().ok()).unwrap_or_default().into()
     }
 
-    /// Renders the file as a hidden field: as text if it survives a browser's round trip, and otherwise
-    /// as Base64.
+    /// Renders the uploaded file as a hidden field: as plain text if a browser can submit that text back
+    /// intact, and otherwise as Base64.
     pub(super) fn carried(&self) -> Markup {
         let file = &self.file;
         let is_kept = |text: &&str| {
@@ -76,8 +76,8 @@ impl Upload {
     }
 }
 
-/// Renders which of `total` lines this page of a report has, with buttons for the pages beside it. Renders
-/// nothing if all fit on one page.
+/// Renders a report's pagination: the range of lines shown out of `total`, and buttons for the previous
+/// and next page. Renders nothing if all lines fit on one page.
 pub(super) fn pager(v: &Visit, page: usize, total: usize, per_page: usize) -> Markup {
     let last = total.min((page + 1) * per_page);
     html! { @if total > per_page { div.steps {

@@ -21,9 +21,9 @@ use crate::visit::Visit;
 use crate::words::word;
 use crate::{assets, url};
 
-/// Renders the "New drop" form for `product` or else for a new product, with the terms of the sale `last` or
-/// else with default values. `now` is the current time in RFC 3339, at which the sale opens if no opening time
-/// is entered.
+/// Renders the "New drop" form for `product`, or for a new product if that is `None`. Prefills it from
+/// the earlier sale `last` if given, and otherwise with defaults. `now` is the current time in RFC 3339,
+/// which becomes the sale's opening time if none is entered.
 pub(super) fn empty(
     v: &Visit,
     product: Option<&ProductBody>,
@@ -35,7 +35,8 @@ pub(super) fn empty(
         "title" => product.map_or_default(|it| it.name.clone()),
         "units" => product.map_or_default(|it| stocked::proposed(stock::total(it).available)),
         "per_customer_limit" => "1".to_owned(),
-        // Default to a waitlist: without one, a buyer could cancel and reserve again indefinitely.
+        // Enable the waitlist by default. Without one, a buyer could hold units indefinitely by
+        // repeatedly canceling and reserving them again.
         "waitlist" => "true".to_owned(),
         "sale_only" => defaults(v, false).sale_only.to_string(),
         _ => grid::default_name(v, name).unwrap_or_default(),
@@ -179,9 +180,10 @@ impl Form<'_> {
         }
     }
 
-    /// Renders the inputs for the sale's units. A new product gets a grid of new variants and a single count.
-    /// So does an existing one that has never had units or variants, or whose grid was submitted. Any other gets
-    /// a single count, or one for each variant.
+    /// Renders the inputs for how many units the sale has. For a new product, these are a grid for
+    /// creating variants and a single count. The same applies to an existing product that has never had
+    /// stock or variants, or if the submitted form included that grid. Otherwise there is one count per
+    /// variant, or a single count if the product has no variants.
     fn units(&self) -> Markup {
         let v = self.v;
         let plain = |label: String| {
@@ -249,9 +251,9 @@ impl Form<'_> {
         }
     }
 
-    /// Renders notes on what happens if the first day of shipping is left empty. If the product's last
-    /// sale is a pre-order that has not begun to ship, adds the checkbox with which staff confirm that
-    /// the new units are in stock. Only then may the day be left empty.
+    /// Renders notes on what happens if the shipping start date is left empty. If the product's last
+    /// sale is a pre-order that has not begun to ship, staff must either enter a date or confirm that
+    /// the new units are in stock, so this adds a checkbox for that.
     fn first_day_notes(&self) -> Markup {
         let v = self.v;
         let Some(product) = self.product else { return html! {} };

@@ -75,8 +75,9 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         }
     } else {
         if v.path().starts_with("/console/drops") {
-            // The `/console/drops` page offers a new product, which needs the feature `ShopProfile`.
-            // This call fails if the cluster's feature level lacks it.
+            // The `/console/drops` page lets staff create a product, which needs the `ShopProfile`
+            // feature. Fetch the shop only as a check: the call fails if the cluster does not support
+            // that feature yet.
             v.send(op::get_shop()).await?;
         }
         let products = v.send(op::list_products().query("limit", 100)).await?.data;
@@ -114,8 +115,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         Err(PageError::Refused(problem)) => return Ok(again(&problem, v.form_value("key"), None)),
         plan => plan?,
     };
-    // Refuse if the product already has a draft sale, unless that has the same opening time: it may then
-    // come from an earlier submission of this form.
+    // Refuse if the product already has an unpublished (draft) sale. A draft with the same opening time
+    // is let through, because an earlier submission of this same form may have created it.
     let draft = existing.as_ref().and_then(repeat::draft);
     if let Some(draft) = draft.filter(|it| rfc3339::parse(&it.opens_at) != Some(plan.opens_at)) {
         return Ok(refused_for(v, draft));
@@ -131,8 +132,8 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
         && sale.draft
         && sale.id != draft.id
     {
-        // The existing draft has the same opening time but came from another form, so close the sale
-        // that was just created.
+        // The product's existing draft sale turned out not to come from an earlier submission of this
+        // form, despite having the same opening time. Close the second draft that was just created.
         v.send(op::close_sale(&sale.id)).await?;
         return Ok(refused_for(v, draft));
     }
@@ -170,8 +171,9 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
         && (has_sale || (is_new && !product.draft))
         && product.variants.len() < cells.len()
     {
-        // Refuse a resubmitted form that has more variants than when it created the drop. The extra
-        // variant has an unused idempotency key, so it would be created with units that are in no sale.
+        // This form has already created its sale, and is now resubmitted with more variants. Refuse it:
+        // each extra variant would get a new idempotency key and be created, with stock that belongs to
+        // no sale.
         let mut problem = Problem::field("", "", String::new());
         problem.body.errors.clear();
         problem.body.code = Code::IdempotencyKeyReused;
@@ -193,8 +195,9 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
     let sale = op::create_sale::OPERATION.with_fields(&[], plan.sale(product_id, variants));
     let sale: SaleBody = post(v, sale, "").await?;
 
-    // Set the product's flags only if it has not changed since the sale was created. A later change came
-    // from an earlier attempt, or from somebody whose edit a resubmitted form must not undo.
+    // Set the product's `draft` and `sale_only` flags only if the product is unchanged since the sale
+    // was created. If it has changed, either an earlier submission of this form already set them, or
+    // somebody made an edit that resubmitting must not undo.
     let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
     if product.revision <= sale.revision && !sale.draft {
         match set_flags(v, &product, version, plan.draft, plan.sale_only).await {
@@ -222,8 +225,8 @@ async fn create_variants(
     for (position, Cell { options, units, price, images }) in cells.iter().enumerate() {
         let in_sale =
             |product_id| NewSaleVariant { product_id, units: *units, price: price.clone() };
-        // Reuse a variant that was created by an earlier submission which then failed. The form has a
-        // new idempotency key since then, so the API would create a duplicate.
+        // Reuse a variant that an earlier, failed submission created. The form got a new idempotency key
+        // after that failure, so repeating the request would create a duplicate.
         if let Some(made) = product.variants.iter().find(|it| !is_new && it.options == *options) {
             variants.push(in_sale(made.id.clone()));
             continue;

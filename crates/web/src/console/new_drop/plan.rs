@@ -69,8 +69,8 @@ pub(super) struct Plan {
     pub(super) sale_only: bool,
     /// Whether creating the sale also adds stock to an existing product that has too few units for it.
     pub(super) restocks: bool,
-    /// Whether the sale itself is saved as a draft. That is needed if its product is already public, and
-    /// so must not become a draft.
+    /// Whether the sale itself is saved as a draft (unpublished). This is needed if its product is
+    /// already public, because the sale then cannot be hidden by making the product a draft.
     is_sale_draft: bool,
     ships_from: Option<String>,
     pickup_instructions: Option<String>,
@@ -173,8 +173,8 @@ impl Plan {
             pickup_instructions: self.pickup_instructions.clone(),
             draft: self.is_sale_draft,
             restock: self.restocks,
-            // Allow an opening in the past: the times were already validated, and a sale that opens
-            // "now" uses the time when the form was rendered.
+            // Allow an opening time in the past. The times were already validated, and a sale that opens
+            // "now" uses the time when the form was rendered, which has passed.
             allow_past: true,
             ..NewSale::default()
         });
@@ -260,8 +260,8 @@ fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<Mo
     (!is_implied).then_some(price)
 }
 
-/// Reads the sale's own first day of shipping from the form. After a pre-order that has not begun to ship, the
-/// form must give one, or say that the units are in stock.
+/// Reads the sale's shipping start date from the form. If the product's last sale is a pre-order that
+/// has not begun to ship, the form must either give a date or confirm that the units are in stock.
 fn first_day(
     v: &Visit,
     product: Option<&ProductBody>,

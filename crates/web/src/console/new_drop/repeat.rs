@@ -45,8 +45,8 @@ pub(super) fn copied(last: &SaleBody) -> BTreeMap<String, String> {
         waitlist,
         pickup_instructions,
         variants,
-        // These admission fields are converted to the form's own fields below. The date on which a draw
-        // opens for entries is not copied.
+        // These fields control how buyers are admitted. The form has different fields for them, so they
+        // are converted separately below. The date from which buyers can enter a draw is not copied.
         opening: _,
         admit_per_second: _,
         limit_by: _,
@@ -123,7 +123,7 @@ fn has_own_price(sale: &SaleBody, variant: &SaleVariantBody) -> bool {
     if sale.follows_product { *follows_product == Some(false) } else { *price != sale.price }
 }
 
-/// Returns the first day of shipping of the product's last sale, if that is still ahead.
+/// Returns the date on which the product's `last` sale starts shipping, if that date is in the future.
 pub(super) fn awaited_day<'a>(
     v: &Visit,
     product: &'a ProductBody,

@@ -22,7 +22,8 @@ use crate::words::word;
 /// The fields with the names of a new row and a new column.
 const NEW_ROW: &str = "new_size";
 const NEW_COLUMN: &str = "new_colour";
-/// The index that stands for the new row or column in a field name. No real grid is this large.
+/// The row or column index used in the field names of the grid's extra row and column, in which staff
+/// add a size or colour. No real grid is this large.
 const NEW: usize = 999;
 
 fn available(variant: &ProductVariantBody) -> u64 {
@@ -155,8 +156,8 @@ pub(super) fn price_inputs(
 ) -> Markup {
     let variants = offered(product);
     if !v.shop.level.has(Feature::RepeatedDrops) {
-        // Without `RepeatedDrops`, a sale is created with a single price, so warn that variant
-        // prices are lost.
+        // Without the `RepeatedDrops` feature, all variants in a new sale get the same price, so warn
+        // staff that per-variant prices will be lost.
         let is_lost = variants.iter().any(|(_, it)| !value(&price_field(&it.id)).is_empty());
         return html! { @if is_lost { p.waiting { (text!(v, "drop-own-prices-lost")) } } };
     }

@@ -40,7 +40,8 @@ fn good(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
     }
 }
 
-/// Renders the breakdown of the total, the tax that it includes, and what is missing, refunded or owed.
+/// Renders the breakdown of an order's total, the tax included, and the amounts that are still unpaid,
+/// already refunded or owed to the buyer.
 pub(super) fn sums(v: &Visit, order: &OrderBody) -> Markup {
     let payment = &order.payment;
     html! {

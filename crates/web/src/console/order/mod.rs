@@ -76,8 +76,8 @@ pub(super) async fn reveal(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Checks whether a payment in the external shop is on hold because it was late or had a different
-/// total. That shop then reports the order as open.
+/// Checks whether the external shop that handles checkout has put an order on hold, because it was paid
+/// late or for a different total. That shop then reports the order as open.
 fn is_held_back(it: &ExternalBody) -> bool {
     it.state == LinkState::Open && (it.paid_late || it.total_differs)
 }
@@ -160,7 +160,8 @@ fn note_form(v: &Visit, id: &str, note: &str, seen: &Markup) -> Markup {
     }
 }
 
-/// Saves the submitted note. If a colleague has changed the order meanwhile, the form comes back as typed.
+/// Saves the submitted staff note on an order. If the order has changed since the form was rendered,
+/// shows the form again with the typed text.
 pub(super) async fn save_note(v: &Visit, id: &str) -> Result<Page, PageError> {
     let typed = v.form_value("note");
     let title = word(v, "note");

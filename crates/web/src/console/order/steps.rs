@@ -36,8 +36,8 @@ const STEPS: [OrderAction; 16] = [
     OrderAction::Cancel,
 ];
 
-/// Returns the main button and the menu. Both have only what the rules allow. `address` prefills the address
-/// form.
+/// Renders an order page's main action button and its menu of other actions, offering only actions that
+/// the order currently allows. `address` prefills the form for changing the address.
 pub(super) fn render(
     v: &Visit,
     order: &OrderBody,

@@ -64,7 +64,7 @@ impl<'o> Grid<'o> {
     }
 }
 
-/// Returns the position of a value in a list, to which it is added if it is new.
+/// Returns the index of `value` in `list`, appending it first if it is missing.
 fn position<T: PartialEq>(list: &mut Vec<T>, value: T) -> usize {
     list.iter().position(|known| *known == value).unwrap_or_else(|| {
         list.push(value);

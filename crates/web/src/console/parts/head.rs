@@ -1,4 +1,5 @@
-//! The head of a page with its actions, dialogs, and the boxes that group a page's content.
+//! Layout components of console pages: the page header with its action buttons, dialogs, and boxes that
+//! group content.
 
 use firstcome_i18n::text;
 use maud::{Markup, html};

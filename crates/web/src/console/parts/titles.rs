@@ -31,8 +31,9 @@ impl Titles {
         Self(titles)
     }
 
-    /// Renders an object's title, linked to its page if the visitor may open that. An object without a title
-    /// shows the end of its id, and anything else its whole id.
+    /// Renders the title of the object `id`, linked to its console page if the visitor may open that
+    /// page. If the title is unknown, shows the last characters of the id. An id of a type that has no
+    /// console page is shown in full, without a link.
     pub(in crate::console) fn link(&self, v: &Visit, id: &str) -> Markup {
         let Some(folder) = folder(id) else { return html! { code { (id) } } };
         let known = self.0.get(id);

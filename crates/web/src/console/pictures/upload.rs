@@ -107,7 +107,8 @@ fn kept(v: &Visit, name: &str, refusals: &mut Vec<String>) -> Vec<Picture> {
             ));
         }
         let position = position.unwrap_or(place);
-        // If two pictures have the same position, the one that was moved there gets it.
+        // If two pictures have the same position number, break the tie so that the picture whose number
+        // the user changed ends up at that position.
         rows.push(((position, position.cmp(&place)), Picture { id, alt: entered("alt") }));
     }
     rows.sort_by_key(|(order, _)| *order);

@@ -30,7 +30,8 @@ pub(super) fn entered(v: &Visit) -> Option<Vec<&'static str>> {
     Some([main].into_iter().chain(others).map(Locale::tag).collect())
 }
 
-/// Renders the inputs. They show the submitted languages if `keeps_typed` is set and the form has any.
+/// Renders the inputs for the shop's main language and its other languages. They show the submitted
+/// values if `keeps_typed` is set and the form has any, and otherwise the stored ones.
 pub(super) fn inputs(v: &Visit, keeps_typed: bool) -> Markup {
     let typed = if keeps_typed { entered(v) } else { None };
     let tags =

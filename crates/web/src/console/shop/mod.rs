@@ -116,8 +116,8 @@ async fn show(v: &Visit, part: &str) -> Result<Page, PageError> {
     Ok(titled(&word(v, "shop"), &body))
 }
 
-/// Renders a warning if the time to pay is too short for the shop's bank transfers, with a button that
-/// previews a longer one.
+/// Renders a warning if the shop's payment deadline is too short for a bank transfer to arrive, with a
+/// button that previews changing the setting to a longer one.
 async fn longer_time_to_pay(v: &Visit) -> Result<Markup, PageError> {
     let Some(note) = consequence::transfer_time(v, None) else { return Ok(html! {}) };
     if !v.may(op::update_settings::OPERATION) {
@@ -206,9 +206,9 @@ fn changes(v: &Visit, shop: &ShopBody) -> Result<(Vec<&'static str>, Value), Pag
     errors.finish(v).map(|()| (changed, body))
 }
 
-/// Renders the tabs, and the form of the page `part`. The fields in `kept` show what was typed, and the others the
-/// stored values; without `kept`, all show what was typed. `line` is the number of people on all
-/// waitlists.
+/// Renders the tabs of the shop's profile, and the form of the tab `part`. Fields listed in `kept` show
+/// the submitted values and the others the stored ones; if `kept` is `None`, all show the submitted
+/// values. `line` is the number of people on all waitlists.
 fn shop_form(
     v: &Visit,
     part: &str,

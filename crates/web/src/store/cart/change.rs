@@ -52,7 +52,9 @@ async fn change(v: &Visit) -> Result<(), PageError> {
     let items = if url::is_sale(target) { Vec::new() } else { load(v).await? };
     let before = items.iter().find(|it| it.target_id == target);
     let price = match before {
-        // The login form was submitted twice, and the first submission already added the item.
+        // This request resumes an "add to cart" that was saved before a login, but the item has been
+        // updated since it was saved. So the login form was submitted twice, and the first submission
+        // already added the item.
         Some(item) if intent::was_before(v, &item.updated_at) => item.unit_price.clone(),
         _ => {
             let quantity = LINE_QUANTITY_MAX.min(quantity + before.map_or(0, |it| it.quantity));

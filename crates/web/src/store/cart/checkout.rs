@@ -18,7 +18,8 @@ use crate::store::{binding, unfinished};
 use crate::url;
 use crate::visit::Visit;
 
-/// Orders everything in the cart. A refusal is shown in the cart, at its item.
+/// Places an order for everything in the cart. If an item is refused, shows the cart again with the
+/// error next to that item.
 pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     let shown = lines(v).unwrap_or_default();
     let products: Vec<_> = shown.iter().filter(|it| it.typed > 0).map(|it| it.target).collect();
@@ -50,8 +51,9 @@ async fn order(v: &Visit) -> Result<String, PageError> {
     let lines = lines(v)?;
     let shown = buy::shown_subtotal(v, 1)?;
     let items = if lines.is_empty() { Vec::new() } else { load(v).await? };
-    // An earlier submission of this form may have emptied the cart. Its idempotency key then
-    // replays that order.
+    // Compare the form with the cart only if the cart has items. An earlier submission of this form may
+    // have placed the order and emptied the cart, and the form's idempotency key then returns that same
+    // order.
     if !items.is_empty() {
         let is_shown = |item: &WishBody| {
             lines.iter().any(|it| {
@@ -69,7 +71,8 @@ async fn order(v: &Visit) -> Result<String, PageError> {
             return Err(PageError::Refused(problem.into()));
         }
         if lines.iter().any(|it| it.typed != it.shown) {
-            // The page still showed the total of the old quantities, so the buyer has to see the new one.
+            // The buyer has edited a quantity, but the page showed the total for the old quantities.
+            // Save the edits and show the new total, instead of placing the order.
             save(v, &lines).await?;
             let problem = Problem::conflict(
                 Code::PriceChanged,
@@ -112,7 +115,8 @@ pub(in crate::store) async fn follow(v: &Visit, order: &OrderBody) -> bool {
         let Ok(items) = load(v).await else { return false };
         for line in &order.lines {
             let target = line.sale_id.as_ref().unwrap_or(&line.product_id);
-            // Put the line back into the cart. An item that is no longer on offer is refused, and left out.
+            // Put this item of the order back into the cart, unless it is already there. If it is no
+            // longer on offer, the API refuses it and it is left out.
             is_back |= items.iter().any(|it| it.target_id == *target)
                 || set(v, target, line.quantity).await.is_ok();
         }

@@ -1,4 +1,5 @@
-//! The cart, which the API and its paths call the wishlist. It holds no units.
+//! The shopping cart, which the API and the URL paths call the wishlist. Putting an item into it does
+//! not reserve any stock.
 
 pub(super) mod change;
 pub(super) mod checkout;
@@ -28,7 +29,8 @@ use crate::visit::{Visit, quantity_field_of};
 use crate::words::{SLOT, badge, fill};
 use crate::{form, url};
 
-/// Shows the cart page, after updating the cart from the state of its last checkout.
+/// Shows the cart page. If the last order placed from the cart has ended unpaid, first puts its items
+/// back into the cart.
 pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let last = v.cookies.lock().checkout.clone();
     if let Some(id) = last
@@ -46,7 +48,8 @@ async fn load(v: &Visit) -> Result<Vec<WishBody>, PageError> {
     Ok(items)
 }
 
-/// Sets the cookie with the cart's count after a login. Uses a local read, and ignores errors.
+/// Stores the number of units in the cart in a cookie, after a login. Reads the cart from this node's
+/// local data, and ignores errors.
 pub(crate) async fn count(v: &Visit) {
     if let Ok(items) = v.send(op::list_wishlist().query("limit", 100).local()).await {
         v.cookies.lock().keep_count(items.data.iter().map(|it| it.quantity).sum());

@@ -25,8 +25,8 @@ use crate::{form, url};
 
 /// The hidden field with the version of the order that the buyer saw.
 const SEEN_VERSION: &str = "seen_version";
-/// The hidden field with a hash of the address that the buyer saw. After a conflict, it shows whether
-/// the address is what changed.
+/// The name of the hidden form field with a hash of the address that the buyer saw. If the order has
+/// changed by the time the form is submitted, the hash tells whether its address has changed.
 const SEEN_ADDRESS: &str = "seen_address";
 
 /// Hashes the order's address, so that a form can detect that it has changed.
@@ -102,8 +102,9 @@ fn forms(
     let others = served.iter().map(|it| (&it.id, it.to_delivery_address()));
     let others: Vec<_> = others.filter(|(_, address)| !is_current(address)).collect();
     let back = url::order(&order.id);
-    // After invalid input, the form keeps the order version that the buyer saw. After a conflict, it
-    // gets the current version, which the buyer now sees.
+    // The hidden fields detect concurrent changes to the order. If the form is shown again after invalid
+    // input, keep their submitted values. After a version conflict, use the current values, because the
+    // buyer now sees the current order.
     let is_unchanged = refusal.is_some_and(|it| it.code != Code::VersionMismatch);
     let seen = html! {
         @for (name, now) in [(SEEN_VERSION, order.version.to_string()), (SEEN_ADDRESS, fingerprint(order))] {
@@ -170,8 +171,8 @@ async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     v.submit(seen.into_iter().fold(op::set_order_address(id, &body), Request::if_match)).await?;
     if let Some(address) = body.address {
         address_form::fill_account(v, &address).await;
-        // The order already has its address, and its reservation is counting down. So a failure to save
-        // the address to the account must not stop the buyer.
+        // Only log a failure to also save the address to the buyer's account. The order already has the
+        // address, and the buyer has limited time to finish the checkout.
         if saves == Some(true) && v.submit(op::add_address(&address)).await.is_err() {
             tracing::debug!("the address of an order was not saved to its account");
         }

@@ -11,8 +11,8 @@ use crate::format::time;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// Checks whether the order is being closed in the external shop. It then ends here too, unless it
-/// turns out to be paid.
+/// Checks whether the order's payment link in the seller's external shop is being closed. The order in
+/// this shop then ends too, unless it turns out to be paid.
 pub(super) fn is_closing(order: &OrderBody) -> bool {
     order.payment.external.as_ref().is_some_and(|it| it.closing)
 }
@@ -22,14 +22,15 @@ pub(super) const fn is_paid_externally(order: &OrderBody) -> bool {
     order.external && order.paid_at.is_some()
 }
 
-/// Checks whether the order in the external shop is on hold for its money, or was paid with a
-/// different total and awaits review by staff. This order's own status is not checked.
+/// Checks whether the seller's external shop is still waiting for this order's payment to clear, or has
+/// received a different total that staff must review. Ignores the order's status in this shop.
 pub(super) fn awaits_settlement(order: &OrderBody) -> bool {
     order.payment.external.as_ref().is_some_and(|it| it.hold.is_some() || it.total_differs)
 }
 
-/// Returns the page title for an external order that is closing, under review or on hold.
-/// Otherwise returns `None`.
+/// Returns the page title for an order that is paid in the seller's external shop, if its payment link
+/// is being closed, its total is under review, or its payment has yet to clear. Otherwise returns
+/// `None`.
 pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
     let it = order.payment.external.as_ref()?;
     if it.closing {
@@ -45,10 +46,13 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
     }
 }
 
-/// Renders notices about an order in the external shop: it is closing, is on hold, may have been
-/// charged, or is paid and handled there. A late payment or a different total is shown only while our
-/// order is unpaid. Loads and shows the link to that shop if the order is paid, or is on hold and not
-/// closing. Empty without an external payment.
+/// Renders notices about an order that is paid in the seller's external shop: its payment link is being
+/// closed, its payment has yet to clear, the buyer may have been charged, or it is paid and handled
+/// there. Notices of a late payment or a different total appear only while the order is unpaid in this
+/// shop. Renders nothing for other orders.
+///
+/// Also loads and shows a link to the external shop if the order is paid there, or if its payment has
+/// yet to clear and the payment link is not being closed.
 pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
     let Some(it) = &order.payment.external else { return Ok(html! {}) };
     let (shop, number) = names(v, order);

@@ -30,7 +30,7 @@ use crate::problem::Problem;
 use crate::url;
 use crate::visit::Visit;
 
-/// While a payment is being looked up, its page is loaded again this often.
+/// The interval at which an order's page reloads while its payment is being confirmed with the provider.
 const REFRESH_SECONDS: u32 = 3;
 
 async fn load(v: &Visit, id: &str) -> Result<OrderBody, PageError> {
@@ -47,7 +47,7 @@ fn is_confirming(order: &OrderBody) -> bool {
     order.payment.status == PaymentStatus::Confirming
 }
 
-/// Shows a page of the buyer's orders, and updates the browser's record of unfinished ones.
+/// Shows one page of the buyer's orders, and updates the cookies that remind the buyer of unpaid orders.
 pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
     let orders = v.send(v.page(op::list_orders(), 20, &[])).await?;
     for order in &orders.data {
@@ -90,8 +90,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }
 }
 
-/// Builds an order's 404 page and removes the order from the browser's unfinished ones. The page
-/// offers to switch accounts, because a mailed link may be opened where somebody else is logged in.
+/// Builds the 404 page for an order, and deletes the cookie that reminds the buyer to pay for it. The
+/// page offers to switch accounts, because a link from an e-mail may be opened in a browser where
+/// somebody else is logged in.
 fn not_found(v: &Visit, id: &str) -> Page {
     v.cookies.lock().forget_unfinished(id);
     let title = text!(v, "order-not-found");
@@ -168,8 +169,8 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
         (status::details(v, order))
         (elsewhere)
         @if is_back_in_cart { p.waiting { a href="/wishlist" { (text!(v, "wishlist-is-back")) } } }
-        // On a reservation's page, ask for the name only if it is required first. Otherwise this form
-        // would look like the step that completes the order.
+        // While the buyer has not committed to the order, ask for their name only if they cannot commit
+        // without it. An optional name form could be mistaken for the step that completes the order.
         @if is_name_first || (lacks_name && !order.reservation) { (name::request(v, order, is_name_first)) }
         // Show the address section first if the buyer has to enter or correct the address, or should
         // check it before ordering.

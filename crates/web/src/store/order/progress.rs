@@ -10,7 +10,8 @@ use crate::store::{catalogue, load};
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// A longer time to pay is shown as a date, because nobody counts its seconds.
+/// The longest time to pay that is shown as a countdown. A later deadline is shown as a date, because
+/// seconds do not matter then.
 const COUNTDOWN_MS_MAX: i64 = 2 * 60 * 60 * 1_000;
 
 /// Renders the top of an unpaid order's page: the held items, the time left and the checkout steps.

@@ -9,8 +9,8 @@ use maud::{Markup, html};
 use crate::format::{money, time};
 use crate::visit::Visit;
 
-/// Renders a payment's refunds for the buyer, each with its status and any reason that staff gave.
-/// Omits a failed refund that was retried or is covered by others.
+/// Renders a payment's refunds for the buyer, each with its status and any reason that staff gave. Omits
+/// a failed refund if it was retried, or if the other refunds add up to the whole payment.
 pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Markup {
     html! {
         @if !payment.refunds.is_empty() {

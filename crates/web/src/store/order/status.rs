@@ -1,5 +1,5 @@
-//! Describes an order's status for its buyer. A status that was set by a timer, and so is only assumed,
-//! is never stated as a fact.
+//! Describes an order's status for its buyer. A status that a timer has set automatically, such as
+//! "delivered", is only an assumption, so it is never stated as a fact.
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::{OrderEnd, OrderStatus};
@@ -16,8 +16,9 @@ use firstcome_api_types::tracking;
 
 /// Returns a short, translated description of an order's status for its buyer.
 pub(super) fn title(v: &Visit, order: &OrderBody) -> String {
-    // An order from feature level 1 does not record whether a timer set its status. A tracking number at
-    // least shows that staff shipped it.
+    // An order placed at feature level 1, the oldest data format, has no number and does not record
+    // whether staff or a timer set its status. So treat its status as unconfirmed, unless it is not yet
+    // delivered and a tracking number shows that staff shipped it.
     let is_unknown = order.number.is_none()
         && (order.status == OrderStatus::Delivered || order.tracking_no.is_none());
     let has_parcel = has_parcel(order);

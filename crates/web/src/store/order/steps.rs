@@ -125,9 +125,10 @@ fn cancel_restriction(v: &Visit, order: &OrderBody) -> Option<Markup> {
 /// Renders a button for each action that the buyer can take on the order now, such as canceling or
 /// returning it.
 pub(super) fn buttons(v: &Visit, order: &OrderBody) -> Markup {
-    // A legal withdrawal has the same effect as canceling or returning, so the page offers only one of
-    // them. It prefers canceling if there is no contract yet, or if a withdrawal would need a decision
-    // by staff.
+    // Withdrawing from the contract, a buyer's legal right, has the same effect as canceling or
+    // returning. So a withdrawal button replaces those two buttons. Canceling is offered instead if the
+    // buyer has not committed to the order yet, or if a non-returnable item means that staff would have
+    // to decide on a withdrawal.
     let is_final_sale = order.lines.iter().any(|line| !line.returnable && units_left(line) > 0);
     let prefers_cancel = Step::Cancel.is_offered(order) && (order.reservation || is_final_sale);
     let withdraws = order.allows(&OrderAction::Withdraw) && !prefers_cancel;
@@ -241,7 +242,8 @@ fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>)
         (text!(v, "confirm-cancel-title", id = order.name()), text!(v, "confirm-cancel-yes"))
     };
     let content = html! {
-        // A confirmation given for an unpaid order must not apply once the order is paid.
+        // Omit `confirmed` for an unpaid order. If the order is paid before this form is submitted, the
+        // buyer then has to confirm again.
         @if order.status != OrderStatus::PaymentPending { (hidden("confirmed", "true")) }
         @if has_choice { (returns::inputs(v, order, &returns::returnable(order))) }
         @else { ul { @for line in given_up { li { (line.full_name()) " × " (units_left(line)) } } } }

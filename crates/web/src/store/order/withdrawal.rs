@@ -1,5 +1,5 @@
-//! Withdrawal from the contract: the page that every page links to, the statement, and what became of
-//! it.
+//! A buyer's legal right to withdraw from the contract: the withdrawal page that every page links to,
+//! the withdrawal form, and the status of submitted withdrawals.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
@@ -126,9 +126,11 @@ async fn statement<'v>(
     })
 }
 
-/// Renders how many units the buyer has already withdrawn from or is returning, if some line has further
-/// units that could be withdrawn. The notice explains that a new withdrawal's quantities include those
-/// units. `all` has the remaining units of each line.
+/// Renders a notice of the units that the buyer has already withdrawn from or is returning. It explains
+/// that the quantities in a new withdrawal include those units, instead of adding to them.
+///
+/// `all` has the remaining units of each order line. The notice appears only if, for some line, part of
+/// them but not all are already withdrawn from or being returned.
 fn stated_so_far(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
     let stated = |it: &LineBody| it.withdrawn_quantity.unwrap_or(0).max(it.returning_quantity);
     let has_more = order.lines.iter().zip(all).any(|(line, all)| (1..*all).contains(&stated(line)));
@@ -156,8 +158,8 @@ pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageEr
         ))
         .await
     };
-    // Redirect to the withdrawals on the order's page. They include this one, even if the form was
-    // already submitted earlier.
+    // The redirect to the list of withdrawals on the order's page. It also suits a repeated submission
+    // of the form, because the list then shows the withdrawal from the first submission.
     let shown = Page::Redirect(format!("{}#withdrawals", url::order(id)));
     match sent.await {
         Ok(_) => Ok(shown),

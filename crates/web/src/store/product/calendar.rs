@@ -12,7 +12,8 @@ use crate::visit::Visit;
 /// The longest line, without its line break.
 const LINE_BYTES_MAX: usize = 75;
 
-/// The file. After a change of the sale, importing it again updates the event.
+/// Returns the iCalendar file for the opening of sale `id`. If the sale changes, importing the file
+/// again updates the existing event.
 pub(in crate::store) async fn file(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::sale(v, id).await?;
     let title = &sale.title;

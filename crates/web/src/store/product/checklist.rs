@@ -1,4 +1,5 @@
-//! What a buyer can do before the opening, so that one click is all that is left.
+//! The checklist of what a buyer can prepare before a sale opens, so that buying then takes only one
+//! click.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_domain::Millis;
@@ -28,8 +29,8 @@ fn ready_url(v: &Visit, offer: &Offer<'_>, variant: Option<&str>) -> String {
     v.offer_url(&format!("{}/ready", url::page_of(offer.id)), variant)
 }
 
-/// Renders the button that lets a buyer log in ahead of a sale. Callers use it in the last hour,
-/// when it is too late for a reminder.
+/// Renders the button that lets a buyer log in before a sale opens. In the last hour before the opening,
+/// it is too late to mail a reminder, so callers show this button instead of the reminder button.
 pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     html! {
         a.button.big data-prepare href=(ready_url(v, offer, offer.chosen().map(|it| it.id)))
@@ -38,8 +39,8 @@ pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Markup {
 }
 
 /// Renders the buyer's checklist for an upcoming sale, and the calendar link. `buyer` is `None` on the
-/// cached page that all visitors share. There the login link leads to the buyer's personal page, from
-/// which the script also copies the checklist.
+/// cached version of the sale's page, which all visitors share. On that version, the login link leads to
+/// the personalized version, and the page's script also fetches the buyer's own checklist from there.
 pub(super) fn section(
     v: &Visit,
     product: &ProductBody,

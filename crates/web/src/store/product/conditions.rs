@@ -1,4 +1,5 @@
-//! What a buyer must know before the click: how long there is to pay, and where the shop ships.
+//! The conditions that a buyer must know before ordering: the time to pay, and the countries that the
+//! shop ships to.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::shop::REST_OF_WORLD;
@@ -15,9 +16,9 @@ use crate::visit::Visit;
 /// names. The table of shipping fees still names them all.
 const COUNTRIES_MAX: usize = 8;
 
-/// Renders an offer's conditions, such as the time to pay and the shipping countries. On the cached
-/// page `buyer` is `None`; before an opening, the script copies this section from the personal
-/// page.
+/// Renders the conditions of a purchase, such as the time to pay and the shipping countries. `buyer` is
+/// `None` on the cached page that all visitors share. Before a sale opens, that page's script replaces
+/// this section with the one from the buyer's personalized page.
 pub(super) fn section(
     v: &Visit,
     product: &ProductBody,

@@ -53,8 +53,8 @@ fn preview_of(id: &str) -> String {
     format!("{}/preview", url::page_of(id))
 }
 
-/// Changes the exact stock figures that staff receive to what the sale will disclose to buyers once it is
-/// published and has all its units.
+/// Rewrites a sale's stock figures for a staff preview. The API gives staff the exact numbers, and this
+/// replaces them with what buyers will see once the sale is published and fully stocked.
 fn disclose(sale: &mut SaleBody) {
     let of_variants = sale.variants.iter_mut().map(|it| (&mut it.stock, it.units_to_take));
     for (stock, more) in of_variants.chain([(&mut sale.stock, sale.units_to_take)]) {
@@ -66,9 +66,10 @@ fn disclose(sale: &mut SaleBody) {
     }
 }
 
-/// Turns a draft's storefront page into a private preview for staff. Its banner links back to the
-/// console, and has a publish button if the product is a draft and no variant. `id` is the sale or product
-/// shown. A response that is not HTML, such as a redirect, is returned unchanged.
+/// Turns the storefront page of an unpublished sale or product `id` into a private preview for staff.
+/// Adds a banner with a link back to the console and, if the product is unpublished and is not a variant
+/// of another product, a publish button. A response that is not HTML, such as a redirect, is returned
+/// unchanged.
 fn as_preview(v: &Visit, product: &ProductBody, id: &str, page: Page) -> Page {
     let Page::Html(shown) = page else { return page };
     let console = format!("/console{}", url::page_of(id));

@@ -10,8 +10,8 @@ use crate::url;
 use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 
-/// Renders when entries close. The script adds the countdown, and the buyer's local time if that
-/// differs.
+/// Renders the time at which a sale's draw (lottery) stops accepting entries. The page's script adds a
+/// countdown, and the buyer's local time if that differs from the shop's.
 pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
     html! {
         div.timing {
@@ -26,8 +26,9 @@ pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-/// Renders a sale's links: to the visitor's own entry, which the cached page cannot show, and where
-/// they apply to the calendar file and the draw check.
+/// Renders a link to the visitor's own waitlist entry, which the sale's page cannot show because it is
+/// cached for all visitors. Also links to the calendar file if the sale is scheduled, and to the
+/// verification page if it has a draw.
 pub(super) fn links(v: &Visit, sale: &SaleBody) -> Markup {
     let page = url::page_of(&sale.id);
     html! {

@@ -51,8 +51,8 @@ fn draw_form(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str)
             @if offer.variants.is_empty() { (hidden("target", offer.id)) }
             @else { (picker(v, product, offer, country)) }
             (order_fields(v, product, offer))
-            // Until the draw takes entries, the reminder button is shown instead of the disabled entry
-            // button.
+            // Until the draw accepts entries, the button for entering it is disabled. If a reminder can
+            // be booked, hide that button and show the reminder button instead.
             @let is_waiting = offer.entries_open_at.is_some();
             button.big disabled[is_waiting] hidden[is_waiting && offer.can_remind] { (text!(v, "draw-enter")) }
             @if let Some(sale) = offer.sale.filter(|_| offer.can_remind) { (reminder::button(v, sale, is_waiting)) }
@@ -94,8 +94,9 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// Renders the buy button. Before a sale opens, it is disabled until the script enables it, and a
-/// button to book a reminder or log in is shown in its place until the buyer has done so.
+/// Renders the buy button. Before a sale opens, the button is disabled, and the page's script enables it
+/// at the opening. Meanwhile a button to book a reminder, or to log in if it is too late for one, takes
+/// its place until the buyer has done that.
 fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     html! {
         button.big data-buy disabled[offer.is_early()] data-opens[offer.is_early()] {
@@ -108,8 +109,9 @@ fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     }
 }
 
-/// Renders the buy form with a variant picker. The style sheet shows `.if-gone` instead of the buy
-/// button while the chosen size is sold out or reserved for its waitlist.
+/// Renders the buy form with a variant picker. While the chosen size is sold out, or its units are
+/// reserved for people on its waitlist, the style sheet replaces the buy button with the `.if-gone`
+/// element: a button to join the waitlist, or a note that the size is unavailable.
 fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
     let can_buy = !offer.must_wait();
     html! {

@@ -23,8 +23,9 @@ pub(in crate::store) fn of_line(
     gallery(v, product, variant.map_or_default(|it| it.images.as_slice()), None)
 }
 
-/// Renders the pictures of the colour that the offer shows. Those of the other colours are in
-/// templates, which load nothing until the script puts one on the page.
+/// Renders the picture gallery for the currently shown colour of a product. The galleries of the other
+/// colours go into `template` elements, so that their pictures load only when the page's script shows
+/// them.
 pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
     if offer.variants.iter().all(|it| it.images.is_empty()) {
         return gallery(v, product, &[], None);
@@ -48,8 +49,8 @@ pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> M
     }
 }
 
-/// Renders a picture gallery from `own`, the pictures of the variants `ids`. Falls back to the
-/// product's pictures if `own` is empty. Without any picture, shows the first letter of the
+/// Renders a picture gallery. `own` has the pictures of some variants, and `ids` lists those variants.
+/// If `own` is empty, shows the product's pictures. Without any picture, shows the first letter of the
 /// product's name.
 fn gallery(
     v: &Visit,

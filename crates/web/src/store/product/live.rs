@@ -46,9 +46,11 @@ pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
     html! { span.state.{ "is-" (state) } { (state_text(v, state)) } }
 }
 
-/// Renders a sale's state badge. Except for a draw, it carries the labels of other states for the
-/// script to switch to. A scheduled sale's badge already reads "on sale", so the caller must hide
-/// it until the opening. A sale that was called off is labelled as such, whatever its state.
+/// Renders the badge that shows a sale's state. Unless the sale has a draw, the badge's data attributes
+/// hold the labels of the other states, so that the page's script can update it.
+///
+/// A scheduled sale's badge already reads "on sale", so the caller must hide it until the sale opens. A
+/// sale that staff have called off is labelled as such, whatever its state.
 pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
     let shown = if sale.state == SaleState::Scheduled { &SaleState::Open } else { &sale.state };
     let is_live = !sale.opening.is_draw();
@@ -63,10 +65,12 @@ pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-/// Renders a sale's buy and waitlist forms, and its conditions. A paused or ended sale shows none
-/// of these, but one that is paused before its opening shows its date. `country` is the shipping
-/// destination. Unless the sale is closed or a draw, the forms that are not shown go into templates
-/// for the script to switch to.
+/// Renders a sale's purchase and waitlist forms, and its conditions of purchase. `country` is the
+/// shipping destination. A paused or ended sale shows none of these, but one that is paused before it
+/// opens shows its opening date.
+///
+/// Unless the sale is closed or has a draw, the forms for its other states go into `template` elements,
+/// so that the page's script can switch to them.
 pub(super) fn forms(
     v: &Visit,
     (sale, product): (&SaleBody, &ProductBody),

@@ -1,6 +1,8 @@
-//! The page of a product: its pictures, and either a sale or its general stock.
+//! The page of a product: its pictures, and either one of its limited sales or the form for buying it
+//! outside a sale.
 //!
-//! It is the same for everyone, so that a crowd shares one cached copy. Only [`ready`] is personal.
+//! The page is the same for every visitor, so that a crowd shares one cached copy. Only [`ready`]
+//! renders a personalized version.
 
 pub(super) mod calendar;
 mod checklist;
@@ -51,7 +53,8 @@ pub(super) async fn current_sales(v: &Visit) -> Result<Vec<SaleBody>, PageError>
     Ok(sales)
 }
 
-/// Renders the page of a sale. A variant's sale redirects to the whole sale.
+/// Renders the page of a sale. If `id` is the sale of one variant, redirects to the parent sale that
+/// groups all variants.
 pub(super) async fn sale(v: &Visit, id: &str) -> Result<Page, PageError> {
     let sale = load::sale(v, id).await?;
     if let Some(parent) = &sale.parent_id {
@@ -107,8 +110,8 @@ pub(super) async fn product(v: &Visit, id: &str) -> Result<Page, PageError> {
         return Ok(successor::with_others(v, sale_page(v, sale, &product, None).await?, others));
     }
     if !product.variants.is_empty() {
-        // Also look for sales of a single variant, which the parent product does not list among its
-        // sales.
+        // Also look for sales of a single variant, such as one size. They belong to that variant, so the
+        // parent product's list of sales omits them.
         let others = current_sales(v).await?.into_iter();
         sales.extend(others.filter(|it| it.product_id != product.id && is_sale_of(it, &product)));
     }
@@ -143,7 +146,8 @@ async fn sale_page_choosing(
     let refresh = polling::page_seconds(v, offer.entries_open_at.or(Some(&sale.opens_at)));
     let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
     let version = polling::version(v, sale, product);
-    // Timing does not matter in a draw, so its page polls the cached page instead of an event stream.
+    // The page of a sale with a draw gets no event stream, because being fast gives no advantage there.
+    // Its script polls the cached page instead.
     let panel = html! {
         div.offer data-sale=[(!is_draw).then_some(&sale.id)] data-live=[is_draw.then(|| offer.version(&version))]
             data-state=(sale.state) data-opens-at=(sale.opens_at) data-version=(version) data-poll=(polling::seconds(v, sale, 0))
@@ -248,9 +252,9 @@ fn about(product: &ProductBody) -> Markup {
     html! { @if let Some(text) = &product.description { div.about { (markdown::render(text)) } } }
 }
 
-/// Assembles a product or sale page from its gallery, the purchase `panel` and its link preview. If
-/// the offer or a variant is sold out, visitors without script also get a link to their orders,
-/// because they may hold the last unit.
+/// Assembles a product or sale page from its gallery, the purchase `panel` and its link preview. If the
+/// item or one of its variants is sold out, visitors without JavaScript also get a link to their orders,
+/// because their own unpaid order may have taken the last unit.
 fn page(
     v: &Visit,
     title: &str,
@@ -260,8 +264,8 @@ fn page(
 ) -> HtmlPage {
     let is_gone = offer.is_sold_out || offer.variants.iter().any(|it| it.is_gone);
     let body = html! {
-        // Without JavaScript, a shared page cannot tell that its reader holds the last unit, so
-        // link to their orders.
+        // The visitor's own unpaid order may have taken the last unit. This page is cached for all
+        // visitors and cannot show that without JavaScript, so link to their orders.
         @if is_gone { noscript { p.successor { a href="/orders" { (text!(v, "unfinished-without-script")) } } } }
         article.product { (gallery::of_offer(v, product, offer)) (panel) }
     };

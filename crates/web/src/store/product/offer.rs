@@ -40,8 +40,8 @@ pub(in crate::store) struct Offer<'a> {
     queued: Vec<String>,
     own_price: &'a MoneyBody,
     chosen: Option<usize>,
-    /// The name of the option, such as the colour, that buyers choose first because the pictures depend
-    /// on it. If `None`, they start with the first option by name.
+    /// The name of the variant option, such as the colour, that determines the pictures. Buyers choose
+    /// it first. If `None`, they start with the option whose name sorts first.
     lead: Option<&'a str>,
     /// If the buyer has chosen a colour but no size, the index of that colour's first variant.
     colour: Option<usize>,
@@ -67,8 +67,8 @@ pub(super) struct Variant<'a> {
 
 impl<'a> Offer<'a> {
     pub(in crate::store) fn of_sale(sale: &'a SaleBody) -> Self {
-        // Hide variants that never had units, unless the whole sale has none yet. In that case, show
-        // what it will offer.
+        // Hide the variants that have never been stocked. If no variant has been stocked yet, show them
+        // anyway, so that buyers see what the sale will offer.
         let has_units = sale.variants.iter().any(|it| !it.never_stocked);
         let offered = sale.variants.iter().zip(0..).filter(|(it, _)| {
             it.state != SaleState::Discontinued && !(has_units && it.never_stocked)
@@ -143,8 +143,9 @@ impl<'a> Offer<'a> {
         }
     }
 
-    /// Returns the offer with the variant selected whose sale id or product id is `id`. A sole
-    /// variant is always selected. If `id` is the name of a colour, selects only that colour.
+    /// Selects the variant whose sale id or product id is `id`, and returns the offer. If there is only
+    /// one variant, it is always selected. If `id` is the name of a colour, selects that colour but no
+    /// size.
     pub(super) fn choosing(mut self, id: Option<&str>) -> Self {
         let is_named = |it: &Variant<'_>| id == Some(it.id) || id == Some(it.product_id);
         let only = (self.variants.len() == 1).then_some(0);
@@ -182,8 +183,9 @@ impl<'a> Offer<'a> {
         led.or_else(|| variant.options.values().next()).map(String::as_str)
     }
 
-    /// Returns the variant whose colour the page shows: the selected one, else the first of the
-    /// selected colour, else the first of all if the offer has colours.
+    /// Returns the variant whose colour the page shows. That is the selected variant, or else the first
+    /// variant in the selected colour. If nothing is selected, it is the first variant, provided that
+    /// buyers choose a colour in a separate step.
     pub(super) fn shown(&self) -> Option<&Variant<'a>> {
         self.variants.get(self.chosen.or(self.colour).or_else(|| self.has_colours().then_some(0))?)
     }
@@ -216,7 +218,7 @@ impl<'a> Offer<'a> {
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
         if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
             let lines = match load::lines(v, sale).await {
-                // In the preview of a draft, its waitlists are not found, because they are not public
+                // Ignore a 404 when staff preview an unpublished sale. Its waitlists are not public yet,
                 // and nobody can join them.
                 Err(error) if error.is_missing() && url::is_preview(v.path()) => return Ok(self),
                 lines => lines?,
@@ -252,8 +254,8 @@ impl<'a> Offer<'a> {
         self.sale.is_some_and(|sale| sale.access == SaleAccess::Code)
     }
 
-    /// Returns whether the free units of this sale, or of this variant of it, are reserved for its
-    /// waitlist.
+    /// Returns whether the available units of `id`, which is this sale or one of its variants, are
+    /// reserved for people on the waitlist.
     pub(super) fn is_queued(&self, id: &str) -> bool {
         self.queued.iter().any(|it| it == id)
     }

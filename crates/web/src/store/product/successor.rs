@@ -17,13 +17,15 @@ use crate::store::load;
 use crate::url;
 use crate::visit::Visit;
 
-/// Returns whether anybody may buy in a sale, so that the shop may advertise it.
+/// Returns whether a sale is open to everyone, without an access code. The shop advertises only such
+/// sales.
 pub(in crate::store) fn is_public(sale: &SaleBody) -> bool {
     sale.access != SaleAccess::Code
 }
 
-/// Finds the best public sale of a product: a running one, else the next to open, else the last
-/// that sold out. With `after`, considers only sales that can succeed that sale.
+/// Finds the best public sale of a product: a running one, else the next to open, else the last that
+/// sold out. If `after` is given, ignores that sale, and any sold-out sale that did not open later than
+/// it.
 pub(in crate::store) async fn best_sale(
     v: &Visit,
     product: &ProductBody,
@@ -42,7 +44,8 @@ pub(in crate::store) async fn best_sale(
     };
     sales.retain(is_candidate);
     if sales.is_empty() && !product.variants.is_empty() {
-        // Search all current sales, because a parent product does not list a sale of a single variant.
+        // The sale of a single variant, such as one size, is not in the parent product's list of sales.
+        // So search all of the shop's current sales.
         sales = current_sales(v).await?;
         sales.retain(|it| is_sale_of(it, product) && is_candidate(it));
     }
@@ -79,7 +82,8 @@ pub(in crate::store) fn exists(product: &ProductBody, old: Option<&SaleBody>) ->
     others(product, old).next().is_some()
 }
 
-/// Returns the URL at which a sale that opens no earlier than `old` offers the variant with this product id.
+/// Returns the URL of another public sale that has units of `variant`, a product id, with that variant
+/// selected. Only sales that open no earlier than the sale `old` count.
 pub(super) fn url_of_variant(
     product: &ProductBody,
     old: &SaleBody,
@@ -96,16 +100,18 @@ pub(super) fn url_of_variant(
     Some(url::with_variant(&url::page_of(&sale.id), Some(variant)))
 }
 
-/// Renders the page at a sale's URL. If the product has a next public sale, an ended sale shows
-/// that one instead, which unlike a redirect can be cached. A sold-out or called-off sale keeps its
-/// own page and links to the next sale. A POST always gets the page of `sale` itself.
+/// Renders the page at a sale's URL. If the sale has ended and its product has a next public sale, shows
+/// that sale's page instead. It does not redirect, because a page can be cached and a redirect cannot.
+///
+/// A sold-out or called-off sale keeps its own page, with a link to the next sale. A POST always gets
+/// the page of `sale` itself.
 pub(super) async fn page(v: &Visit, sale: &SaleBody) -> Result<Page, PageError> {
     let product = load::product(v, &sale.product_id).await?;
     // After a POST, the refused form is shown again for the same sale, not for its successor.
     let next = if v.method() == Method::POST { None } else { of(v, sale, &product).await? };
     let Some(next) = next else { return sale_page(v, sale, &product, None).await };
-    // A variant's sale id differs from sale to sale, so pass the buyer's choice to the next sale as the
-    // variant's product id.
+    // Carry the buyer's chosen variant over to the next sale. Identify it by its product id, which stays
+    // the same, because each sale has its own ids for its variants.
     let chosen = chosen(v);
     let variant = sale.variants.iter().find(|it| Some(&it.sale_id) == chosen.as_ref());
     let choice = variant.map(|it| it.product_id.as_str()).or(chosen.as_deref());

@@ -29,7 +29,8 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
     Ok((title, content))
 }
 
-/// Renders the notice that the shop ended an entry, and why. `None` if it did not.
+/// Renders the notice that the shop has removed a buyer's entry from a waitlist, with the reason.
+/// Returns `None` if the entry has not ended, or has ended in another way.
 pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<Markup> {
     let text = match entry.reason.as_ref()? {
         WaitlistEntryEnd::RemovedByShop => text!(v, "room-removed"),

@@ -19,7 +19,8 @@ use crate::visit::Visit;
 /// An entry in a sale's waitlist.
 pub(super) struct Entry {
     pub(super) body: Arc<WaitlistEntryBody>,
-    /// The id of the sale whose waitlist it is in, which may be a variant's sale.
+    /// The id of the sale whose waitlist this entry is on. In a sale with variants, each variant has its
+    /// own sale id and waitlist.
     pub(super) line: String,
     /// The whole sale.
     pub(super) sale: Arc<SaleBody>,
@@ -46,8 +47,8 @@ impl Entry {
         }
     }
 
-    /// Checks whether the entry is still waiting and its sale has not closed. A closed sale ends
-    /// its entries only a few at a time.
+    /// Checks whether the entry is still waiting and its sale has not closed. The entry's status alone
+    /// is not enough, because after a sale closes, its entries are marked as ended only a few at a time.
     pub(super) fn is_waiting(&self) -> bool {
         self.body.status == WaitlistEntryStatus::Waiting && self.sale.state != SaleState::Closed
     }
@@ -81,9 +82,9 @@ pub(in crate::store) fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> 
     Some(format!("{:#}\n", json!({ "id": id, "sale_id": entry.sale_id, "draw": draw })))
 }
 
-/// Returns the id of the buyer's waitlist entry in a sale or any of its variants, preferring a
-/// waiting entry to an ended one. With `after`, returns `None` unless the entry is newer than that
-/// revision and the buyer has not left it.
+/// Returns the id of the buyer's waitlist entry in a sale or any of its variants, preferring a waiting
+/// entry to an ended one. If `after` is given, returns `None` unless that entry's `revision` (log index)
+/// is greater than `after` and the buyer has not left the waitlist with it.
 pub(super) async fn own_in(
     v: &Visit,
     sale: &SaleBody,
@@ -96,8 +97,8 @@ pub(super) async fn own_in(
     for status in ["waiting", "ended"] {
         let entries = op::list_waitlist_entries().query("limit", 100).query("status", status);
         let entries = v.read_own(entries).await?;
-        // Prefer an entry that the buyer has not left, because switching to another size leaves the old
-        // entry.
+        // Prefer an entry whose status is not `Left`. Switching to another size gives the old entry that
+        // status, and creates a new one.
         let own = entries
             .data
             .iter()

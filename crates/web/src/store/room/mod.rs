@@ -1,8 +1,9 @@
-//! The waiting room: the page of one entry in a sale with a draw or an admission rate.
+//! The waiting room: the page of a buyer's waitlist entry, in a sale that has a draw (lottery) or admits
+//! buyers at a limited rate.
 //!
-//! It reads the entry once, from this node. `room.js` then polls the response that the whole sale
-//! shares, and reloads this page only when the offer has changed, the draw has happened or the
-//! buyer's turn may have come.
+//! The page reads the entry once, from this node's local data. `room.js` then polls the state of the
+//! waitlist, a response that all of the sale's buyers share. It reloads the page only when the offer has
+//! changed, the draw has happened or the buyer's turn may have come.
 
 mod ended;
 mod entry;
@@ -73,9 +74,9 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     }))
 }
 
-/// Checks whether a draw entry still waits although no units are available and its drawn place has
-/// not been reached. Returns `false` for an entry outside a draw, or if the sale's waitlists cannot
-/// be loaded.
+/// Checks whether an entrant in a draw has missed out so far: the entry is still waiting, no units are
+/// available, and its position in the drawn order has not been reached. Returns `false` for an entry
+/// outside a draw, or if the sale's waitlists cannot be loaded.
 pub(super) async fn was_not_drawn(v: &Visit, entry: &WaitlistEntryBody, sale: &SaleBody) -> bool {
     if entry.status != WaitlistEntryStatus::Waiting || entry.draw.is_none() {
         return false;
@@ -142,9 +143,12 @@ pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::Redirect(if has_next { v.next() } else { "/account#places".to_owned() }))
 }
 
-/// Moves a draw entry to the submitted variant, by leaving one draw and entering the other. If that
-/// is refused, tries to re-enter the original draw, with the same Merkle leaf as before; the entry
-/// is lost if that fails too. Resubmitting the form finishes an interrupted move.
+/// Switches a buyer's draw entry to the variant in the submitted form. Each variant has its own draw, so
+/// this leaves the old draw and enters the new one. Resubmitting the form finishes an interrupted
+/// switch.
+///
+/// If the new draw refuses the entry, re-enters the old one, where the entry gets the same hash (Merkle
+/// leaf) as before. If that fails too, the entry is lost.
 pub(super) async fn change(v: &Visit, id: &str) -> Result<Page, PageError> {
     let entry = Entry::current(v, id).await?;
     let target = buy::target(v)?;

@@ -25,9 +25,9 @@ pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
     }
 }
 
-/// Checks whether a draw entry has missed out so far: no units are available, and its drawn place
-/// has not been reached. Returns `false` if it has no place yet, or the disclosed stock does not
-/// show that none are available.
+/// Checks whether an entrant in a draw has missed out so far: no units are available, and their position
+/// in the drawn order has not been reached. Returns `false` if they have no position yet, or if the
+/// sale's public stock figures do not show that it has no units left.
 pub(super) fn is_not_drawn(entry: &WaitlistEntryBody, line: &WaitlistBody) -> bool {
     let place = entry.draw.as_ref().and_then(|draw| draw.place);
     place.is_some_and(|place| place >= line.cursor) && available(&line.stock) == Some(0)

@@ -1,4 +1,5 @@
-//! An entry whose sale buyers cannot see, because staff have made its product a draft.
+//! The page of a waitlist entry whose sale is hidden from buyers, because staff have unpublished its
+//! product.
 
 use firstcome_api_types::op;
 use firstcome_api_types::words::WaitlistEntryStatus;

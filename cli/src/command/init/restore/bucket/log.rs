@@ -26,9 +26,12 @@ struct Downloads {
 }
 
 impl BucketSource<'_> {
-    /// Downloads into `dir` the log that follows the backup, and adds it to `source`. Also downloads the
-    /// logs of the cluster's later incarnations up to `current`, which the restore searches for erasures
-    /// to reapply. Includes the folders of `--archive`, if it was given.
+    /// Downloads into `dir` the log entries written after the backup, and adds them to `source`.
+    /// Includes the folders of `--archive`, if it was given.
+    ///
+    /// Each restore or recovery starts a new incarnation of the cluster, with its own log. The logs of
+    /// later incarnations, up to `current`, are downloaded too, so that erasures of personal data
+    /// recorded in them can be reapplied.
     pub(super) async fn add_log(
         &self,
         files: ShopFiles<'_>,

@@ -33,7 +33,8 @@ use crate::password;
 const HEAD_BYTES: u64 = 65 << 10;
 /// If this many backups fail for temporary reasons, the bucket itself is failing.
 const TEMPORARY_FAILURES_MAX: usize = 3;
-/// The restore gives up after this many backups from which the archived log does not continue.
+/// The maximum number of backups to try that turn out not to match the archived log. After that, the
+/// restore gives up.
 const MISFITS_MAX: usize = 3;
 
 /// How to reach the bucket.
@@ -127,8 +128,9 @@ impl<'a> BucketSource<'a> {
         })
     }
 
-    /// Restores the shop's current incarnation from the bucket into `staging`. Returns the downloaded
-    /// files, the unfinished restore and the id of its node.
+    /// Restores the shop from the bucket into `staging`, using the backups and log written since its
+    /// latest restore or recovery. Returns the downloaded files, the unfinished restore and the restored
+    /// node's id.
     pub(super) async fn restore(
         &self,
         staging: &Staging,
@@ -139,8 +141,9 @@ impl<'a> BucketSource<'a> {
         let files = ShopFiles { bucket: &self.bucket, shop: &shop };
         let highest = backups.iter().map(|it| it.incarnation).max().unwrap_or(0);
 
-        // Claims are the bucket's files that name the cluster's current incarnation. Verifying them
-        // needs a key from a backup, so first guess the incarnation from the unverified claims.
+        // Each restore or recovery starts a new incarnation of the cluster, and the bucket's claim files
+        // say which one is current. Verifying those files needs a key from a restored backup, so first
+        // guess the incarnation from the unverified files.
         let claims = files.claims(None).await.map_err(|error| self.failed(&error))?;
         let has_backup =
             |incarnation: &u32| backups.iter().any(|it| it.incarnation == *incarnation);
@@ -194,8 +197,8 @@ impl<'a> BucketSource<'a> {
                     self.require_no_better_backup(backup, &candidates, &data)?;
                     return Ok((source, (data, id)));
                 }
-                // The backup may come from a clone whose history diverges from
-                // the log, so try the next backup.
+                // The backup does not match the archived log. It may come from a second running copy of
+                // the node, whose changes differ from those in the log, so try the next backup.
                 Err(error) if Exit::of(&error) == Exit::Corrupt && source.archive.is_some() => {
                     misfits.push(error);
                 }

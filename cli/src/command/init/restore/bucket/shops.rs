@@ -43,8 +43,8 @@ impl BucketSource<'_> {
                 None => unknown.push((id, backups)),
             }
         }
-        // If no shop matches, pick one without a readable backup, so that
-        // its restore reports the real error.
+        // If the master key matches no shop, pick a shop whose backups could not be read, so that
+        // restoring it reports why they are unreadable.
         if fitting.is_empty() {
             fitting.extend(unknown.pop());
         }
@@ -65,7 +65,8 @@ impl BucketSource<'_> {
                     "warning: these are the backups of a copy that was made for a rehearsal",
                 );
             }
-            // An unidentified backup may belong to this shop and be the newest, so keep it as a candidate.
+            // Add the unreadable backups whose shop is unknown to the candidates, because one of them
+            // may be this shop's newest backup.
             backups.extend(unidentified);
             return Ok((id, backups));
         }
@@ -98,8 +99,8 @@ impl BucketSource<'_> {
         Ok(None)
     }
 
-    /// Lists the backups in the bucket. Also returns those from before feature level 6 that cannot be
-    /// read, because only their content says which shop they belong to.
+    /// Lists the backups in the bucket, grouped by shop. Separately returns the unreadable backups whose
+    /// shop is unknown: before feature level 6, only a backup's content says which shop it belongs to.
     async fn list_shops(&self, dir: &Path) -> anyhow::Result<(Shops, Vec<Candidate>)> {
         let failed = |error| self.failed(&error);
         // A wrong URL should be reported at once, and not after half a minute of retries.

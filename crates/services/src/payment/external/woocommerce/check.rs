@@ -19,12 +19,13 @@ use crate::payment::http::Outgoing;
 use crate::payment::limiter::Permit;
 
 const REDIRECTS_MAX: usize = 3;
-/// HTML fragments that identify the form on WooCommerce's payment page. Bare names would not do: a
-/// "coming soon" placeholder page loads the checkout's scripts too, and those contain the names.
+/// HTML fragments that identify the form on WooCommerce's payment page. The form's field names alone are
+/// not enough, because a "coming soon" placeholder page also loads the checkout's scripts, which contain
+/// those names.
 const PAY_FORM_MARKS: [&str; 3] =
     [r#""woocommerce_pay""#, "woocommerce-pay-nonce", r#"id="order_review""#];
-/// Identifies the list of payment methods in the payment form. A gateway that is enabled but lacks its
-/// keys leaves this list without an input.
+/// The HTML fragment that identifies the list of payment methods on WooCommerce's payment page. A
+/// payment gateway that is enabled but has no API keys adds no `input` element to this list.
 const METHOD_LIST: &str = r#"class="wc_payment_methods"#;
 const METHOD_INPUT: &str = r#"name="payment_method""#;
 const PLACEHOLDER_MARKS: [&str; 3] =
@@ -101,8 +102,9 @@ impl WooCommerce {
         Ok(report)
     }
 
-    /// Checks that the key can read orders, and that `WooCommerce` is recent enough. A shop that
-    /// does not reveal its version passes if it can filter orders by our marker.
+    /// Checks that the API key can read orders, and that `WooCommerce` is recent enough. A shop that
+    /// does not reveal its version passes if it can filter orders by `created_via`, the field in which
+    /// we tag our orders.
     async fn test_reading(&self, permit: &Permit<'_>) -> Result<(), CallError> {
         // No order has exactly this `created_via` value, so any result shows that the shop does not
         // support that filter.
@@ -211,8 +213,9 @@ impl WooCommerce {
         self.client.get(permit, &route, &[]).await.map(Some)
     }
 
-    /// Creates a real order, checks its total and its payment page, cancels it as a sale would, and
-    /// deletes it. Adds problems to `report`. A failed deletion is only a warning.
+    /// Creates a real order in `WooCommerce`, checks its total and its payment page, cancels it as would
+    /// happen during a sale, and deletes it. Adds problems to `report`. A failed deletion is only a
+    /// warning.
     async fn test_order(
         &self,
         permit: &Permit<'_>,
@@ -285,16 +288,17 @@ impl WooCommerce {
     }
 }
 
-/// Returns a warning if WooCommerce sells a product for another price than the sale, as after an import of
-/// prices without tax. `includes_tax` says how prices are entered there. Both shops are taken to have the
-/// same tax rate, which the test order checks.
+/// Returns a warning if a product's price in WooCommerce differs from its price in our sale, as after an
+/// import of prices without tax. `includes_tax` says whether prices in WooCommerce are entered with tax.
+/// Both shops are assumed to use the same tax rate, which the test order checks.
 fn price_warning(
     sale: &SampleSale,
     line: &CartLine,
     product: &Product,
     includes_tax: bool,
 ) -> Option<CheckoutFinding> {
-    // Skip the comparison: their price includes a tax that ours excludes, and we do not know its rate.
+    // Skip the comparison if WooCommerce's price includes tax and ours does not, because we do not know
+    // the tax rate.
     if sale.adds_tax && includes_tax {
         return None;
     }

@@ -1,6 +1,7 @@
-//! Requests to WooCommerce's REST API, past the caches, redirects and plugins in front of it.
+//! A client for WooCommerce's REST API that copes with the caches, redirects and plugins in front of
+//! that API.
 //!
-//! Only `GET` and `POST` are sent, because many hosts block the other methods.
+//! Only `GET` and `POST` are sent, because many web hosts block the other methods.
 
 use std::sync::atomic::{AtomicBool, Ordering};
 
@@ -28,14 +29,16 @@ pub(super) const BLOCKED: &str = "request_blocked";
 pub(super) const CRASHED: &str = "server_error_500";
 pub(super) const UNREADABLE: CallError =
     CallError { code: "reply_unreadable", kind: Failure::Unknown };
-/// The most brackets that are tried as the start of the JSON, in a body that begins with a PHP warning.
+/// When a response body begins with a PHP warning, the parser tries its opening brackets one by one as
+/// the start of the JSON. It gives up after this many.
 const BRACKETS_MAX: usize = 64;
 
 pub(in crate::payment) struct Client {
     pub(in crate::payment) http: HttpClient,
     /// The path of the WordPress site, without a final slash.
     root: String,
-    /// With plain permalinks there is no `/wp-json`, and the route goes into the query.
+    /// Whether WordPress uses its "plain" permalink style. It then has no `/wp-json` path, and the API
+    /// route goes into the `rest_route` query parameter.
     has_plain_permalinks: AtomicBool,
     /// Where the last redirect led.
     redirect: Mutex<Option<String>>,
@@ -124,7 +127,8 @@ impl Client {
         if second.status.is_redirection() {
             return first;
         }
-        // A server that ignores `rest_route` may answer with an error of its own in JSON.
+        // Check that the response really comes from WooCommerce's API. A server that ignores the
+        // `rest_route` parameter may answer with its own JSON error.
         let is_api = second.status.is_success()
             || body["code"].as_str().is_some_and(|it| it.starts_with("woocommerce_"));
         if !is_api {
@@ -167,8 +171,9 @@ impl Client {
         let notes = &self.http.notes;
         let is_api = json_in(&reply.body).is_some_and(|it| it["code"].is_string());
         let (code, kind) = match reply.status.as_u16() {
-            // A firewall may block only the requests that contain one particular buyer's address. So
-            // this does not count as a misconfiguration, which would stop all other calls at once.
+            // A refusal that is not an API error comes from something like a firewall, which may block
+            // only the requests that contain one particular buyer's address. So do not classify it as a
+            // misconfiguration, because that would stop the calls for all buyers at once.
             403 | 405 | 406 if !is_api => (BLOCKED, Failure::NotSent),
             401 | 403 => (READ_ONLY, Failure::Misconfigured),
             500 => return Err(CallError { code: CRASHED, kind: Failure::Unknown }),
@@ -179,7 +184,8 @@ impl Client {
                 return self.response(permit, &reply);
             }
         };
-        // A refused write gets its own incident, so that the next successful read does not clear it.
+        // Record a refused write as a separate kind of incident, so that a later successful read does
+        // not clear it.
         notes.refused(WRITE, code, permit);
         Err(CallError { code, kind })
     }
@@ -203,8 +209,8 @@ impl Client {
         })
     }
 
-    /// Returns the address of the site that the last redirect led to, unless that is the site that
-    /// was asked.
+    /// Returns the base URL of the site that the last redirect pointed to. Returns `None` if there was
+    /// no redirect, or it stayed within the configured site.
     pub(super) fn redirected_site(&self) -> Option<String> {
         let location = self.redirect.lock().clone()?;
         let target = WebUrl::parse(&location)?;
@@ -241,10 +247,12 @@ impl Client {
         }
     }
 
-    /// Parses an HTTP reply as an API response. A body without JSON, a redirect and a 5xx are
-    /// errors. Also remembers a redirect's target. A body without JSON is recorded as an incident:
-    /// a refused key for a 401 or 403, or else an unreadable reply, which the next readable one
-    /// clears.
+    /// Parses an HTTP reply as an API response. A 5xx, a redirect and a body without JSON are errors. A
+    /// redirect's target is remembered.
+    ///
+    /// A body without JSON is also recorded as an incident for the alarms. With status 401 or 403, it
+    /// counts as a rejected API key. Otherwise it counts as an unreadable reply, and the next readable
+    /// reply clears that incident.
     fn response(&self, permit: &Permit<'_>, reply: &Reply) -> Result<Response, CallError> {
         let status = reply.status;
         let notes = &self.http.notes;
@@ -263,8 +271,8 @@ impl Client {
             return Err(UNREADABLE);
         };
         if !status.is_success() {
-            // Extract the explanation again, because a PHP warning in the body may have hidden it
-            // from the HTTP client.
+            // Extract the error message again from the parsed JSON. The HTTP client may have missed it
+            // if the body also contains a PHP warning.
             permit.set_explanation(explanation::of(&body));
         }
         notes.worked(REPLY);

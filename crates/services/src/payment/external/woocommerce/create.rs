@@ -15,7 +15,8 @@ use crate::payment::gateway::{Buyer, CallError};
 use crate::payment::incidents::SKU;
 use crate::payment::limiter::Permit;
 
-/// How long products and settings are remembered, so that a rush does not ask for them with each order.
+/// How long WooCommerce's products and settings are cached, so that they are not fetched for every order
+/// during a busy sale.
 const CACHE_TIME: Duration = Duration::from_secs(10);
 
 #[derive(Clone, Default, Deserialize)]
@@ -45,8 +46,8 @@ impl Product {
         format!("{:.0}", price * minor * (1.0 + f64::from(rate) / 10_000.0)).parse().ok()
     }
 
-    /// Returns whether this variation leaves one of its parent's options at "Any", which
-    /// WooCommerce then omits.
+    /// Returns whether this product variation leaves one of its parent product's options set to "Any".
+    /// WooCommerce omits such an option from the variation's attributes.
     pub(super) fn lacks_option_of(&self, parent: &Self) -> bool {
         self.attributes.len()
             < parent.attributes.iter().filter(|it| it["variation"] == true).count()
@@ -100,10 +101,10 @@ impl WooCommerce {
         self.client.success(permit, post(body).await?)
     }
 
-    /// Returns the tax rate, in basis points, that `WooCommerce` will apply to the shipping fee.
-    /// That is the highest rate of the cart's items if its shipping tax class is `inherit` (the
-    /// default). With another class, or if the request for that setting fails, it is the cart's own
-    /// shipping rate.
+    /// Returns the tax rate, in basis points, that `WooCommerce` will apply to the shipping fee. If its
+    /// shipping tax class setting is `inherit` (the default), this is the highest rate among the cart's
+    /// items. If the setting has another value or cannot be fetched, it is the cart's own tax rate for
+    /// shipping.
     async fn shipping_rate(&self, permit: &Permit<'_>, cart: &Cart) -> u16 {
         let own = cart.shipping.tax_basis_points;
         let of_goods = cart.lines.iter().map(|it| it.tax_basis_points).max().unwrap_or(own);

@@ -42,7 +42,8 @@ pub(in crate::payment) struct WooCommerce {
     products: Mutex<BTreeMap<String, (Instant, Vec<Product>)>>,
     /// The states of each country, each with `code` and `name`.
     states: Mutex<BTreeMap<String, Vec<Value>>>,
-    /// Whether shipping is taxed like the goods, with the time at which that was read.
+    /// A cached copy of the WooCommerce setting for whether shipping is taxed at the rate of the goods,
+    /// with the time at which it was fetched.
     inherits_tax: Mutex<Option<(Instant, bool)>>,
 }
 
@@ -86,9 +87,10 @@ impl WooCommerce {
         })
     }
 
-    /// Carries out a request on a payment link's WooCommerce order, which is `found` if it exists, and
-    /// returns the resulting order. `Open` reuses an existing order. `Close` skips an order that is paid
-    /// or may stay open, `Flag` skips a closed order, and `Release` skips an order that is not on hold.
+    /// Applies `request` to the WooCommerce order at which a buyer pays, and returns the resulting
+    /// order. `found` is that order, if it already exists. `Open` creates the order only if there is
+    /// none. `Close` cancels it, unless it is paid or may stay open. `Flag` puts it on hold unless it is
+    /// closed, and `Release` takes it off hold if it is on hold.
     async fn change(
         &self,
         request: &LinkRequest<'_>,
@@ -97,13 +99,14 @@ impl WooCommerce {
         let permit = request.permit;
         Ok(Some(match (found, request.call) {
             (Some(found), LinkCall::Close) => self.close(request, found).await?,
-            // The buyer has paid in WooCommerce, but this shop has not sold them any units for that
-            // payment. Put the order on hold, so that it does not ship until staff refund it or decide
-            // otherwise.
+            // The buyer has paid in WooCommerce, but firstcome has not sold them any units for that
+            // payment. Put the WooCommerce order on hold, so that it does not ship until staff refund it
+            // or decide otherwise.
             (Some(found), LinkCall::Flag) if found.state(false) != LinkState::Closed => {
                 self.flag(permit, &found).await?
             }
-            // The units were sold after all, so the seller keeps the money and may ship.
+            // The order was put on hold because the buyer had paid without getting any units. They have
+            // now got them after all, so lift the hold: the seller keeps the money and may ship.
             (Some(found), LinkCall::Release) if found.status == "on-hold" => {
                 self.add_note(permit, found.id, RELEASE_NOTE).await?;
                 self.set_status(permit, found.id, found.status_before_flag()).await?
@@ -125,16 +128,16 @@ impl WooCommerce {
         CallError::refused(error.code)
     }
 
-    /// Fetches the WooCommerce order of a payment link, or returns `None` if there is none.
-    /// Creating an order is not idempotent, so every call but the first looks for an existing one. A shop
-    /// that is too old to search by our marker gives an error for `Open`, and `None` for any other
-    /// call.
+    /// Fetches the WooCommerce order at which the buyer pays, or returns `None` if there is none.
+    /// Creating an order is not idempotent, so every request but the first looks for an existing one. If
+    /// WooCommerce is too old to search orders by `created_via`, this returns an error for `Open`, and
+    /// `None` for any other request.
     async fn find(&self, request: &LinkRequest<'_>) -> Result<Option<WooOrder>, CallError> {
         let Some(id) = request.link.seen.as_ref().and_then(|it| it.reference.parse::<u64>().ok())
         else {
             return match self.find_marked(request.permit, &marker(request)).await {
-                // A WooCommerce version that is too old never had a payment link created in it, so there
-                // is nothing to close or to read.
+                // This WooCommerce version is too old for us to have opened an order for payment in it,
+                // so there is nothing to close or to read.
                 Err(error) if error.code == TOO_OLD.code && request.call != LinkCall::Open => {
                     Ok(None)
                 }
@@ -170,8 +173,8 @@ impl WooCommerce {
         Ok(all.into_iter().min_by_key(|it| it.id))
     }
 
-    /// Creates the `WooCommerce` order of a payment link. If the shop is too old to store our
-    /// marker, cancels the order again and fails.
+    /// Creates the `WooCommerce` order at which a buyer pays. If `WooCommerce` is too old to store the
+    /// `created_via` value by which we find the order later, cancels the order again and fails.
     async fn open(&self, request: &LinkRequest<'_>) -> Result<WooOrder, CallError> {
         let permit = request.permit;
         let marker = marker(request);
@@ -185,13 +188,13 @@ impl WooCommerce {
         Ok(made)
     }
 
-    /// Cancels a `WooCommerce` order, unless it is paid or may stay open for its buyer's payment, and
-    /// returns the resulting order.
+    /// Cancels a `WooCommerce` order, unless it is paid or `request` lets it stay open for a payment in
+    /// progress. Returns the resulting order.
     ///
-    /// `WooCommerce` cancels without a refund. So if the buyer paid just before this cancellation, or
-    /// before an earlier one that was interrupted, the paid status is restored. If they chose a bank
-    /// transfer at that moment, the order goes back on hold, provided that it may stay open for a
-    /// transfer.
+    /// `WooCommerce` does not refund when it cancels. So if the buyer paid just before this
+    /// cancellation, or before an earlier, interrupted one, the order's paid status is restored. If the
+    /// buyer had just chosen a bank transfer instead, the order goes back on hold, provided that
+    /// `request` lets it stay open for a transfer.
     async fn close(
         &self,
         request: &LinkRequest<'_>,

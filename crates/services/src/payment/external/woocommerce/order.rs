@@ -1,4 +1,4 @@
-//! An order as WooCommerce reports it, and how its status maps to the state of a payment link.
+//! An order as WooCommerce reports it, and how its WooCommerce status maps to our `LinkState`.
 
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::link::{LinkAttempt, LinkState, PaymentLink};
@@ -37,12 +37,12 @@ pub(super) struct WooOrder {
 }
 
 impl WooOrder {
-    /// Removes the payment date if it was left by a failed capture of the authorised payment for our
-    /// `order`.
+    /// Clears this WooCommerce order's payment date if the date is left over from a failed attempt to
+    /// capture an authorised payment. `order` is the matching firstcome order.
     ///
-    /// WooCommerce sets that date when staff choose the status `processing`. Only then does its payment
-    /// gateway try to capture the money, and it sets the order to `failed` if it cannot. The date
-    /// remains, even if the buyer's next attempt puts the order on hold.
+    /// WooCommerce sets the date when staff choose the status `processing`. Its payment gateway tries to
+    /// capture the money only afterwards, and sets the order to `failed` if it cannot. The date remains,
+    /// even if the buyer's next attempt puts the order on hold.
     pub(super) fn without_failed_capture(mut self, order: &Order, link: &PaymentLink) -> Self {
         let is_unpaid_there = match self.status.as_str() {
             "failed" | "pending" => true,
@@ -70,9 +70,9 @@ impl WooOrder {
         }
     }
 
-    /// Returns how far the buyer has got with paying for an order that is not paid, or `None` if they have
-    /// not begun, or have chosen a bank transfer. The payment page stores the payment method before it
-    /// calls the gateway.
+    /// Returns how far the buyer has got with paying for an unpaid order, or `None` if they have not
+    /// begun, or have chosen a bank transfer. A stored payment method shows that they have begun,
+    /// because WooCommerce's payment page saves it before calling the payment gateway.
     pub(super) fn attempt(&self) -> Option<LinkAttempt> {
         let method = self.payment_method.as_deref().unwrap_or_default();
         let has_transaction = self.transaction_id.as_ref().is_some_and(|it| !it.is_empty());
@@ -131,9 +131,10 @@ impl WooOrder {
     }
 }
 
-/// Converts the URL of a `WooCommerce` payment page to that of the order's confirmation page, or of
-/// the shop's front page if the endpoints were renamed. Any other URL is returned unchanged,
-/// because a bridge has one page for both.
+/// Converts the URL of a `WooCommerce` payment page to the URL of the order's confirmation page, or of
+/// the shop's front page if the seller has renamed the checkout's endpoints. Any other URL is returned
+/// unchanged: a shop that is connected through a bridge (the seller's own adapter) uses one page for
+/// payment and confirmation.
 pub fn order_page(pay_page: &str) -> String {
     if !pay_page.contains("pay_for_order=true&") {
         return pay_page.to_owned();
@@ -141,7 +142,8 @@ pub fn order_page(pay_page: &str) -> String {
     if pay_page.contains("order-pay") {
         return pay_page.replace("pay_for_order=true&", "").replace("order-pay", "order-received");
     }
-    // The seller has renamed the checkout's endpoints, so only the shop's front page is known.
+    // The seller has renamed WooCommerce's checkout endpoints, so the confirmation page's URL is
+    // unknown. Fall back to the shop's front page.
     pay_page.split(['/', '?']).take(3).collect::<Vec<_>>().join("/")
 }
 

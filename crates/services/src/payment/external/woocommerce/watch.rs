@@ -1,9 +1,9 @@
-//! The leader polls WooCommerce for changed orders. Its webhooks are not used, because they wait for
-//! cron and contain the buyer's address.
+//! The leader polls WooCommerce for changed orders. WooCommerce's webhooks are not used, because they
+//! are delayed until cron runs and they contain the buyer's address.
 //!
-//! A polled list can be older than the response to one of our own calls. So only buyers' payments, which
-//! arrive by the hundred in a rush, are recorded directly from it. For any other difference, the order
-//! is fetched separately.
+//! The polled list may be stale compared with the response to one of our own calls. So when a listed
+//! order differs from our record, that order is normally fetched again on its own. Only buyers' payments
+//! are recorded directly from the list, because they arrive by the hundred in a busy sale.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -26,8 +26,8 @@ use crate::payment::gateway::CallError;
 use crate::payment::limiter::{Limiter, Permit};
 
 const PERIOD: Duration = Duration::from_secs(10);
-/// How far back a new leader starts polling for changed orders. Older payment links that are unfinished
-/// are checked by individual calls.
+/// How far back a new leader starts polling WooCommerce for changed orders. Older orders that are still
+/// unfinished are checked by individual requests.
 const LOOK_BACK_MS: i64 = 24 * 3_600_000;
 const OVERLAP_MS: i64 = 60_000;
 const PAGE_ORDERS: usize = 100;
@@ -108,7 +108,8 @@ async fn poll_changes(
             newest = newest.max(changed);
             match compare(node, order) {
                 Comparison::Same => continue,
-                // One order that cannot be changed must not hide the payments of all others.
+                // Continue even if this duplicate order cannot be canceled or put on hold, so that one
+                // failure does not keep the payments of all other orders from being recorded.
                 Comparison::Duplicate if retire(shop, permit, order).await.is_ok() => continue,
                 Comparison::Duplicate | Comparison::Pending => {}
                 Comparison::Differs(action) => actions.push(*action),
@@ -122,14 +123,15 @@ async fn poll_changes(
             break;
         }
     }
-    // WooCommerce's clock may be ahead of ours or behind it, so start the next poll at the earliest of
-    // these times, minus an overlap.
+    // Start the next poll at the earliest of the newest change seen, the start of this poll and the
+    // oldest change that is still unresolved. Subtract an overlap, because WooCommerce's clock may be
+    // ahead of ours or behind it.
     Ok(since.max(newest.min(began).min(first_open) - OVERLAP_MS))
 }
 
-/// Returns all order statuses of the shop, separated by commas, or `None` if no plugin has added
-/// one or the request fails. A list may omit orders with a custom status unless that status is
-/// requested.
+/// Returns all of the shop's order statuses, separated by commas, for use as a filter when listing
+/// orders. WooCommerce may omit orders with a plugin's custom status unless that status is requested.
+/// Returns `None` if there is no custom status, or the request fails.
 async fn statuses_to_name(shop: &WooCommerce, permit: &Permit<'_>) -> Option<String> {
     let all = shop.client.get_optional(permit, "/orders/statuses", &[]).await;
     let all: Vec<_> = all.as_array()?.iter().filter_map(|it| it["slug"].as_str()).collect();
@@ -145,8 +147,8 @@ enum Comparison {
     Same,
     /// One of our own calls about this WooCommerce order is still in progress.
     Pending,
-    /// This WooCommerce order is a duplicate. A request that timed out created it after all, but the
-    /// payment link uses another order, and no units are held for this one.
+    /// This WooCommerce order is a duplicate, created by a request that timed out but still succeeded.
+    /// The buyer pays at a different WooCommerce order, and no stock is reserved for this one.
     Duplicate,
     /// The WooCommerce order differs from our records. Holds the action that updates them.
     Differs(Box<Action>),
@@ -201,9 +203,10 @@ async fn retire(
     }
 }
 
-/// Finds our order, and the number and state of the payment link, for a `WooCommerce` order's `created_via` value. If the link
-/// has moved to an order that replaced an expired one, returns that order. Returns `None` if the
-/// value names no link of ours.
+/// Finds the firstcome order that a `WooCommerce` order belongs to, from its `created_via` value. Also
+/// returns the number and state of the payment link, which is our record of that `WooCommerce` order. If
+/// our order has expired and its replacement has taken over the link, returns the replacement. Returns
+/// `None` if the value matches none of our links.
 fn find_link(node: &Node, created_via: &str) -> Option<(Arc<Order>, u32, PaymentLink)> {
     let (payment, number) = created_via.strip_prefix(ORIGIN)?.split_once(':')?;
     let mut id = payment.parse::<PaymentId>().ok()?.order();
