@@ -247,7 +247,7 @@ async function wrongRecordIsMailed(world) {
   const isMailed = () => alarmMails(world).length;
   for (const end = Date.now() + 120_000; Date.now() < end && !isMailed(); ) await pause(500);
   await until("a mail", isMailed);
-  assert(mailWith(world, /name_unreachable.*www.shop.example: 10.77.0.100 is not a node of this shop on port 80.*name-unreachable/));
+  assert(mailWith(world, /name_unreachable.*www.shop.example: 10.77.0.100 is not a node of this shop on port 80.*runbook\/https/));
   assert.equal((await certificateOf(first, WWW)).failures, 0);
   await first.refuses("firstcome doctor", /alarm name_unreachable: www[^\n;]*\n.*advice: new.example: 10.77.0.99 does not answer/s);
   if (SCREENSHOTS) {
