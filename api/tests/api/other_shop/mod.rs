@@ -201,8 +201,7 @@ async fn the_other_shop_handles_payment_shipping_and_refunds() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_payment_made_before_its_link_finishes_closing_keeps_the_unit_and_a_late_one_is_flagged()
-{
+async fn a_woocommerce_payment_counts_until_the_order_has_ended_and_goes_to_review_afterwards() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

@@ -68,7 +68,7 @@ async fn a_checkout_test_reports_problems_that_would_prevent_payment() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_refused_connection_explains_how_to_fix_the_other_shop() {
+async fn connecting_a_misconfigured_woocommerce_fails_with_the_remedy() {
     let pair = Pair::start().await;
     let cases: [(Change, &str); 7] = [
         (|it| it.drops_authorization = true, "drops the Authorization header"),
