@@ -15,7 +15,7 @@ pub(crate) struct Caller {
     pub(crate) id: UserId,
     /// The user's current role.
     pub(crate) role: Role,
-    /// The session that they logged in with.
+    /// The login session that the user is calling from, if any.
     pub(crate) session: Option<SessionId>,
     /// The API key, if a program is acting for the user.
     pub(crate) key: Option<KeyGrant>,

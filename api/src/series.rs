@@ -12,11 +12,11 @@ use sha2::{Digest as _, Sha256};
 use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 
-/// How long one command waits for a new leader.
+/// How long a command is retried while the cluster is unavailable, such as during a leader election.
 const PATIENCE: Duration = Duration::from_secs(20);
 const PAUSE: Duration = Duration::from_millis(100);
 
-/// The outcome of one command of a series.
+/// The outcome of one command in a request that proposes several.
 pub(crate) enum Decided {
     Done(Reply),
     /// The command was refused. The rest of the series can continue.

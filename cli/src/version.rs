@@ -4,7 +4,8 @@ use std::sync::OnceLock;
 
 static CURRENT: OnceLock<Build> = OnceLock::new();
 
-/// What the program was built from. The root package passes it to [`crate::main`].
+/// The version and build information of the executable. The workspace's root package passes it to
+/// [`crate::main`].
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Build {
     /// The text for `--version` and the first log line, for example `0.1.0 (3f2a9c41d0, release)`.

@@ -39,10 +39,10 @@ const CONFIG: Config = bincode::config::standard().with_limit::<DECODE_BYTES_MAX
 /// Bytes that are not a value of the wanted type.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DecodeError {
-    /// They are damaged, or were never such a value.
+    /// The bytes are damaged, or never encoded a value of the requested type.
     #[error("cannot decode: {0}")]
     Malformed(String),
-    /// A later release wrote them.
+    /// The bytes were written by a later release.
     #[error("{what} was written by a later release; this is release {RELEASE}")]
     Newer {
         /// A description of the item whose format version or type number is unknown.
@@ -90,7 +90,7 @@ pub fn decode<T: DeserializeOwned>(bytes: &[u8]) -> Result<T, DecodeError> {
     decode_exact(body)
 }
 
-/// Decodes one value that fills the bytes.
+/// Decodes one value from `body`, and fails if any bytes are left over.
 fn decode_exact<T: DeserializeOwned>(body: &[u8]) -> Result<T, DecodeError> {
     let (value, used) = decode_prefix(body)?;
     if used == body.len() {
@@ -108,7 +108,7 @@ fn decode_prefix<T: DeserializeOwned>(body: &[u8]) -> Result<(T, usize), DecodeE
     bincode::serde::decode_from_slice(body, CONFIG).map_err(|error| malformed(error.to_string()))
 }
 
-/// Encodes one value onto bytes.
+/// An encoder that appends one encoded value to a byte buffer.
 struct AppendEncoder<'a>(&'a mut Vec<u8>);
 
 impl Encoder for AppendEncoder<'_> {
@@ -130,7 +130,7 @@ impl bincode::enc::write::Writer for AppendEncoder<'_> {
     }
 }
 
-/// Decodes one value that fills the bytes.
+/// A decoder that reads one value from a byte slice, and fails if any bytes are left over.
 struct ExactDecoder<'a>(&'a [u8]);
 
 impl Decoder for ExactDecoder<'_> {

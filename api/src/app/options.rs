@@ -65,7 +65,8 @@ pub struct ApiOptions {
     /// Extracts the session tokens from a browser's cookies. The tokens only set the load-shedding
     /// priority of a read, and grant no permission.
     pub browser_tokens: fn(&HeaderMap) -> BrowserTokens,
-    /// Publishes changes to watched sales. Its worker must be running.
+    /// Publishes the changes of a sale to the clients that watch it. The feed's background worker must
+    /// be running.
     pub sale_feed: Arc<SaleFeed>,
     /// The pool that hashes passwords.
     pub passwords: Arc<PasswordPool>,

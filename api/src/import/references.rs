@@ -11,17 +11,18 @@ use super::numbers;
 
 /// The result of matching a line's order reference against this shop's orders.
 pub(super) enum Reference {
-    /// The reference names these orders of this shop.
+    /// The order reference in the file matches these orders of this shop.
     Ours(BTreeSet<OrderId>),
     /// The reference differs from this order number by a single typo.
     Mistyped(OrderNumber),
     Foreign,
 }
 
-/// The references of one file.
+/// Matches the order references in one imported file against this shop's orders.
 pub(super) struct References<'r> {
     rows: &'r ReadView,
-    /// The distinct references, grouped by their prefix and their number of trailing digits.
+    /// The file's distinct references that match no order of this shop, grouped by prefix and by number
+    /// of trailing digits.
     series: BTreeMap<(String, usize), BTreeSet<String>>,
 }
 

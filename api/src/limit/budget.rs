@@ -53,7 +53,7 @@ impl AsRef<[u8]> for BufferedBody {
 /// A request's permit from a budget; `None` if the budget is unbounded.
 pub(crate) type Permit = Option<Lease>;
 
-/// The slots of one budget.
+/// The concurrency limit for one class of requests, with a count of the requests that it has refused.
 struct Slots {
     places: Pool,
     refusals: Counter,
@@ -75,7 +75,7 @@ pub(crate) struct Holder {
     pub(crate) has_token: bool,
 }
 
-/// The pools of one node.
+/// A node's concurrency and memory limits for the different classes of requests.
 pub(crate) struct Budgets {
     /// The node's connections, so that stalled ones can be closed when memory runs short.
     connections: Arc<Connections>,

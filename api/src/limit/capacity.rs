@@ -50,7 +50,7 @@ fn fitting_memory(root: &Path) -> usize {
     let groups = read(Path::new("proc/self/cgroup"));
     let own = groups.lines().find_map(|line| line.strip_prefix("0::/")).unwrap_or_default();
     let files = Path::new(own).ancestors().map(|group| group.join("memory.max"));
-    // A cgroup v1 container has its limit in this file instead.
+    // With cgroup v1, a container's memory limit is in `memory.limit_in_bytes` instead of `memory.max`.
     let files = files.chain(["memory/memory.limit_in_bytes".into()]);
     let limit = |file| read(&Path::new("sys/fs/cgroup").join(file)).trim().parse::<usize>().ok();
     let bytes = machine.map_or(0, |machine| files.filter_map(limit).fold(machine, usize::min));

@@ -26,7 +26,7 @@ use tokio::time::Instant;
 
 pub(crate) const X_FORWARDED_FOR: HeaderName = HeaderName::from_static("x-forwarded-for");
 
-/// Only proxies send these.
+/// The request headers that only proxies send.
 const PROXY_HEADERS: [&str; 5] =
     ["forwarded", "via", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"];
 /// The paths that load balancers probe, using HTTP/1.0 and no forwarding headers.
@@ -41,7 +41,7 @@ const BARE: &str = "A proxy on this node's machine sends no X-Forwarded-For, so 
                     share one limit for logins and one for mails. Configure it like \
                     deploy/nginx.conf";
 
-/// What a node has seen of proxies on its machine.
+/// Tracks the requests that a node has received through proxies running on the same machine.
 #[derive(Debug)]
 pub struct LocalProxies {
     born: Instant,

@@ -32,7 +32,7 @@ use crate::problem::{Code, Problem};
 const RATE_LIMIT: HeaderName = HeaderName::from_static("ratelimit");
 const RATE_LIMIT_POLICY: HeaderName = HeaderName::from_static("ratelimit-policy");
 
-/// Clients that one limit remembers: about 10 MB.
+/// The maximum number of clients that one rate limiter tracks, which takes about 10 MB.
 const CLIENTS_MAX: usize = 100_000;
 
 /// The rate limits on pictures and on payment providers' callbacks, as a multiple of the limit on public
@@ -105,7 +105,7 @@ pub struct RateLimits {
     /// The rate limit per IP address on sign-up, login and the steps before them. The limit on renewing
     /// one session is six times as high.
     pub auth_ip: Option<Rate>,
-    /// Sign-up, login and the steps before them, per e-mail address.
+    /// The rate limit per e-mail address for sign-up, login and the requests that precede them.
     pub auth_account: Option<Rate>,
     /// Mails with a code or a link, per address.
     pub verification_ip: Option<Rate>,
@@ -327,7 +327,8 @@ impl Limit {
         match self.limiter.check_key(&client) {
             Ok(state) => {
                 let left = state.remaining_burst_capacity();
-                // The bucket refills by one request per interval.
+                // Compute when the token bucket is full again: it regains one request every
+                // `per / requests`.
                 let missing = self.rate.requests.get().saturating_sub(left);
                 let full_in = self.rate.per / self.rate.requests.get() * missing;
                 Checked { limit: self, left, wait: full_in, is_over: false }

@@ -195,7 +195,7 @@ pub(super) fn of_refusal(spec: &Spec, status: u16) -> Value {
     ])
 }
 
-/// Builds OpenAPI references to those of `headers` that are paired with `true`.
+/// Builds an OpenAPI `$ref` for each header in `headers` whose flag is `true`.
 fn references(headers: &[(&str, bool)]) -> Value {
     let sent = headers.iter().filter(|(_, is_sent)| *is_sent);
     sent.map(|(name, _)| (*name, json!({ "$ref": format!("#/components/headers/{name}") })))

@@ -151,7 +151,7 @@ pub(crate) struct Spec {
     pub(crate) codes: &'static [Code],
     /// Whether any cache may keep the response briefly, as for the public catalogue.
     pub(crate) is_cacheable: bool,
-    /// Whether its response has `X-Poll-Interval`.
+    /// Whether the route's response has an `X-Poll-Interval` header.
     pub(crate) is_polled: bool,
     /// Whether the route is matched directly, bypassing the router, because it is on a hot path.
     pub(crate) is_direct: bool,
@@ -263,7 +263,7 @@ impl Spec {
         };
         let consistency = if self.reads == Reads::None { None } else { Some(CONSISTENCY) };
         let order = if self.sortable { Some(ORDER) } else { None };
-        // A route may describe its own `limit`.
+        // Skip the standard paging parameters that the route declares itself, such as a custom `limit`.
         let paging = paging.iter().filter(|it| self.query.iter().all(|own| own.name != it.name));
         self.query.iter().chain(paging).copied().chain(order).chain(consistency)
     }

@@ -302,7 +302,7 @@ async fn admit<'a>(
         return Err(Problem::field(pointer, "invalid", "must be refuse"));
     }
     wait_min_revision(app, route, holder, &parts.headers).await?;
-    // A new cluster has no keys yet. The first write creates them.
+    // A new cluster has no cryptographic keys yet, so the first write request creates its keyring.
     if !has_keyring && route.operation.verb != Verb::Get {
         Box::pin(app.keyring.ensure()).await?;
     }

@@ -8,7 +8,7 @@ use firstcome_i18n::Locale;
 
 use super::Code;
 
-/// The texts of one code in one language.
+/// The title and detail text of one error code in one language.
 pub(super) struct Text {
     pub(super) title: String,
     pub(super) detail: String,

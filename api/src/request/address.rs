@@ -1,4 +1,4 @@
-//! Delivery addresses in requests: validated, then sealed for their owner.
+//! Validates the delivery addresses in requests, and encrypts them for the customer they belong to.
 
 use std::fmt::Display;
 

@@ -298,7 +298,7 @@ impl Fields {
     }
 }
 
-/// Refuses a request with the errors of a check, if it has any.
+/// Fails with a validation problem that lists `errors`, unless `errors` is empty.
 pub(crate) fn require(errors: Errors) -> Result<(), Problem> {
     Fields::default().finish_with(errors, "")
 }

@@ -61,7 +61,8 @@ fn each_text<'de>(json: &mut Json<'de>, name: &str, visit: &mut impl FnMut(&str,
                 each_text(item, name, visit);
             }
         }
-        // Skip a variant's options: their names are chosen by the shop.
+        // Skip a variant's `options` object: its keys are names that the shop chose, not API field
+        // names.
         Json::Object(members) if name != "options" => {
             for (name, member) in members {
                 each_text(member, name, visit);

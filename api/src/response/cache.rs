@@ -64,7 +64,7 @@ struct Entry {
     response: SharedResponse,
 }
 
-/// The responses of one node.
+/// A node's cache of responses.
 pub(crate) struct ResponseCache {
     slots: Vec<Mutex<Option<Entry>>>,
     /// Randomly keyed, so that an attacker cannot craft requests that collide with a sale's cache slot.

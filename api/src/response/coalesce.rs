@@ -1,4 +1,4 @@
-//! Request coalescing: waiting requests share one piece of work.
+//! Request coalescing: concurrent requests that need the same result share one computation of it.
 
 use std::sync::atomic::{AtomicU64, Ordering};
 

@@ -1,4 +1,4 @@
-//! One entry of `cors.origins`, and the origins that it matches.
+//! Parses one entry of the `cors.origins` setting, and matches request origins against it.
 
 use std::str::FromStr;
 

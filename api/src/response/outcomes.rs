@@ -34,7 +34,7 @@ pub(crate) struct SignedOutcome {
     pub(crate) body: OutcomeBody,
     /// The quantity and the status of each place.
     pub(crate) places: Vec<(u8, PlaceStatus)>,
-    /// The revision of the rows that it was read from.
+    /// The revision (Raft log index) of the state that `body` and `places` were read from.
     pub(crate) read_at: Revision,
     made: Instant,
 }

@@ -189,7 +189,7 @@ impl Drop for StreamSlot {
 
 /// Formats a server-sent event with this id and name, and `data` as JSON.
 pub(crate) fn event(id: &str, name: &str, data: &impl Serialize) -> String {
-    // JSON has no line feeds, so one line of data is enough.
+    // Compact JSON contains no line feeds, so the event needs only one `data:` line.
     event_of_json(id, name, &serde_json::to_string(data).unwrap_or_default())
 }
 

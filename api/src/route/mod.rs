@@ -38,7 +38,7 @@ pub(crate) fn specs() -> Vec<&'static Spec> {
     routes(true).into_iter().map(|route| &route.spec).collect()
 }
 
-/// Builds the router of all routes over one node.
+/// Builds the router that serves all API routes on `node`.
 pub fn router(node: Node, keys: &Keys, options: ApiOptions) -> Router {
     endpoints(node, keys, options).0.router
 }

@@ -1,10 +1,10 @@
-//! The table in which a file declares its routes.
+//! The `routes!` macro, with which each module declares its API routes.
 
 use crate::openapi::spec::Spec;
 use crate::pipeline::Handler;
 use crate::pipeline::call::Call;
 
-/// What a route requires and documents, and what serves it.
+/// An API route: the specification of its requirements and documentation, and its handler.
 pub(crate) struct Route {
     pub(crate) spec: Spec,
     pub(crate) handler: Handler,

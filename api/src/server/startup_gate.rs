@@ -1,4 +1,5 @@
-//! The startup gate: responds that the node is starting until its routes exist.
+//! The startup gate, which answers requests with a "node is starting" response until the node's routes
+//! are ready.
 
 use std::net::IpAddr;
 use std::sync::{Arc, OnceLock};
@@ -69,7 +70,7 @@ impl StartupGate {
         Self { idle_timeout: options.idle_timeout, local_proxies, ..self }
     }
 
-    /// Closes this gate to all but these networks and this machine.
+    /// Accepts connections only from `networks` and from this machine.
     pub(crate) fn only_from(self, networks: &[IpNet]) -> Self {
         Self { only_from: Some(networks.into()), ..self }
     }
@@ -96,7 +97,7 @@ impl StartupGate {
         Self { is_encrypted: true, ..self }
     }
 
-    /// Opens the gate: these routes answer all further requests.
+    /// Ends the startup phase: from now on, `routes` handles all requests.
     pub fn open(&self, routes: Endpoints) {
         drop(self.inner.routes.set(routes));
     }

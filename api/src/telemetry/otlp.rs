@@ -17,7 +17,8 @@ use opentelemetry_sdk::trace::SdkTracerProvider;
 
 use crate::openapi::spec::Spec;
 
-/// Exports spans until it is dropped; dropping it flushes the rest.
+/// A guard that exports tracing spans while it lives. Dropping it flushes the spans that are still
+/// buffered.
 #[derive(Debug)]
 pub struct Traces(SdkTracerProvider);
 

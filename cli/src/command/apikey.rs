@@ -39,10 +39,10 @@ pub(crate) struct Args {
 enum Verb {
     /// Create a key, and print it. Asks for your password if you are logged in.
     Create {
-        /// What it is for, 1 to 100 characters.
+        /// What the key is for, 1 to 100 characters.
         #[arg(long)]
         name: String,
-        /// A permission that it has, such as orders:read; repeat it for more.
+        /// Permission to give the key, such as orders:read; may be repeated.
         #[arg(long = "scope", value_name = "PERMISSION", required = true)]
         scopes: Vec<String>,
         /// An address or network from which it may be used [default: anywhere]; repeat it for more.
@@ -67,7 +67,7 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Revoke a key: it is refused on every node.
+    /// Revoke a key, so that no node accepts it any more.
     Revoke {
         /// Key id (key_...).
         #[arg(value_parser = parse::id)]

@@ -1,4 +1,4 @@
-//! Values of the command line, as the API takes them.
+//! Converts command-line values to the form that the API expects.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::kernel::currency::format_price;

@@ -41,10 +41,10 @@ pub(crate) struct Args {
 enum Verb {
     /// Create a certificate authority: ca.pem and ca.key.
     Init {
-        /// Directory for its files; it is created if needed.
+        /// Directory for the authority's files; created if needed.
         #[arg(long, default_value = "certs")]
         dir: PathBuf,
-        /// How long it is valid.
+        /// Number of days for which the authority is valid.
         #[arg(long, default_value_t = 3650, value_parser = value_parser!(u16).range(1..))]
         days: u16,
     },
@@ -52,7 +52,7 @@ enum Verb {
     Issue(Issue),
     /// Show the certificates that each member uses; exits with 1 if one has a problem.
     Status(Remote),
-    /// Have every member read its files now, and show the result.
+    /// Make every member reload its certificate files now, and show the result.
     Reload(Remote),
     /// Order a new certificate for each of the shop's names now, and wait for the result.
     #[command(after_help = "\
@@ -82,7 +82,7 @@ struct Issue {
     /// Directory of the authority, and for the new files.
     #[arg(long, default_value = "certs")]
     dir: PathBuf,
-    /// How long it is valid; at most as long as the authority.
+    /// Number of days for which the certificate is valid; at most as long as the authority.
     #[arg(long, default_value_t = 365, value_parser = value_parser!(u16).range(1..))]
     days: u16,
 }

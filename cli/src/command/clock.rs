@@ -1,4 +1,5 @@
-//! `firstcome clock ...`: log time, and moving it on a test cluster.
+//! `firstcome clock ...`: shows the cluster's clock (the time in Raft log entries), and advances it on a
+//! test cluster.
 
 use clap::Subcommand;
 use firstcome_api_types::op;
@@ -30,7 +31,7 @@ enum Verb {
     Show,
     /// Move log time forward, on nodes that were started with --test-clock.
     Advance {
-        /// How far, such as 90s, 15m or 36h. It never goes back.
+        /// How far to advance the clock, such as 90s, 15m or 36h. The clock can never be moved back.
         #[arg(value_name = parse::DURATION, value_parser = parse::seconds)]
         by: u64,
     },

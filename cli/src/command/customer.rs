@@ -70,7 +70,7 @@ enum Verb {
         /// User id (usr_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Why you need it, 1 to 200 characters.
+        /// Why you need the customer's personal data, 1 to 200 characters.
         #[arg(long)]
         reason: String,
     },

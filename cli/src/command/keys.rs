@@ -48,7 +48,7 @@ enum Verb {
         #[arg(long)]
         if_missing: bool,
     },
-    /// Append a new version to FILE. It does nothing until it is activated.
+    /// Append a new key version to FILE. The version is not used until it is activated.
     Add {
         /// Path of the key file.
         file: PathBuf,
@@ -63,7 +63,7 @@ enum Verb {
     /// Check that a saved copy of the key file can restore the shop's backups, and tick that off in the
     /// checklist.
     Check {
-        /// The copy, fetched from where you keep it.
+        /// Saved copy of the key file, fetched from where you keep it.
         file: PathBuf,
     },
     /// Sign and encrypt with this version of the master key from now on; every node must have it.

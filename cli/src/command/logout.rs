@@ -14,7 +14,7 @@ Examples:
 pub(crate) struct Args {
     #[command(flatten)]
     endpoint: Endpoint,
-    /// Only forget the session here; it stays open until it expires.
+    /// Only delete the session from this machine; it stays valid on the server until it expires.
     #[arg(long)]
     local: bool,
 }

@@ -50,7 +50,7 @@ enum Verb {
     },
     /// Send a test mail now, and show what the relay said; exits with 1 if it was not accepted.
     Test {
-        /// Who gets it.
+        /// Recipient of the test mail.
         #[arg(long, value_name = "EMAIL")]
         to: String,
     },

@@ -145,7 +145,7 @@ enum Command {
     Apikey(apikey::Args),
     /// List, read and verify the archive of old orders and ledger rows.
     Archive(archive::Args),
-    /// List what staff did, and verify the log of it.
+    /// List staff actions, and verify the audit log.
     Audit(audit::Args),
     /// Print an access token, signed with the master key.
     Token(token::Args),
@@ -201,7 +201,7 @@ enum Command {
     Health(health::Args),
     /// Save, verify and restore backups.
     Backup(backup::Args),
-    /// Continue with one node after a majority is lost for good.
+    /// Continue with a single node after a majority of the nodes is permanently lost.
     Recover(recover::Args),
     /// Check a restored or recovered shop, and open it again.
     Reopen(reopen::Args),
@@ -209,7 +209,7 @@ enum Command {
     Inspect(inspect::Args),
     /// Run a sale on three real nodes, kill the leader during it, and check units and money.
     Demo(demo::Args),
-    /// Rehearse a drop from sign-up to paid and mailed, and find its bottleneck.
+    /// Rehearse a limited sale, from sign-up through payment and mails, and find the bottleneck.
     Rehearse(rehearse::Args),
     /// Measure purchases per second, then check every unit.
     Bench(bench::Args),

@@ -40,7 +40,7 @@ pub(crate) struct Args {
 
 #[derive(clap::Subcommand)]
 enum Verb {
-    /// Show each name, whether its addresses answer, and its certificate.
+    /// List the shop's domain names, each with its certificate and whether its IP addresses respond.
     List,
     /// Check that a domain name points to this shop, add the name, and wait for its TLS certificate.
     Add(New),

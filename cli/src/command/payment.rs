@@ -144,7 +144,7 @@ enum Verb {
         /// Payments or the PaymentIntent id (pi_...) at Stripe.
         #[arg(long)]
         provider_ref: Option<String>,
-        /// For `captured`: what was taken, such as 12.50 or 12.50EUR.
+        /// For `captured`: the amount that the provider collected, such as 12.50 or 12.50EUR.
         #[arg(long)]
         amount: Option<Price>,
     },

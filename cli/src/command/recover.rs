@@ -51,7 +51,7 @@ pub(crate) struct Args {
 enum Verb {
     /// Show which survivor should continue, and what may be lost. Changes nothing.
     Plan {
-        /// Compare these files from --save, instead of reading a data directory.
+        /// Compare these status files, written by --save, instead of reading a data directory.
         #[arg(value_name = "FILE", conflicts_with_all = ["save", "config", "data_dir"])]
         files: Vec<PathBuf>,
         /// Save this node's status to a file, to compare it with the other surviving nodes.

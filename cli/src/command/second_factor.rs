@@ -65,7 +65,7 @@ enum Verb {
         #[arg(required_unless_present = "email", conflicts_with = "email")]
         #[arg(value_parser = parse::id)]
         id: Option<String>,
-        /// The address that they log in with, instead of the id.
+        /// Identify the user by the e-mail address that they log in with, instead of by id.
         #[arg(long)]
         email: Option<String>,
     },

@@ -220,7 +220,8 @@ fn start(
         logs_json: as_json && !on_terminal,
     };
     if !args.print_config {
-        // Check this before `config.check`, so that one error message lists all production problems.
+        // Run the production checks before `config.check`, so that one error message lists all
+        // production problems.
         production::check(config, launch)?;
     }
     config.check()?;

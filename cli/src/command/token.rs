@@ -35,7 +35,7 @@ pub(crate) struct Args {
     /// Print this many tokens, one per line, each for a new user.
     #[arg(long, value_parser = parse::between::<u64>(1, 10_000_000))]
     count: Option<u64>,
-    /// Master key file; without it FIRSTCOME_MASTER_KEY_FILE, FIRSTCOME_MASTER_KEY or
+    /// Master key file; defaults to FIRSTCOME_MASTER_KEY_FILE, FIRSTCOME_MASTER_KEY or
     /// ./data/master.key.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,

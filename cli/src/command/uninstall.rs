@@ -54,11 +54,11 @@ pub(crate) struct Args {
 enum Membership {
     /// The node's cluster has other members, which the client can ask to remove this node.
     Shared(Box<Client>, Box<InstallationBody>),
-    /// It is the only member.
+    /// The node is the only member of its cluster.
     Last,
-    /// It does not answer, so it may still be a member.
+    /// The node does not respond, so it may still be a member.
     Unknown,
-    /// It was removed, or never had data.
+    /// The node was removed from its cluster, or never had any data.
     Ended,
 }
 

@@ -53,7 +53,7 @@ enum Verb {
         key: Option<String>,
         #[command(flatten)]
         delivery: Delivery,
-        /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
+        /// Only reserve the units. The order becomes binding when you pay or run `firstcome order commit`.
         #[arg(long)]
         reserve: bool,
         /// Reserve the units with a shorter deadline, which applies until you make the order binding.

@@ -72,7 +72,7 @@ enum Verb {
         /// Resume sending events from where the webhook stopped.
         #[arg(long, group = "change")]
         enable: bool,
-        /// Send nothing until it is enabled.
+        /// Send no events until the webhook is enabled again.
         #[arg(long, group = "change", conflicts_with = "enable")]
         disable: bool,
     },

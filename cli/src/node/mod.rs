@@ -52,7 +52,7 @@ use crate::host::settings::{SettingsFile, browser_ports};
 /// day allows for clock and time zone differences.
 const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
 
-/// How to start a node, apart from its settings.
+/// The options for starting a node that are not part of its settings.
 #[derive(Clone, Copy, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct Launch {

@@ -21,7 +21,7 @@ const MESSAGE: &str = "create the first admin";
 /// Time between two attempts to reach a leader.
 const PAUSE: Duration = Duration::from_millis(250);
 
-/// Where the link leads, and how it is printed.
+/// The target URLs and the output format of the setup link, which creates the first admin.
 pub(super) struct Link {
     /// The base URLs for the link that creates the first admin: the shop's URL first, then the node's
     /// own. Empty if the node does not serve the admin console.

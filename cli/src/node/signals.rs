@@ -1,4 +1,4 @@
-//! Shutdown triggers: signals, and the end of its parent process.
+//! Shutdown triggers for a node: signals, and the exit of the node's parent process.
 
 use std::io::{self, Read as _};
 

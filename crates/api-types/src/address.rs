@@ -90,7 +90,7 @@ impl AddressBody {
 #[serde(deny_unknown_fields)]
 #[schema(as = Address)]
 pub struct DeliveryAddress {
-    /// The customer's name for it, 1 to 50 characters.
+    /// The customer's own name for this address, 1 to 50 characters.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 50)]
     pub label: Option<String>,
@@ -171,28 +171,28 @@ patch! {
     #[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
     #[schema(example = json!({ "is_default": true }))]
     pub struct AddressChange {
-        /// `null` or an empty text removes it.
+        /// `null` or an empty text removes the label.
         #[schema(min_length = 1, max_length = 50)]
         pub label: Option<String>,
         #[schema(min_length = 1, max_length = 50)]
         pub recipient: Option<String> as String,
-        /// `null` removes it.
+        /// `null` removes the phone number.
         #[schema(min_length = 8)]
         pub phone: Option<String>,
         #[schema(example = "KR", pattern = "^[A-Za-z]{2}$")]
         pub country: Option<String> as String,
-        /// `null` or an empty text removes it.
+        /// `null` or an empty text removes the postcode.
         #[schema(min_length = 1, max_length = 20)]
         pub postcode: Option<String>,
-        /// `null` or an empty text removes it.
+        /// `null` or an empty text removes the region.
         #[schema(min_length = 1, max_length = 100)]
         pub region: Option<String>,
-        /// `null` or an empty text removes it.
+        /// `null` or an empty text removes the city.
         #[schema(min_length = 1, max_length = 100)]
         pub city: Option<String>,
         #[schema(min_length = 1, max_length = 200)]
         pub line1: Option<String> as String,
-        /// `null` or an empty text removes it.
+        /// `null` or an empty text removes the second address line.
         #[schema(min_length = 1, max_length = 200)]
         pub line2: Option<String>,
         /// `true` makes this the default address instead of the current one. The current default cannot

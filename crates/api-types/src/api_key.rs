@@ -18,21 +18,21 @@ pub struct ApiKeyBody {
     pub object: Cow<'static, str>,
     /// `key_...`
     pub id: String,
-    /// What it is for.
+    /// What the key is for.
     #[schema(example = "web")]
     pub name: String,
-    /// The user whose permissions it uses: `usr_...`
+    /// The user whose permissions the key uses: `usr_...`
     pub owner_id: String,
     /// The key's permissions. Each works only while the key's owner has it too.
     #[schema(example = json!(["orders:create", "tokens:issue"]))]
     pub scopes: Vec<Cow<'static, str>>,
-    /// Where it may be used; empty for anywhere.
+    /// The IP networks from which the key may be used; empty for any.
     #[schema(example = json!(["203.0.113.0/24"]))]
     pub networks: Vec<String>,
     pub created_at: String,
-    /// First instant at which it is refused.
+    /// When the key expires. It is refused from this instant on.
     pub expires_at: String,
-    /// The log entry that created it.
+    /// The index of the log entry that created the key.
     pub revision: u64,
 }
 
@@ -42,7 +42,7 @@ pub struct ApiKeyBody {
 pub struct NewApiKeyBody<'k> {
     #[serde(flatten)]
     pub api_key: ApiKeyBody,
-    /// For `Authorization: Bearer`. Only this response has it.
+    /// The secret key, to send as `Authorization: Bearer`. It is shown only in this response.
     #[schema(example = "fcapi_key_...")]
     pub key: Cow<'k, str>,
 }
@@ -70,7 +70,7 @@ impl ApiKeyBody {
     "name": "web", "scopes": ["orders:create"], "current_password": "correct horse battery",
 }))]
 pub struct ApiKeyRequest {
-    /// What it is for, 1 to 100 characters.
+    /// What the key is for, 1 to 100 characters.
     #[schema(min_length = 1, max_length = 100, example = "web")]
     pub name: String,
     /// The staff permissions that the key may use. No key may have `users:manage`, `apikeys:manage` or
@@ -82,7 +82,7 @@ pub struct ApiKeyRequest {
     #[serde(default)]
     #[schema(max_items = 32, example = json!(["203.0.113.0/24"]))]
     pub networks: Vec<String>,
-    /// The user whose permissions it uses; the caller unless sent.
+    /// The user whose permissions the key uses; by default the caller.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub owner_id: Option<String>,
     /// The key's lifetime: 1 to 31536000 seconds (365 days). The default is 90 days.

@@ -86,7 +86,7 @@ pub struct OrderCustomerBody {
     /// The name in the customer's account, or else the recipient's name.
     pub name: Option<String>,
     pub email: Option<String>,
-    /// The language of their account.
+    /// The language of the customer's account.
     #[schema(example = "de")]
     pub language: Option<String>,
     pub address: Option<DeliveryAddress>,
@@ -105,7 +105,7 @@ pub struct UserRevealBody {
     pub phone: Option<String>,
 }
 
-/// What one command of staff did.
+/// An entry of the audit log: the record of one staff action.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = AuditEntry)]
 pub struct AuditEntryBody {

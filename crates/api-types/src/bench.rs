@@ -16,8 +16,8 @@ pub struct NewBenchAccount {
 /// A customer who is logged in.
 #[derive(Serialize, Deserialize)]
 pub struct BenchAccountBody {
-    /// The token of their session.
+    /// The access token of the customer's session.
     pub access_token: String,
-    /// Their saved address.
+    /// The id of the customer's saved address.
     pub address_id: String,
 }

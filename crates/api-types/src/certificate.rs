@@ -66,7 +66,7 @@ pub struct Certificate {
     /// REST API, or `acme` for browsers.
     #[schema(example = "node")]
     pub usage: Cow<'static, str>,
-    /// The first 8 bytes of its SHA-256, in hex.
+    /// The first 8 bytes of the certificate's SHA-256 hash, in hex.
     #[schema(example = "5d1c0e7a9b3f4a26")]
     pub fingerprint: String,
     /// If `usage` is `node`: the fingerprint of the CA certificate that issued this one.

@@ -34,7 +34,7 @@ pub struct CheckoutTestBody {
     #[schema(required = true)]
     pub ordered: bool,
     pub findings: Vec<CheckoutFinding>,
-    /// What the seller should know. It does not make the test fail.
+    /// Findings that the seller should know about, but that do not make the test fail.
     #[serde(default)]
     #[schema(required = true)]
     pub warnings: Vec<CheckoutFinding>,

@@ -64,34 +64,35 @@ pub struct MemberBody {
     pub id: u64,
     #[schema(example = "n1")]
     pub name: String,
-    /// Address of its REST API.
+    /// The address of the member's REST API.
     pub api: String,
-    /// Address of its peer protocol.
+    /// The address at which the other members reach this member.
     pub peer: String,
     pub role: words::MemberRole,
-    /// The last revision it is known to have applied.
+    /// The index of the last log entry that the member is known to have applied.
     pub applied: Option<u64>,
-    /// How many entries it is known to be behind the leader.
+    /// How many log entries the member is known to be behind the leader.
     pub lag: Option<u64>,
     /// Whether the member has responded recently.
     pub reachable: bool,
-    /// How long ago the leader heard from it.
+    /// Milliseconds since the leader last heard from the member.
     pub last_contact_ms: Option<u64>,
     /// Whether the member was taken out of service, so that it deliberately fails `/readyz`.
     pub drained: Option<bool>,
-    /// The release that it runs.
+    /// The release that the member runs.
     #[schema(example = "0.1.0")]
     pub version: Option<String>,
-    /// The highest feature level that its release knows.
+    /// The highest feature level (version of the rules and stored formats) that the member's release
+    /// supports.
     pub feature_level_max: Option<u16>,
     /// The member's clock minus the median of the voters' clocks, in milliseconds.
     pub clock_offset_ms: Option<i64>,
     pub disk_free_bytes: Option<u64>,
     pub log_bytes: Option<u64>,
     pub state_bytes: Option<u64>,
-    /// When it made its newest scheduled backup.
+    /// When the member made its newest scheduled backup.
     pub backup_at: Option<String>,
-    /// When the certificate of its REST API expires.
+    /// When the certificate of the member's REST API expires.
     pub certificate_expires_at: Option<String>,
 }
 
@@ -135,7 +136,7 @@ pub struct Alarm {
     /// The alarm's name, which is stable. `/manual/reference/alarms` lists all names.
     #[schema(example = "disk_low")]
     pub name: Cow<'static, str>,
-    /// The member that it is about; `null` for the whole cluster.
+    /// The member that the alarm is about; `null` if it is about the whole cluster.
     pub node: Option<String>,
     #[schema(example = "512 MiB are free")]
     pub detail: String,

@@ -8,7 +8,8 @@ use utoipa::ToSchema;
 use crate::password::Password;
 use crate::patch::patch;
 
-/// A connection, as the responding node uses it. Secrets are never shown.
+/// A connection to an external service, with the settings that the responding node uses. Secrets are
+/// never shown.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Connection)]
 pub struct ConnectionBody {
@@ -33,7 +34,7 @@ pub struct ConnectionBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "card")]
     pub methods: Option<String>,
-    /// Why it is failing.
+    /// Why the connection is failing.
     #[schema(example = "the mail server refuses the shop's mail: smtp_login")]
     pub problem: Option<String>,
     /// When the connection's settings that are stored in the cluster were last changed; `null` if none
@@ -69,7 +70,7 @@ patch! {
         /// Delivery addresses are sent to Stripe only with `automatic`.
         #[schema(example = "automatic")]
         pub methods: String,
-        /// For a provider: where its API is, if not at the usual address.
+        /// For a payment provider: the URL of its API, if that differs from the default.
         #[schema(example = "https://api.stripe.com")]
         pub api_url: String,
         /// For `external`: `woocommerce` or `bridge`.

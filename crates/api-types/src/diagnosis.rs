@@ -81,7 +81,7 @@ pub struct LeaderChangeBody {
     pub transfer: bool,
 }
 
-/// What a shop needs before it sells.
+/// The checklist of what a shop needs before it starts selling.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Checklist)]
 pub struct ChecklistBody {
@@ -112,7 +112,7 @@ pub struct ChecklistFinding {
     /// timer setting, the code is that field's name.
     #[schema(example = "provider")]
     pub code: Cow<'static, str>,
-    /// Why it matters and where to set it, in English.
+    /// Why the finding matters and which setting fixes it, in English.
     #[schema(example = "No backups are scheduled: set backup.dir.")]
     pub advice: String,
 }
@@ -132,7 +132,7 @@ pub struct MailTestBody {
     /// Always `mail_test`.
     #[schema(example = "mail_test")]
     pub object: Cow<'static, str>,
-    /// The node that sent it.
+    /// The node that sent the test mail.
     pub node: String,
     /// The `mail.transport` setting of the node that sent the test mail. With `file`, the mail was only
     /// written to that node's disk.

@@ -105,7 +105,7 @@ impl DrawBody {
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Beacon)]
 pub struct BeaconBody {
-    /// The BLS key that signs its rounds.
+    /// The BLS public key that verifies the signature of each beacon round.
     #[schema(example = "9f86d081884c7d65")]
     pub public_key: String,
     /// When round 1 came, in seconds since 1970.

@@ -21,7 +21,7 @@ pub struct EffectBody {
     pub subject: words::EffectSubject,
     /// The user that a mail is for, if it is for one.
     pub user_id: Option<String>,
-    /// The order that it is about, if it is about one.
+    /// The order that this mail or provider call is about, if any.
     pub order_id: Option<String>,
     pub state: words::EffectState,
     /// Attempts that failed.
@@ -30,7 +30,7 @@ pub struct EffectBody {
     pub last_code: Option<String>,
     /// When the next attempt is due; `null` if there is none.
     pub next_at: Option<String>,
-    /// Whether it is a failed mail that staff can resend now.
+    /// Whether this is a failed mail that staff can resend now.
     #[serde(default)]
     #[schema(required = true)]
     pub resendable: bool,

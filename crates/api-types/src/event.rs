@@ -26,7 +26,7 @@ pub struct EventBody {
     pub id: String,
     /// `order.created`, `stock.changed`, ...
     pub r#type: Cow<'static, str>,
-    /// The log entry that caused it. `REVISION:OFFSET` is its position.
+    /// The index of the log entry that caused the event. `REVISION:OFFSET` is the event's position.
     pub revision: u64,
     /// Position within the revision, from 0.
     pub offset: u32,

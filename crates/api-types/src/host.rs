@@ -8,7 +8,8 @@ use utoipa::ToSchema;
 use crate::certificate::AcmeBody;
 use crate::cluster::MemberBody;
 
-/// An invitation for one new host. Its secret stays with the client.
+/// A request to invite one new host to the cluster. The invitation's secret is not sent: it stays with
+/// the client.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewInvitation {

@@ -20,7 +20,7 @@ pub struct ImageBody {
     /// `img_...`, made from the bytes: the same file always has the same ID.
     #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
-    /// The path at which every node serves it.
+    /// The URL path of the picture, which every node serves.
     #[schema(example = "/v1/images/img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub url: String,
     /// `image/jpeg`, `image/png` or `image/webp`.
@@ -78,10 +78,10 @@ pub struct ProductImageBody {
     /// `img_...`
     #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
-    /// Its path on any node.
+    /// The URL path of the picture, which every node serves.
     #[schema(example = "/v1/images/img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub url: String,
-    /// What it shows, for people who cannot see it.
+    /// Alternative text: what the picture shows, for people who cannot see it.
     #[schema(example = "A red sneaker from the side")]
     pub alt: Option<String>,
 }

@@ -96,7 +96,7 @@ pub struct ImportedLine {
     pub changed: Vec<Cow<'static, str>>,
     /// The product's price after the import.
     pub price: Option<MoneyBody>,
-    /// Its available units; `null` if its variants have them.
+    /// The product's available units; `null` if the stock belongs to its variants.
     pub stock: Option<u64>,
     /// Buyers see a product that is `listed` or `sale_only`, but not a `draft` or a `discontinued` one.
     #[schema(example = "listed")]
@@ -113,7 +113,7 @@ pub struct ImportNote {
     #[schema(example = "An update never changes stock.")]
     pub detail: String,
     pub lines: Vec<usize>,
-    /// The title of the column that it is about.
+    /// The title of the column that the note is about.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Visible")]
     pub column: Option<String>,

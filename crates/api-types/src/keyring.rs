@@ -30,7 +30,7 @@ pub struct ClusterKeyBody {
     /// Always `cluster_key`.
     #[schema(example = "cluster_key")]
     pub object: Cow<'static, str>,
-    /// What it is for.
+    /// What the key is used for.
     #[schema(example = "access_token")]
     pub name: Cow<'static, str>,
     /// The key's number among the keys with the same `name`, from 1.
@@ -39,7 +39,7 @@ pub struct ClusterKeyBody {
     /// When the key moves to its next `state`, or is removed; `null` while the key is active.
     #[schema(format = DateTime)]
     pub until: Option<String>,
-    /// The version of the master key that wraps it.
+    /// The version of the master key with which this key is encrypted.
     pub wrapped_by: u32,
 }
 
@@ -63,7 +63,7 @@ pub struct MasterVersionBody {
     /// Always `master_key_version`.
     #[schema(example = "master_key_version")]
     pub object: Cow<'static, str>,
-    /// Its number in the key files.
+    /// The number of this master key version, as in the key files.
     pub version: u32,
     pub state: words::MasterKeyState,
     /// When the version entered its current `state`.
@@ -72,7 +72,7 @@ pub struct MasterVersionBody {
     /// The first 8 hex digits of this version's fingerprint. Nodes with the same key show the same
     /// value.
     pub check: String,
-    /// IDs of the members whose key file has it.
+    /// The IDs of the members whose key file contains this version.
     pub node_ids: Vec<u64>,
     /// How many of the cluster's keys are encrypted (wrapped) with this version of the master key.
     pub wrapped_keys: usize,

@@ -18,7 +18,7 @@ pub struct LedgerRowBody {
     pub object: Cow<'static, str>,
     /// The product or sale whose stock changed: `prd_...` or `sal_...`.
     pub pool: String,
-    /// The log entry that decided it.
+    /// The index of the log entry that moved the units.
     pub revision: u64,
     /// Position within that log entry, from 0.
     pub offset: u32,

@@ -24,7 +24,7 @@ patch! {
         /// 8 to 20 digits, `+` and `-`. `null` removes it.
         #[schema(min_length = 8)]
         pub phone: Option<String>,
-        /// The language of their mails: one of the shop's `languages`.
+        /// The language of the user's mails: one of the shop's `languages`.
         #[schema(max_length = 16, example = "en")]
         pub language: String,
     }
@@ -89,7 +89,7 @@ pub struct ExportBody {
     pub sessions: Vec<SessionBody>,
     /// The user's newest 1,000 orders, including archived ones, newest first.
     pub orders: Vec<OrderBody>,
-    /// Whether there are older orders than those.
+    /// Whether the user has older orders than those in `orders`.
     #[serde(default)]
     pub has_more_orders: bool,
 }

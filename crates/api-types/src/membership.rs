@@ -15,9 +15,9 @@ pub struct NewMember {
     /// Unique in the cluster.
     #[schema(min_length = 1, max_length = 64, example = "n4")]
     pub name: String,
-    /// Address of its REST API, `host:port`.
+    /// The address of the new member's REST API, as `host:port`.
     pub api: String,
-    /// Address of its peer protocol, `host:port`.
+    /// The address at which the other members reach the new member, as `host:port`.
     pub peer: String,
 }
 
@@ -56,9 +56,9 @@ pub struct PlanBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewAddress {
-    /// `HOST:PORT` of its REST API.
+    /// The new address of the member's REST API, as `HOST:PORT`.
     pub api: String,
-    /// `HOST:PORT` of its peer protocol.
+    /// The new address at which the other members reach this member, as `HOST:PORT`.
     pub peer: String,
 }
 

@@ -30,7 +30,7 @@ pub struct MessageBody {
     pub text: Option<String>,
     /// The recipients. `null` for an automatic notice.
     pub to: Option<MessageAudience>,
-    /// The sale or the product that it is about.
+    /// The sale or the product that the message is about.
     #[serde(default)]
     #[schema(required = true, example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub target_id: String,

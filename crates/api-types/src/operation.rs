@@ -127,11 +127,11 @@ pub struct Request<T> {
     response: PhantomData<fn() -> T>,
 }
 
-/// A request without its types, as a client sends it.
+/// An API request as a client sends it, without the Rust types of its request and response bodies.
 #[derive(Clone)]
 pub struct Call {
     pub operation: &'static Operation,
-    /// The values of the parameters of its path, in order.
+    /// The values of the placeholders in the operation's path template, in order.
     pub ids: Vec<String>,
     pub query: Vec<(&'static str, String)>,
     pub body: Option<Bytes>,

@@ -35,7 +35,7 @@ pub struct OrderBody {
     /// for orders that were placed at feature level 1.
     #[schema(example = "K0F3QZ")]
     pub number: Option<String>,
-    /// Whether it was paid through the sandbox, so that no money moved.
+    /// Whether the order was paid through the sandbox payment provider, so that no real money moved.
     #[serde(default)]
     #[schema(required = true)]
     pub test: bool,
@@ -97,7 +97,7 @@ pub struct OrderBody {
     /// unknown.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub delivered_at: Option<String>,
-    /// When its address was last replaced.
+    /// When the order's delivery address was last replaced.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub readdressed_at: Option<String>,
     /// When packing of the order began. Present when an order that is being packed is read or listed.
@@ -148,10 +148,10 @@ pub struct OrderBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
-    /// Present if staff marked it as handed over, without a parcel.
+    /// Present if staff marked the order as handed over without a parcel, as with a pickup.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub handed_over: bool,
-    /// Present if it is paid for in the seller's other shop.
+    /// Present if the order is paid for in the seller's other shop, which is used for checkout.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub external: bool,
     /// Present if the seller's other shop may add tax to the total.
@@ -161,10 +161,11 @@ pub struct OrderBody {
     /// its buyer has neither paid for it nor committed to it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub reservation: bool,
-    /// When its buyer committed to the reservation, if they did so without paying.
+    /// When the buyer turned the non-binding reservation into a binding order, if they did so without
+    /// paying.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub committed_at: Option<String>,
-    /// Present if its buyer was shown how to pay by transfer.
+    /// Present if the buyer was shown how to pay for the order by bank transfer.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub transfer_asked: bool,
     /// Present if the buyer may have sent a bank transfer for the order: either the buyer was shown the
@@ -176,7 +177,8 @@ pub struct OrderBody {
     /// been made for it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub changed_after_label: bool,
-    /// Present if the shop offered the withdrawal function when it was placed.
+    /// Present if, when the order was placed, the shop offered buyers its function for withdrawing from
+    /// the contract.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub withdrawal_offered: bool,
     /// The buyer's statements of withdrawal, oldest first.
@@ -197,7 +199,7 @@ pub struct OrderBody {
     /// Shown only to the order's customer, when a single order is read.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub seller: Option<Box<SellerBody>>,
-    /// The expired order whose place it takes.
+    /// The expired order that this order replaces.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub reinstates: Option<String>,
@@ -216,7 +218,7 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "DHL")]
     pub carrier: Option<String>,
-    /// Why it ended early.
+    /// Why the order ended early.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<words::OrderEnd>,
     /// The delivery address; shown only to the owner, and only for a single order.
@@ -227,7 +229,7 @@ pub struct OrderBody {
     pub version: u64,
     /// The log entry that last wrote the order.
     pub revision: u64,
-    /// The log entry that placed the order: its place in the queue.
+    /// The index of the log entry that placed the order. It decides which order came first.
     pub ticket: u64,
 }
 
@@ -235,7 +237,7 @@ pub struct OrderBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StaffNote {
-    /// It replaces the order's note. An empty one removes it.
+    /// The text that replaces the order's note. An empty text removes the note.
     #[schema(max_length = 200, example = "Gift wrap, please.")]
     pub note: String,
 }
@@ -277,7 +279,7 @@ pub struct LineBody {
     /// order is read or listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image_url: Option<String>,
-    /// The tax rate that its price includes: 1900 is 19 %.
+    /// The tax rate that the line's price includes, in basis points: 1900 is 19 %.
     #[serde(default)]
     #[schema(required = true)]
     pub tax_basis_points: u16,
@@ -288,7 +290,7 @@ pub struct LineBody {
     #[serde(default)]
     #[schema(required = true)]
     pub refunded_quantity: u32,
-    /// Whether it needs no parcel.
+    /// Whether the item needs no shipping.
     #[serde(default)]
     #[schema(required = true)]
     pub no_shipping: bool,
@@ -297,25 +299,25 @@ pub struct LineBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
-    /// Whether the buyer may return it.
+    /// Whether the buyer may return the item.
     #[serde(default = "yes")]
     #[schema(required = true)]
     pub returnable: bool,
-    /// For a pre-order: the first day of shipping, as it was when the order was placed.
+    /// For a pre-order: the first day of shipping. Staff may move it after the order was placed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
-    /// Whether `ships_from` has changed since it was ordered.
+    /// Whether `ships_from` has changed since the order was placed.
     #[serde(default)]
     #[schema(required = true)]
     pub ships_from_changed: bool,
-    /// What `ships_from` was when it was ordered.
+    /// The value of `ships_from` when the order was placed.
     #[schema(format = Date, example = "2027-02-01")]
     pub ordered_ships_from: Option<String>,
     /// The time from which the buyer can no longer cancel the paid order.
     #[schema(format = DateTime, example = "2027-03-01T00:00:00.000Z")]
     pub cancel_until: Option<String>,
-    /// Whether it was canceled or refunded because its sale was called off.
+    /// Whether this line was canceled or refunded because its sale was called off.
     #[serde(default)]
     #[schema(required = true)]
     pub called_off: bool,
@@ -655,7 +657,7 @@ pub struct ReceivedLine {
     pub product_id: Option<String>,
     #[schema(minimum = 1, maximum = 100)]
     pub quantity: u32,
-    /// Whether they can be sold again.
+    /// Whether the returned units can be sold again.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub restock: Option<bool>,

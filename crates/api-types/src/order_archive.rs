@@ -23,11 +23,11 @@ pub struct FileBody {
     /// SHA-256 of the content before compression.
     #[schema(example = "9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08")]
     pub checksum: String,
-    /// Number of orders in it.
+    /// The number of orders in the archive file.
     pub orders: u64,
     pub first_placed_at: Option<String>,
     pub last_placed_at: Option<String>,
-    /// Number of ledger rows in it.
+    /// The number of stock ledger rows in the archive file.
     pub ledger_rows: u64,
     pub archived_at: String,
     /// The log entry that removed this file's rows from the shop's live data.
@@ -69,7 +69,7 @@ pub struct ArchivedOrderBody {
     /// Always `archived_order`.
     #[schema(example = "archived_order")]
     pub object: Cow<'static, str>,
-    /// Number of the file that has it.
+    /// The number of the archive file that contains the order.
     pub file: u64,
     pub order: OrderBody,
     /// The order's payment, including the provider's references; `null` without `payments:read`.

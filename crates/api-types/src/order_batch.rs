@@ -74,7 +74,7 @@ pub struct BatchResult {
     /// The order's number.
     #[schema(example = "K0F3QZ")]
     pub number: Option<String>,
-    /// Its `version` before the action.
+    /// The order's `version` before the action.
     pub version: Option<u64>,
     /// In a dry run: warnings that staff should see before they confirm. These are `being_packed` for
     /// `cancel`; `label_outdated`, `not_packed` and `has_note` for `ship`; and `exported_before` for
@@ -98,7 +98,7 @@ pub struct BatchResult {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "usr_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub blocked_customer_id: Option<String>,
-    /// For `print`: what its slip shows.
+    /// For `print`: the contents of the order's packing slip.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub slip: Option<Box<Slip>>,
 }

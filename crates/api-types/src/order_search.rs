@@ -49,7 +49,7 @@ pub struct OrderSearchBody {
     pub searched_back_to: Option<String>,
     /// Whether names and phone numbers were compared, which needs `pii:reveal`.
     pub searched_names: bool,
-    /// Send it as `before` to search older orders; `null` if there are none.
+    /// To search older orders, send this value as `before`. It is `null` if there are no older orders.
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub continue_before: Option<String>,
 }

@@ -1,4 +1,4 @@
-//! The outcome of a draw: what became of its units and its places.
+//! The outcome of a draw: what became of its units and of each entrant in the drawn order.
 
 use std::borrow::Cow;
 
@@ -23,7 +23,8 @@ pub struct OutcomeBody {
     /// The sale whose waitlist was drawn: `sal_...`.
     pub sale_id: String,
     pub state: words::OutcomeState,
-    /// The log entry that last changed this outcome or one of its places.
+    /// The index of the log entry that last changed this outcome, or the result for any position in the
+    /// drawn order.
     pub revision: u64,
     pub terms: DrawTermsBody,
     /// Each change of the terms while entrants waited, up to 1,000.
@@ -38,7 +39,7 @@ pub struct OutcomeBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acts: Option<Vec<DrawActBody>>,
     pub units: UnitsBody,
-    /// How many places (positions in the drawn order) have had their turn.
+    /// How many places (positions in the drawn order) the draw has processed so far.
     pub reached: u32,
     pub fates: FatesBody,
     /// How many of the entrants counted in `fates.removed_by_shop` had an unpaid order that was closed
@@ -180,7 +181,7 @@ impl DrawTermsBody {
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawTermsChange)]
 pub struct DrawChangeBody {
-    /// When staff made it.
+    /// When staff made the change.
     #[schema(example = "2026-11-22T01:00:00.000Z")]
     pub at: String,
     pub what: words::DrawChange,
@@ -231,7 +232,7 @@ pub struct FatesBody {
     pub holding: u32,
     /// Places whose order was paid, including orders that were shipped or handed over.
     pub paid: u32,
-    /// The order expired, or its payment failed.
+    /// Places whose order expired, or whose order's payment failed.
     pub unpaid: u32,
     /// The buyer gave up the place, canceled the order, or erased the account.
     pub left: u32,
@@ -244,7 +245,7 @@ pub struct FatesBody {
     pub removed_by_shop: u32,
 }
 
-/// A page of the places that have had their turn.
+/// A page of the places (positions in the drawn order) that the draw has processed so far.
 #[derive(Clone, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawPlaces)]
 pub struct PlacesBody {

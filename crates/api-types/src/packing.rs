@@ -27,7 +27,7 @@ pub struct CancellationRequestBody {
 }
 
 impl CancellationRequestBody {
-    /// Converts a request to its API object.
+    /// Converts a buyer's cancellation request to its API object.
     pub fn of(request: &CancellationRequest) -> Self {
         let decision = request.verdict.as_ref().map(DecisionBody::of);
         Self { requested_at: rfc3339::format(request.at), decision }

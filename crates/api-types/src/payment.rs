@@ -54,9 +54,9 @@ pub struct PaymentBody {
     #[serde(default)]
     #[schema(required = true)]
     pub refunds: Vec<RefundBody>,
-    /// The latest of its `disputes`.
+    /// The latest entry of `disputes`.
     pub dispute: Option<DisputeBody>,
-    /// All its disputes and inquiries, oldest first. Absent if there are none.
+    /// All disputes and inquiries about the payment, oldest first. Absent if there are none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub disputes: Vec<DisputeBody>,
     /// All money that has arrived, before refunds: including part payments, late money and any surplus.
@@ -88,7 +88,7 @@ pub struct PaymentBody {
     /// requests this payment directly, rather than as part of an order, and only while it can be paid.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub checkout: Option<CheckoutBody>,
-    /// Its order in the seller's other shop, once there is one.
+    /// The order in the seller's other shop through which the buyer pays, once that order exists.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub external: Option<ExternalBody>,
 }
@@ -186,7 +186,7 @@ pub struct RefundBody {
     pub id: String,
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
-    /// The tax that it includes.
+    /// The tax that the refund's `amount` includes.
     #[serde(default, deserialize_with = "crate::lenient::money")]
     #[schema(required = true)]
     pub tax: MoneyBody,
@@ -258,7 +258,7 @@ pub struct PaymentDetailsBody {
     /// The order's short name; `null` for orders of feature level 1.
     #[schema(example = "K0F3QZ")]
     pub order_number: Option<String>,
-    /// Whether it was paid through the sandbox, so that no money moved.
+    /// Whether the payment was made through the sandbox provider, so that no real money moved.
     #[serde(default)]
     #[schema(required = true)]
     pub test: bool,

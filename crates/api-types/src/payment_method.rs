@@ -45,7 +45,7 @@ pub struct MethodBody {
     #[schema(example = "payment_method")]
     pub object: Cow<'static, str>,
     pub provider: words::PaymentProvider,
-    /// Whether an order can be paid with it now.
+    /// Whether an order can be paid with this method now.
     pub available: bool,
     /// Whether the payment provider is set up, but has recently rejected requests because of a problem
     /// with the shop's account there. Absent if `false`.

@@ -38,17 +38,17 @@ pub struct ProductBody {
     #[serde(default)]
     #[schema(required = true)]
     pub images: Vec<ProductImageBody>,
-    /// Present if it is a variant whose `images` are its own.
+    /// Present if the product is a variant with its own `images`, instead of its parent's.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_own_images: bool,
     /// The shop's own code for the product (stock keeping unit).
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
-    /// Whether only staff see it and its sales.
+    /// Whether only staff see the product and its sales.
     #[serde(default)]
     #[schema(required = true)]
     pub draft: bool,
-    /// Whether it can be ordered only in a sale.
+    /// Whether the product can be ordered only in a sale.
     #[serde(default)]
     #[schema(required = true)]
     pub sale_only: bool,
@@ -66,9 +66,9 @@ pub struct ProductBody {
     #[serde(default)]
     #[schema(required = true)]
     pub variants: Vec<ProductVariantBody>,
-    /// Whether it can be ordered without an address.
+    /// Whether the product can be ordered without a delivery address.
     pub no_shipping: bool,
-    /// Whether buyers may return it.
+    /// Whether buyers may return the product.
     #[serde(default = "yes")]
     #[schema(required = true)]
     pub returnable: bool,
@@ -82,7 +82,7 @@ pub struct ProductBody {
     #[serde(deserialize_with = "crate::lenient::money")]
     pub price: MoneyBody,
     pub status: words::Availability,
-    /// Whether customers may wait in line when it is sold out.
+    /// Whether customers may join a waitlist when the product is sold out.
     pub waitlist: bool,
     pub stock: StockBody,
     /// The product's open and upcoming sales. Present only when a single product is read.
@@ -113,7 +113,7 @@ pub struct NewProductImage {
     /// From `POST /v1/admin/images`.
     #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
-    /// What it shows, for people who cannot see it.
+    /// Alternative text: what the picture shows, for people who cannot see it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 200, example = "A red sneaker from the side")]
     pub alt: Option<String>,
@@ -209,10 +209,10 @@ pub struct NewProduct {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 500)]
     pub image_url: Option<String>,
-    /// Whether it can be ordered without an address.
+    /// Whether the product can be ordered without a delivery address.
     #[serde(default)]
     pub no_shipping: bool,
-    /// Whether buyers may return it. By default they may.
+    /// Whether buyers may return the product. By default they may.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub returnable: Option<bool>,
@@ -233,24 +233,24 @@ pub struct NewProduct {
     /// Initial stock, in units; 0 for a product that will have variants.
     #[schema(maximum = 1_000_000_000)]
     pub stock: u64,
-    /// Whether customers may wait in line when it is sold out.
+    /// Whether customers may join a waitlist when the product is sold out.
     #[serde(default)]
     pub waitlist: bool,
     /// The shop's own code for the product (stock keeping unit). It must be unique.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 1, max_length = 64, example = "RUN-42")]
     pub sku: Option<String>,
-    /// Whether only staff see it and its sales.
+    /// Whether only staff see the product and its sales.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub draft: bool,
-    /// Whether it can be ordered only in a sale.
+    /// Whether the product can be ordered only in a sale.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sale_only: bool,
     /// Uploaded pictures, in order. A variant can have its own from feature level 5 on.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 8)]
     pub images: Vec<NewProductImage>,
-    /// Its tax rate, in place of the shop's: 1900 is 19 %.
+    /// The product's tax rate in basis points, which overrides the shop's: 1900 is 19 %.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(maximum = 10_000)]
     pub tax_basis_points: Option<u16>,
@@ -273,10 +273,10 @@ patch! {
     pub struct ProductChange {
         #[schema(min_length = 1, max_length = 100, example = "Lamp")]
         pub name: String,
-        /// `null` removes it.
+        /// `null` removes the description.
         #[schema(max_length = 5000)]
         pub description: Option<String>,
-        /// `null` removes it.
+        /// `null` removes the image URL.
         #[schema(max_length = 500)]
         pub image_url: Option<String>,
         pub no_shipping: bool,
@@ -294,7 +294,7 @@ patch! {
         /// that have not opened yet.
         pub price: MoneyBody,
         pub waitlist: bool,
-        /// `null` removes it.
+        /// `null` removes the SKU.
         #[schema(max_length = 64, example = "RUN-42")]
         pub sku: Option<String>,
         pub draft: bool,

@@ -3,7 +3,7 @@
 use firstcome_domain::command::ProductUpdate;
 use firstcome_domain::product::Product;
 
-/// One flag. Variants inherit it from their parent.
+/// A boolean property of a product. Variants inherit it from their parent product.
 pub struct ProductFlag {
     /// The flag's name in JSON, forms and CSV files.
     pub name: &'static str,

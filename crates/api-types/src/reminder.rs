@@ -69,7 +69,7 @@ pub struct NextDropRequestBody {
 }
 
 impl NextDropRequestBody {
-    /// Converts a request to its API object.
+    /// Converts a buyer's request to be told of a product's next sale to its API object.
     pub fn of(request: &NextDropRequest) -> Self {
         Self {
             object: "next_drop_request".into(),

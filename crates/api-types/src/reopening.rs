@@ -51,7 +51,7 @@ pub struct PlanBody {
 pub struct StoppedSale {
     /// The sale.
     pub sale_id: String,
-    /// Its title.
+    /// The title of the sale.
     pub title: String,
 }
 
@@ -60,7 +60,7 @@ pub struct StoppedSale {
 pub struct StoppedProduct {
     /// The product or variant.
     pub product_id: String,
-    /// Its name, with the options of a variant.
+    /// The name of the product, with its options if it is a variant.
     #[schema(example = "Lamp")]
     pub name: String,
 }
@@ -69,7 +69,7 @@ pub struct StoppedProduct {
 /// may already have taken place.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct DoubtfulDraw {
-    /// Its sale.
+    /// The sale that the draw belongs to.
     pub sale_id: String,
     /// The title of the sale.
     pub title: String,
@@ -104,7 +104,7 @@ pub struct UnknownPayment {
 /// The changes that are in the backup bucket, but missing from the restored data.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct LaterChanges {
-    /// The time of the latest one; `null` if there are none.
+    /// The time of the latest missing change; `null` if no changes are missing.
     pub latest_at: Option<String>,
     /// How many of the changes missing from the restored data concern orders or money, not counting
     /// those that the restore left out on purpose.
@@ -172,7 +172,7 @@ pub struct ReopeningBody {
     #[schema(example = 0)]
     #[serde(default)]
     pub canceled_payments: u64,
-    /// The sales that stay paused and undrawn, until staff resume them.
+    /// The sales that stay paused, and whose draw does not take place, until staff resume them.
     pub held_sale_ids: Vec<String>,
     /// What the operator should know.
     #[schema(example = json!([]))]

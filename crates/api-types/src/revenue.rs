@@ -29,7 +29,7 @@ pub struct RevenueBody {
     pub days: Vec<DayBody>,
 }
 
-/// One day in one currency.
+/// The revenue of one day in one currency.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = RevenueDay)]
 pub struct DayBody {

@@ -44,7 +44,7 @@ pub struct SaleBody {
     /// When the sale closes, by the cluster's clock (log time); `null` if it stays open until staff
     /// close it.
     pub closes_at: Option<String>,
-    /// When staff called it off.
+    /// When staff called off the sale.
     pub called_off_at: Option<String>,
     /// The first day of shipping for the sale's orders. `null` means that the product's date applies, if
     /// it has one.
@@ -64,7 +64,7 @@ pub struct SaleBody {
     pub pay_within_seconds: Option<i64>,
     /// How much of the stock the public sees.
     pub disclosure: words::Disclosure,
-    /// Whether customers may wait in line when it is sold out.
+    /// Whether customers may join a waitlist when the sale is sold out.
     pub waitlist: bool,
     #[serde(default)]
     #[schema(required = true)]
@@ -123,12 +123,12 @@ pub struct SaleBody {
 #[schema(as = SaleWarning)]
 pub struct SaleWarningBody {
     pub code: words::SaleWarningCode,
-    /// What it means and what to do, for people.
+    /// A human-readable explanation of the warning, and what to do about it.
     #[schema(example = "The sale has no units, so nobody can buy. Restock it.")]
     pub detail: String,
 }
 
-/// A sale with everything its response depends on.
+/// A sale, with all the other data that is needed to build its API response.
 #[derive(Clone, Copy)]
 pub struct SaleContext<'a> {
     pub sale: &'a Sale,
@@ -208,7 +208,7 @@ pub struct SaleVariantBody {
     /// `true` if no units were ever allotted to this variant in the sale. Otherwise absent.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub never_stocked: bool,
-    /// Its part of the sale's `units_to_take`.
+    /// This variant's share of the sale's `units_to_take`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false, example = 0)]
     pub units_to_take: Option<u64>,
@@ -320,10 +320,10 @@ pub struct NewSale {
     /// Price of one unit; default: that of the product, or of each variant.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub price: Option<MoneyBody>,
-    /// When it opens.
+    /// When the sale opens.
     #[schema(format = DateTime)]
     pub opens_at: String,
-    /// When it closes; default: when staff close it.
+    /// When the sale closes. By default, it stays open until staff close it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub closes_at: Option<String>,
@@ -339,7 +339,7 @@ pub struct NewSale {
     #[serde(default)]
     #[schema(value_type = words::Disclosure)]
     pub disclosure: DisclosureBody,
-    /// Whether customers may wait in line when it is sold out.
+    /// Whether customers may join a waitlist when the sale is sold out.
     #[serde(default)]
     pub waitlist: bool,
     /// Default: first come, first served.

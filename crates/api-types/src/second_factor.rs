@@ -44,7 +44,7 @@ pub struct SecondFactorSetupRequest {
     pub current_password: Password,
 }
 
-/// What an authenticator app needs. It is shown once.
+/// The data needed to set up an authenticator app. It is shown only once.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = SecondFactorSetup)]
 pub struct SecondFactorSetupBody {
@@ -101,7 +101,7 @@ pub struct SecondFactorResetRequest {
     /// `usr_...`
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub user_id: Option<String>,
-    /// The address that they log in with.
+    /// The e-mail address that the user logs in with.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(min_length = 3, max_length = 254)]
     pub email: Option<String>,

@@ -56,7 +56,7 @@ pub struct IssuedTokenBody {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = EmailVerification)]
 pub struct VerificationBody<'t> {
-    /// For one sign-up with this address, within 30 minutes.
+    /// A token that allows one sign-up with the verified e-mail address, within 30 minutes.
     pub verification_token: Cow<'t, str>,
 }
 
@@ -80,9 +80,9 @@ pub struct SessionBody {
     /// Whether this is the session that made the request.
     pub current: bool,
     pub created_at: String,
-    /// When it was renewed last.
+    /// When the session was last renewed.
     pub last_used_at: String,
-    /// When it ends unless it is renewed.
+    /// When the session ends unless it is renewed.
     pub expires_at: String,
 }
 

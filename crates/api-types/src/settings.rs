@@ -228,7 +228,7 @@ patch! {
         pub order_retention_seconds: Option<i64>,
         /// `null`: never archive.
         pub ledger_retention_seconds: Option<i64>,
-        /// Applies to later logins. An API key cannot change it.
+        /// A change applies only to later logins. This setting cannot be changed with an API key.
         pub require_second_factor: bool,
     }
 }

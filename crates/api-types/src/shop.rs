@@ -32,10 +32,10 @@ pub struct ShopBody {
     /// A zone of the IANA database, in which pages and mails show times.
     #[schema(example = "Europe/Berlin")]
     pub time_zone: Option<String>,
-    /// The currency of prices that are typed without one.
+    /// The default currency, for prices that are entered without a currency.
     #[schema(example = "EUR")]
     pub currency: Option<String>,
-    /// The country of addresses that are sent without one.
+    /// The default country, for addresses that are sent without a country.
     #[schema(example = "DE")]
     pub country: Option<String>,
     /// An uploaded picture: `img_...`
@@ -342,10 +342,10 @@ patch! {
         /// A zone of the IANA database, in which pages and mails show times.
         #[schema(max_length = 100, example = "Europe/Berlin")]
         pub time_zone: Option<String>,
-        /// The currency of prices that are typed without one.
+        /// The default currency, for prices that are entered without a currency.
         #[schema(max_length = 3, example = "EUR")]
         pub currency: Option<String>,
-        /// The country of addresses that are sent without one.
+        /// The default country, for addresses that are sent without a country.
         #[schema(max_length = 2, example = "DE")]
         pub country: Option<String>,
         /// An uploaded picture: `img_...`
@@ -384,7 +384,7 @@ patch! {
         /// `auto`, `light` or `dark`.
         #[schema(max_length = 10, example = "dark")]
         pub color_scheme: Option<String>,
-        /// `#rrggbb`. Pages lighten or darken it until text is readable.
+        /// The background colour, as `#rrggbb`. Pages lighten or darken it until their text is readable.
         #[schema(max_length = 7, example = "#f6f1e7")]
         pub background_color: Option<String>,
         /// `sans`, `serif`, `rounded` or `mono`.

@@ -43,21 +43,21 @@ pub struct StatementLineBody {
     /// The transfer's row number in a CSV file or workbook, or its position among the transactions of a
     /// CAMT file.
     pub line: usize,
-    /// The day on which the bank booked it.
+    /// The day on which the bank booked the transfer.
     #[schema(format = Date, example = "2027-01-04")]
     pub date: String,
     pub amount: MoneyBody,
-    /// Who sent it.
+    /// Who sent the transfer.
     #[schema(example = "Eva Roth")]
     pub payer: String,
-    /// What the payer and the bank wrote about it.
+    /// What the payer and the bank wrote about the transfer.
     #[schema(example = "Order K0F3QZ")]
     pub text: String,
     pub outcome: StatementOutcome,
-    /// Why it is `undecided`: see `/manual/reference/imports#bank-statements`.
+    /// Why the line's `outcome` is `undecided`: see `/manual/reference/imports#bank-statements`.
     #[schema(example = "amount_differs")]
     pub reason: Option<String>,
-    /// The order that it names, or was assigned to.
+    /// The order that the transfer names, or that it was assigned to.
     pub order: Option<StatementOrder>,
     /// If the line does not match exactly one order: the orders that it may be for.
     pub suggestions: Vec<StatementOrder>,

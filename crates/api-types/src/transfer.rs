@@ -12,14 +12,14 @@ use crate::{rfc3339, words};
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = BankTransfer)]
 pub struct TransferBody {
-    /// Its position among the transfers of the order, from 1.
+    /// The position of this transfer among the order's transfers, from 1.
     #[schema(example = 1)]
     pub number: u32,
     pub amount: MoneyBody,
     #[schema(format = DateTime)]
     pub received_at: String,
     pub status: words::TransferStatus,
-    /// What staff entered. Buyers do not see it.
+    /// The reference that staff entered for the transfer. Buyers do not see it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Statement 12, line 4")]
     pub reference: Option<String>,
@@ -79,7 +79,7 @@ pub struct NewTransfer {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct TransferReversal {
-    /// Its `number` in the order's `payment.transfers`.
+    /// The `number` of the transfer to reverse, from the order's `payment.transfers`.
     #[schema(minimum = 1, example = 1)]
     pub number: u32,
     /// The correct amount, in minor units. If that leaves a paid order underpaid, the difference is

@@ -23,7 +23,7 @@ pub struct UserBody {
     pub email: Option<String>,
     pub name: Option<String>,
     pub phone: Option<String>,
-    /// The language that they chose, or had when they signed up.
+    /// The language that the user chose, or had when they signed up.
     #[schema(example = "en")]
     pub language: Option<String>,
     /// The user's id in the shop's own login system.

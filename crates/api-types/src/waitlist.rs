@@ -63,10 +63,10 @@ pub struct WaitlistEntryBody {
     /// The order that the entry became.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub order_id: Option<String>,
-    /// Why it ended without an order.
+    /// Why the waitlist entry ended without an order.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub reason: Option<words::WaitlistEntryEnd>,
-    /// What staff wrote when they removed it.
+    /// The reason that staff gave when they removed the entry.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Entered with many accounts.")]
     pub removal_reason: Option<String>,
@@ -178,7 +178,7 @@ pub struct NewWaitlistEntry {
     pub access_code: Option<String>,
 }
 
-/// A place in the line of a sale, as staff see it.
+/// A customer's entry on a waitlist, as staff see it.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = LineEntry)]
 pub struct StaffEntryBody {
@@ -197,11 +197,11 @@ pub struct StaffEntryBody {
     /// The entry's position in the drawn order, from 0. `null` before the draw, and for an entry that
     /// was made too late to take part in the draw.
     pub place: Option<u32>,
-    /// The order that it became.
+    /// The order that was created from the waitlist entry.
     pub order_id: Option<String>,
-    /// Why it ended without an order.
+    /// Why the waitlist entry ended without an order.
     pub reason: Option<words::WaitlistEntryEnd>,
-    /// What staff wrote when they removed it.
+    /// The reason that staff gave when they removed the entry.
     #[schema(example = "Entered with many accounts.")]
     pub removal_reason: Option<String>,
     pub created_at: String,

@@ -42,10 +42,11 @@ pub struct WebhookBody {
     pub failing_since: Option<String>,
     /// When the next attempt is due after a failure.
     pub retry_at: Option<String>,
-    /// Events that it never got, because they were removed first.
+    /// The events that the webhook never received, because they were deleted before they could be
+    /// delivered.
     pub missed: Option<MissedBody>,
     pub created_at: String,
-    /// The log entry that created it.
+    /// The index of the log entry that created the webhook.
     pub revision: u64,
 }
 
@@ -107,13 +108,13 @@ pub struct DeliveryBody {
     pub event_id: String,
     /// `REVISION:OFFSET` of the event; `null` for a test.
     pub event: Option<String>,
-    /// When it began.
+    /// When the delivery attempt began.
     #[schema(format = DateTime)]
     pub at: String,
     pub took_ms: u32,
     /// The HTTP status of the response, if there was one.
     pub status: Option<u16>,
-    /// Why it failed; `null` for a success.
+    /// Why the delivery attempt failed; `null` if it succeeded.
     #[schema(value_type = Option<words::DeliveryFailure>)]
     pub code: Option<String>,
 }

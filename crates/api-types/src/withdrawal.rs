@@ -54,7 +54,7 @@ pub struct WithdrawnLine {
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WithdrawalVerdict)]
 pub struct DecisionBody {
-    /// Whether staff accepted it.
+    /// Whether staff accepted the withdrawal.
     pub accepted: bool,
     /// What staff told the buyer.
     #[schema(example = "Tickets for a fixed date cannot be returned.")]
@@ -100,7 +100,8 @@ impl WithdrawalBody {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "accept": true }))]
 pub struct WithdrawalDecision {
-    /// Accepting refunds the units, or requests their return if they were shipped.
+    /// Whether to accept the withdrawal. If it is accepted, the units are refunded, or their return is
+    /// requested if they were shipped.
     pub accept: bool,
     /// The reason, which is shown and mailed to the customer. Required for a rejection. It is stored
     /// with the order, so do not include personal data.

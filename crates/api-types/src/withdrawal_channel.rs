@@ -19,7 +19,7 @@ pub struct RecordedWithdrawal {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,
-    /// When the buyer made it; by default now.
+    /// When the buyer declared the withdrawal; by default now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub received_at: Option<String>,

@@ -1,4 +1,4 @@
-//! Which keys exist, and which one a misspelt key probably meant.
+//! Checks which configuration keys exist, and suggests the likely intended key for a misspelt one.
 
 use super::settings::{PLANNED, SETTINGS};
 

@@ -19,7 +19,7 @@ const VARIABLE_PREFIX: &str = "FIRSTCOME_";
 pub struct EffectiveSetting {
     /// The setting.
     pub key: String,
-    /// Its value, as written in `cluster.toml`.
+    /// The setting's value, in the TOML syntax of `cluster.toml`.
     pub value: String,
     /// Where the value came from.
     pub origin: Origin,

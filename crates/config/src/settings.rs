@@ -31,9 +31,9 @@ use super::tls::Tls;
 pub struct NodeEntry {
     /// Name, unique in the cluster.
     pub name: String,
-    /// `host:port` of its REST API.
+    /// The address of the node's REST API, as `host:port`.
     pub api: String,
-    /// `host:port` of its peer protocol.
+    /// The address at which the other nodes reach this node, as `host:port`.
     pub peer: String,
     /// Failure zone; no zone should hold a majority.
     pub zone: String,
@@ -549,7 +549,7 @@ impl Settings {
         }
     }
 
-    /// Returns `backup.dir` and `backup.archive_dir`, as far as they are set.
+    /// Returns the paths in `backup.dir` and `backup.archive_dir`, skipping either one if it is not set.
     pub fn backup_dirs(&self) -> Vec<PathBuf> {
         [&self.backups.dir, &self.archive.dir]
             .into_iter()

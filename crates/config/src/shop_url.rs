@@ -14,9 +14,9 @@ const EXPECTED: &str = "use an address such as https://shop.example, in ASCII";
 /// scheme means HTTPS.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ShopUrl {
-    /// Whether it is `https`.
+    /// Whether the URL's scheme is `https`.
     pub is_encrypted: bool,
-    /// In lower case; an IPv6 address has its brackets.
+    /// The host, in lower case. An IPv6 address keeps its brackets.
     pub host: String,
     /// The port in the URL, or else the scheme's default port.
     pub port: u16,

@@ -61,7 +61,8 @@ pub struct Decision {
 pub enum Answer {
     /// This log entry decided the command.
     Decided(Outcome),
-    /// An earlier log entry decided it, under the same idempotency key.
+    /// The command is a retry: an earlier log entry with the same idempotency key has already produced
+    /// its outcome.
     Replayed {
         /// The stored outcome.
         outcome: OutcomeBytes,

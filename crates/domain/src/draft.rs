@@ -115,13 +115,13 @@ impl<'a> Draft<'a> {
 
     // Methods that read rows. Each row is fetched from the underlying view at most once.
 
-    /// Reads a row by its key, including this draft's own writes.
+    /// Reads a row by its key. The result includes writes that are still buffered in this `Draft`.
     pub(crate) fn get<R: Declared>(&mut self, key: R::Key) -> Option<Arc<R>> {
         let slot = self.slot::<R>(key);
         slot.now.as_ref().and_then(R::from_any).cloned()
     }
 
-    /// Returns a row as it was before this decision.
+    /// Returns a row as it was before the current log entry, ignoring the buffered writes.
     pub(crate) fn before<R: Declared>(&mut self, key: R::Key) -> Option<Arc<R>> {
         self.slot::<R>(key).before.as_ref().and_then(R::from_any).cloned()
     }
@@ -310,7 +310,8 @@ impl<'a> Draft<'a> {
         &self.movements
     }
 
-    /// Returns the decision's journal row, without a receipt, and its changes.
+    /// Consumes the write buffer, and returns the log entry's journal row (its stock movements and
+    /// events) and its row changes. The journal row has no idempotency receipt yet.
     pub(crate) fn finish(mut self) -> (Journal, Vec<Change>) {
         let is_mixed = !self.node_events.is_empty() && self.attributed_to != Actor::Node;
         if !is_mixed || !self.level().has(Feature::NodeEvents) {

@@ -169,7 +169,7 @@ struct PoolSums {
     sold_by_orders: i128,
 }
 
-/// What the ledger says about one order on one pool.
+/// The units that one order holds or has bought of one product or sale, according to the stock ledger.
 #[derive(Clone, Copy, Default, PartialEq, Eq)]
 struct OrderUnits {
     held: i128,

@@ -34,7 +34,7 @@ use crate::wishlist::row::Wish;
 /// `Done` or `Refused`; a refusal is replicated like a success.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Outcome {
-    /// It was done.
+    /// The command succeeded.
     Done(Done),
     /// The command was refused.
     Refused(Refusal),
@@ -86,7 +86,7 @@ pub enum Done {
     WaitlistEntry {
         /// The entry.
         entry: Arc<WaitlistEntry>,
-        /// How many entries are ahead of it.
+        /// How many entries are ahead of this one on the waitlist.
         position: u32,
     },
     /// The unpaid orders of a sale have more time.
@@ -112,7 +112,7 @@ pub enum Done {
     Image(Image),
     /// Access codes were added.
     AccessCodes {
-        /// Their sale.
+        /// The sale that the access codes are for.
         sale: SaleId,
         /// The random bits that the codes are derived from.
         batch: [u8; 16],
@@ -121,7 +121,7 @@ pub enum Done {
     Message(Arc<Mailing>),
     /// The settings, with those that feature level 3 added.
     SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
-    /// The encrypted response to a request, for its retries.
+    /// The encrypted response to a request, which is returned when the request is retried.
     Response(Sealed),
     /// A reminder was booked. From level 5 on.
     Reminder(Booking),
@@ -217,7 +217,7 @@ pub enum Refusal {
     PermissionDenied,
     /// The command needs a higher feature level than the cluster's.
     FeatureUnavailable {
-        /// The level that it needs.
+        /// The feature level that the command needs.
         level: u16,
     },
     /// The idempotency key was already used for a different request.
@@ -229,11 +229,11 @@ pub enum Refusal {
         /// A stable word: `required`, `out_of_range`, `too_long`, `invalid`, ...
         code: String,
     },
-    /// No such row, or not the actor's.
+    /// The requested object does not exist, or does not belong to the sender of the command.
     NotFound(Kind),
     /// The row has changed since the command's sender read it.
     VersionMismatch {
-        /// The version it has now.
+        /// The row's current version.
         current: u64,
     },
     /// A row with the proposed id exists.
@@ -256,12 +256,12 @@ pub enum Refusal {
     SalePaused,
     /// The sale has not opened yet.
     SaleNotOpen {
-        /// When it opens.
+        /// When the sale opens.
         opens_at: Millis,
     },
     /// The sale has closed.
     SaleClosed {
-        /// When it closed, if by time.
+        /// When the sale closed, if it closed by reaching its closing time.
         closes_at: Option<Millis>,
     },
     /// The order would mix currencies.
@@ -277,7 +277,7 @@ pub enum Refusal {
     AlreadyHolding {
         /// That order.
         order: OrderId,
-        /// Its payment deadline.
+        /// The order's payment deadline.
         pay_by: Millis,
     },
     /// Too many unpaid orders.
@@ -348,16 +348,16 @@ pub enum Refusal {
     AddressLimit,
     /// Some nodes do not have this version of the master key.
     KeyVersionMissing {
-        /// Their ids.
+        /// The ids of the nodes that lack this version of the master key.
         nodes: Vec<u64>,
     },
     /// A version of the master key that cannot be retired yet.
     KeyVersionInUse {
-        /// Whether it is the active version, which signs and seals.
+        /// Whether this master key version is the active one, which signs and encrypts new values.
         active: bool,
-        /// How many cluster keys it wraps.
+        /// How many of the cluster's keys are wrapped (encrypted) by this master key version.
         wrapped_keys: u32,
-        /// The earliest time to retire it, if it was in use recently.
+        /// The earliest time at which this master key version can be retired, if it was in use recently.
         not_before: Option<Millis>,
     },
     /// A version of the master key that was retired.
@@ -372,7 +372,7 @@ pub enum Refusal {
     LoginRefused,
     /// Too many wrong passwords.
     LoginThrottled {
-        /// When the next one may be tried.
+        /// When the next login may be attempted.
         until: Millis,
     },
     /// The code is wrong, already used, or expired.
@@ -404,7 +404,7 @@ pub enum Refusal {
     WaitlistOff,
     /// The customer is already on this waitlist.
     AlreadyWaiting {
-        /// Their entry.
+        /// The customer's existing waitlist entry.
         entry: WaitlistEntryId,
     },
     /// Enough units are available to order directly.
@@ -440,12 +440,12 @@ pub enum Refusal {
     AddressRequired,
     /// The order was already reinstated.
     AlreadyReinstated {
-        /// The order that replaced it.
+        /// The new order that has already replaced the ended order.
         order: OrderId,
     },
     /// The shop owes the customer money.
     MoneyOwed {
-        /// Whether they also have open orders.
+        /// Whether the customer also has open orders.
         has_open_orders: bool,
     },
     /// After a restore, nothing is sold until an operator reopens the shop.
@@ -473,7 +473,7 @@ pub enum Refusal {
     ImageIncomplete,
     /// A product shows the picture, or it is the shop's logo.
     ImageInUse {
-        /// One such product.
+        /// A product that uses the picture, if there is one.
         product: Option<ProductId>,
     },
     /// The password was right, and the account needs a code as well.

@@ -13,7 +13,7 @@ use crate::outcome::Refusal;
 pub enum Needs {
     /// Anyone, with an account or without.
     Anyone,
-    /// Any user, for their own rows only.
+    /// Any user may send the command, but only for data that the user owns.
     AnyUser,
     /// Any user for their own rows, and staff with this permission for anyone's rows.
     OwnerOr(Permission),

@@ -194,9 +194,9 @@ pub const INDEXES: &[IndexDef] = &[
 /// A type-erased description of a table, for listings and storage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TableDef {
-    /// Its number.
+    /// The table's number.
     pub table: TableId,
-    /// Its name.
+    /// The table's name.
     pub name: &'static str,
     /// Which rows of the table a node reads at startup.
     pub live: LiveRows,

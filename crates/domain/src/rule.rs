@@ -38,7 +38,8 @@ pub(crate) trait Rule: Versioned {
         self.reason()
     }
 
-    /// Decides the command. Checks everything before it writes anything.
+    /// Executes the command against `draft`, the buffer for its writes, or refuses it. Runs all checks
+    /// before it writes anything.
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal>;
 }
 

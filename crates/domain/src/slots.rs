@@ -12,7 +12,7 @@ use crate::registry::AnyRow;
 /// The initial capacity: enough for the rows that a purchase touches.
 const ROWS_USUAL: usize = 24;
 
-/// One row, as it was before the decision and as it is now.
+/// One row, as it was before the current log entry and as it is now.
 pub(crate) struct Slot {
     key: Key,
     pub(crate) before: Option<AnyRow>,

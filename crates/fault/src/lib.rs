@@ -55,7 +55,7 @@ named! {
         ExpiryLosesUnit = "expiry_loses_unit",
         /// A canceled order keeps its timer, and releases its units again when that is due.
         CancelAndExpireBothRelease = "cancel_and_expire_both_release",
-        /// Money for an expired order makes it a paid one.
+        /// A payment that arrives for an expired order marks the order as paid.
         LateCaptureRevivesOrder = "late_capture_revives_order",
         /// The customer's purchase limit is checked before a retry's stored outcome is looked up.
         LimitBeforeReceipt = "limit_before_receipt",
@@ -78,7 +78,7 @@ named! {
         ApplyReadsWallClock = "apply_reads_wall_clock",
         /// Due timers run in an order that differs from node to node.
         UnorderedIteration = "unordered_iteration",
-        /// A command is decided before the due timers that affect it have run.
+        /// A command is executed before the overdue timers that affect it have run.
         BacklogDecides = "backlog_decides",
         /// Entries are acknowledged before they are synced.
         AckBeforeFsync = "ack_before_fsync",
@@ -115,7 +115,7 @@ named! {
         ForwardDropsKey = "forward_drops_key",
         /// A node that lost its disk rejoins under its old id.
         WipedNodeKeepsId = "wiped_node_keeps_id",
-        /// A peer that cannot be reached counts as one that has the entries.
+        /// An unreachable peer is counted as having stored the log entries.
         CommitWithoutQuorum = "commit_without_quorum",
         /// A logout is remembered by the node that answered it, and by no other.
         RevocationOnOneNode = "revocation_on_one_node",
@@ -132,7 +132,7 @@ named! {
         ResetKeepsEpoch = "reset_keeps_epoch",
         /// An encrypted value is not bound to its owner, so it can be decrypted as somebody else's.
         SealWithoutOwner = "seal_without_owner",
-        /// A capture that is reported a second time counts as another one.
+        /// A payment that is reported twice is counted as two payments.
         SettleTwice = "settle_twice",
         /// The buyer is charged although the order has ended.
         FenceIgnored = "fence_ignored",
@@ -195,7 +195,7 @@ named! {
         /// A node ignores that it has lost data: its peers remember it at a later term or checkpoint
         /// than it has now.
         RollbackUnnoticed = "rollback_unnoticed",
-        /// A follower ignores that it lacks entries that it has acknowledged.
+        /// A follower ignores the loss of log entries that it has already acknowledged.
         LostEntriesUnnoticed = "lost_entries_unnoticed",
         /// A node follows a leader whose log conflicts with its own committed entries.
         ConflictUnnoticed = "conflict_unnoticed",

@@ -43,7 +43,7 @@ pub trait Host: Send + Sync {
     /// Waits in the load-shedding queue before a page is rendered. Returns the request's priority, or
     /// `None` if it is refused because of overload.
     fn admit_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, Option<Priority>>;
-    /// Delays the request for a cached page under load. It is never refused.
+    /// Delays a request for a cached page while the node is under load. Such a request is never refused.
     fn admit_cached_page<'a>(&'a self, tokens: &'a BrowserTokens) -> BoxFuture<'a, ()>;
     /// Waits before a page request is refused by load shedding, which slows down retries.
     fn hold_back(&self) -> BoxFuture<'_, ()>;
@@ -93,7 +93,7 @@ pub trait Host: Send + Sync {
 pub struct Click<'a> {
     /// The buyer's access token.
     pub token: &'a str,
-    /// The idempotency key of its order.
+    /// The idempotency key of the order that the form places.
     pub key: &'a str,
     /// The order line that the form requests.
     pub line: RequestedLine,

@@ -9,6 +9,6 @@ use std::sync::Arc;
 #[derive(Clone, Copy)]
 pub struct AcceptTyped;
 
-/// The object of a successful response, in place of its JSON.
+/// The body of a successful response as a Rust value, instead of as serialized JSON.
 #[derive(Clone)]
 pub struct TypedBody(pub Arc<dyn Any + Send + Sync>);

@@ -37,7 +37,7 @@ pub struct Turn {
 /// The other end of the connection of a request.
 #[derive(Clone, Copy, Debug)]
 pub struct PeerAddress {
-    /// Its address.
+    /// The IP address of the connection's remote end.
     pub ip: IpAddr,
     /// Whether the peer is a proxy that does not forward its clients' addresses.
     pub bare_proxy: BareProxy,

@@ -15,7 +15,7 @@ const FILLERS: &str = "st nd rd th of 년 월 일 年 月 日 화 수 목 금 �
 /// Why a text is not a date.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DateError {
-    /// It has no year, month and day.
+    /// The input does not contain a year, a month and a day.
     #[error("this is not a date; write year, month and day, for example 2027-03-01")]
     Invalid,
     /// The day does not exist in the calendar, as in `2027-02-29`.

@@ -19,7 +19,7 @@ const UNITS: [(u64, &[&str]); 6] = [
 /// Why a text is not a duration.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DurationError {
-    /// It is not made of numbers and units.
+    /// The input does not consist of numbers and time units.
     #[error("use for example 100ms, 1s, 5m, 1h30m or 1d")]
     Invalid,
     /// A number has no unit.
@@ -34,10 +34,10 @@ pub enum DurationError {
     /// A comma may mark thousands or decimals, as in `1,500s`.
     #[error("the comma has two meanings: write 1500s or 1.5s")]
     Comma,
-    /// It includes a fraction of a millisecond.
+    /// The duration includes a fraction of a millisecond.
     #[error("use whole milliseconds")]
     TooFine,
-    /// Its milliseconds do not fit 64 bits.
+    /// The duration in milliseconds does not fit into 64 bits.
     #[error("too long: the limit is 213503982334 days")]
     TooLong,
 }

@@ -14,7 +14,7 @@ const PIECES: [&str; 12] =
 /// Why a text is not a count.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum CountError {
-    /// It is not a number of any kind.
+    /// The input cannot be parsed as a number.
     #[error("{0}; write a whole number with all its digits, for example 100")]
     Number(NumberError),
     /// The number has a fractional part, as in `1.5`.

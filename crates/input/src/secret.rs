@@ -33,16 +33,16 @@ pub enum SecretError {
     /// More than one line has text.
     #[error("it has several lines: keep only the secret, on one line")]
     SeveralLines,
-    /// It begins or ends with a quotation mark.
+    /// The input begins or ends with a quotation mark.
     #[error("the key is in quotes: remove them")]
     Quoted,
-    /// It is a line of an environment file.
+    /// The input has the form `NAME=value`, like a line of an environment file.
     #[error("a name and = stand before the key: keep only the key")]
     Assignment,
     /// There are other words next to the key, or a space splits it.
     #[error("there is a space inside the key: keep only the key, in one piece")]
     Space,
-    /// It has a control or zero-width character.
+    /// The input contains a control character or a zero-width character.
     #[error("there is an invisible character inside it: copy it again from its source")]
     Invisible,
     /// It has a character beyond ASCII, such as the dots of a masked key.

@@ -29,7 +29,7 @@ pub enum Time {
 /// Why a text is not a time.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum TimeError {
-    /// It matches none of the accepted forms.
+    /// The input matches none of the accepted time formats.
     #[error("use for example 2026-12-04 10:00, 2026-12-04T10:00+09:00, now or +1h30m")]
     Invalid,
     /// The calendar has no such day, or the clock no such time.
@@ -38,7 +38,7 @@ pub enum TimeError {
     /// What follows the time of day is not an offset.
     #[error("write the zone as an offset, for example +09:00, +0900 or Z")]
     Offset,
-    /// It is too early or too late.
+    /// The time is outside the supported range of years, 1970 to 9999.
     #[error("use a time from 1970 to 9999")]
     Range,
     /// What follows the sign is not a duration.

@@ -84,7 +84,8 @@ impl Response {
         T::deserialize(&self.body).ok()
     }
 
-    /// Parses the body of a success. Any other response fails with its label.
+    /// Parses the body of a successful response. For any other response, returns the response's label
+    /// (its status and error code) as the error.
     pub(crate) fn ok<T: DeserializeOwned>(self) -> Result<T, String> {
         if self.status >= 300 {
             return Err(self.label);

@@ -111,7 +111,7 @@ pub(super) async fn create_product(admin: &Client, product: &NewProduct) -> anyh
     Ok(admin.retry(op::create_product(product)).await?.id)
 }
 
-/// A sale that opens now, one unit per buyer.
+/// Builds the request body for a sale that opens now and is limited to one unit per buyer.
 pub(super) fn sale(
     product_id: String,
     units: u64,

@@ -49,9 +49,9 @@ pub struct Heading {
     /// The URL fragment that links to this heading, without the `#`. A repeated anchor gets a number, as
     /// in `limits-1`.
     pub anchor: String,
-    /// Its text, without markup.
+    /// The heading's text, without markup.
     pub text: String,
-    /// The number of its line in the page, counted from 1.
+    /// The heading's line number in the page, counted from 1.
     pub line: usize,
     /// 1 for the title, 2 for a section, and so on.
     pub level: usize,

@@ -10,7 +10,8 @@ use crate::file::{File, name_in};
 pub struct Moved {
     /// The name that the page had, such as `sell/stripe`.
     pub from: &'static str,
-    /// The page that covers its subject, usually with a section, such as `sell/payments#stripe`.
+    /// The page that now covers the old page's subject, usually with a section anchor, such as
+    /// `sell/payments#stripe`.
     pub to: &'static str,
 }
 

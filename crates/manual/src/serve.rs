@@ -83,7 +83,8 @@ impl Resource {
         Self { media_type, etag: format!("W/\"{:016x}\"", xxh3_64(content.plain())), content }
     }
 
-    /// Renders a page as HTML, and takes any other file as it is.
+    /// Builds the resource to serve for `file`. A Markdown page is rendered as HTML, and any other file
+    /// is served unchanged.
     fn of(file: &File) -> Self {
         if let Some((title, text)) = file.title().zip(file.markdown()) {
             return Self::new(HTML, document(file.name(), title, &render(file, text)));

@@ -46,22 +46,22 @@ thread_local! {
 /// One resized copy of a picture, encoded as a file.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ResizedFile {
-    /// Which size it is.
+    /// The size that this copy of the picture was made for.
     pub size: Size,
-    /// Its format.
+    /// The image format of this copy.
     pub format: ImageFormat,
     /// In pixels.
     pub width: u32,
     /// In pixels.
     pub height: u32,
-    /// Its content.
+    /// The bytes of the encoded image file.
     pub file: Vec<u8>,
 }
 
 /// Why no resized versions of a picture can be made.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// Decoding it would take too much memory.
+    /// Decoding the picture would take too much memory.
     #[error(
         "a picture may have at most {SIDE_MAX} pixels on a side, and take at most {DECODING_MIB_MAX} MiB to decode"
     )]

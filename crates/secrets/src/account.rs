@@ -19,7 +19,7 @@ use crate::seal::{AccountField, DataKey, SealError};
 pub struct Profile {
     /// The name that the user entered. Like the phone number, it is empty until they enter one.
     pub name: String,
-    /// Their phone number.
+    /// The user's phone number.
     pub phone: String,
 }
 
@@ -114,7 +114,7 @@ pub fn external_name(keys: &Keys, user: &User) -> Result<Option<ExternalName>, S
 pub struct UnlockedAccount<'u> {
     /// The sealed fields.
     pub account: &'u Account,
-    /// The key that opens them.
+    /// The user's data key, which decrypts the account's encrypted fields.
     pub key: DataKey,
 }
 

@@ -30,7 +30,7 @@ pub fn unreadable(mut key: Mac, buyer: UserId, text: &str) -> BuyerText {
     BuyerText::Sealed(STANDARD_NO_PAD.encode(key.finalize().into_bytes()))
 }
 
-/// Decrypts the free texts about one buyer.
+/// Decrypts the free-text fields that are stored about one buyer.
 pub struct TextReader {
     key: Option<DataKey>,
     is_erased: bool,

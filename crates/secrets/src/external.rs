@@ -54,9 +54,9 @@ impl IdentityClaim {
 /// encrypted.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ExternalName {
-    /// The `iss` of their tokens.
+    /// The `iss` (issuer) claim of the user's tokens.
     pub issuer: String,
-    /// The `sub` of their tokens.
+    /// The `sub` (subject) claim of the user's tokens.
     pub subject: String,
 }
 

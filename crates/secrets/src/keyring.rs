@@ -67,7 +67,7 @@ impl std::error::Error for KeyMismatch {}
 /// Why a node cannot use the keyring now.
 #[derive(Debug, thiserror::Error)]
 pub enum KeyringError {
-    /// The key file of this node is the wrong one.
+    /// This node's master key file does not match the cluster's master key.
     #[error("the master key of this node is not that of its cluster")]
     Mismatch(KeyMismatch),
     /// This node has not applied a keyring yet.

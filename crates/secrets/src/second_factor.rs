@@ -56,7 +56,8 @@ impl AppSecret {
 
     /// The `otpauth:` URI that an app reads from a QR code. `issuer` and `account` label it there.
     pub fn uri(&self, issuer: &str, account: &str) -> String {
-        // Apps split the label at a colon, also at an encoded one.
+        // Remove colons from the issuer, because authenticator apps split the label at a colon, even a
+        // percent-encoded one.
         let issuer: String = issuer.replace(':', " ").chars().take(ISSUER_CHARS_MAX).collect();
         let issuer = percent_encode(issuer.trim());
         let account = percent_encode(account);
@@ -73,7 +74,7 @@ impl AppSecret {
 pub struct RecoveryCodes {
     /// Shown to the user once: `xxxx-xxxx-xxxx`.
     pub texts: Vec<String>,
-    /// Their MACs, which are stored.
+    /// The MACs of the recovery codes, which are stored in place of the codes.
     pub macs: Vec<[u8; 32]>,
 }
 

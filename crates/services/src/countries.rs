@@ -20,7 +20,8 @@ use crate::leader_job::{JobError, LeaderJob, Progress, propose};
 /// The country of a damaged address: a code that ISO 3166-1 assigns to no country.
 const UNKNOWN: &str = "ZZ";
 
-/// Fills in the countries of old addresses, one batch at a time.
+/// A leader job that adds the unencrypted country to shipping addresses that were stored without one,
+/// one batch at a time.
 pub(crate) struct FillCountries(pub(crate) KeyLoader);
 
 impl LeaderJob for FillCountries {

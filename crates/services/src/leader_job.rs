@@ -12,7 +12,7 @@ use firstcome_raft::{Failure, Node};
 /// How often a job that has nothing to do looks for work.
 const PERIOD: Duration = Duration::from_secs(1);
 
-/// Work that the leader does in steps, for as long as it runs.
+/// A recurring background job that runs in bounded steps, and only while this node is the leader.
 pub trait LeaderJob: Send {
     /// The job's name in the log and in the list of workers.
     const NAME: &'static str;

@@ -88,7 +88,8 @@ pub async fn read_orders_of(node: &Node, customer: UserId) -> Result<Vec<Arc<Ord
     Ok(orders)
 }
 
-/// The ids of a customer's archived orders, by the number of their file.
+/// Returns the ids of a customer's archived orders, grouped by the number of the archive file that holds
+/// them.
 async fn archived_by_file(
     node: &Node,
     customer: UserId,

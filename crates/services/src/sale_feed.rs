@@ -15,7 +15,8 @@ use firstcome_raft::Node;
 use parking_lot::Mutex;
 use tokio::sync::watch;
 
-/// How often watched sales are read. Changes in between are sent as one.
+/// How often the sales that clients are watching are polled for changes. All changes between two polls
+/// are sent as one update.
 const PERIOD: Duration = Duration::from_millis(250);
 
 /// Every name that [`event_name`] returns.
@@ -39,9 +40,9 @@ fn stock_period(watchers: usize) -> Duration {
 /// A snapshot of a sale's public state at one revision.
 #[derive(Clone, Debug)]
 pub struct SaleState {
-    /// The revision that it was read at.
+    /// The revision (log index) at which the sale's state was read.
     pub revision: Revision,
-    /// Whether it is open, and if not, why.
+    /// Whether the sale is open, and if not, why not.
     pub phase: Phase,
     /// A [`SaleUpdate`] in JSON.
     pub full: Arc<str>,

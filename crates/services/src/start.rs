@@ -36,7 +36,7 @@ use crate::zone_offsets::StoreZoneOffsets;
 /// What a node's workers and its API share.
 #[derive(Clone, Debug)]
 pub struct Services {
-    /// Where the shop's certificate comes from, if the cluster orders it.
+    /// The ACME certificate authority, if the cluster orders the shop's TLS certificate itself.
     pub acme: Option<Authority>,
     /// Makes scheduled backups.
     pub backups: Arc<Backups>,

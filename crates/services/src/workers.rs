@@ -11,7 +11,7 @@ use tokio::task::{AbortHandle, Id, JoinSet};
 
 use crate::leader_job::{self, LeaderJob};
 
-/// The running workers of a node. Dropping it stops them.
+/// The running background workers of a node. Dropping this value stops them.
 #[derive(Debug, Default)]
 pub struct Workers {
     tasks: JoinSet<()>,

@@ -77,7 +77,7 @@ pub enum Operation {
     List,
 }
 
-/// A fault in a request that takes money. Other requests ignore it.
+/// A simulated fault in a request that captures a payment. It has no effect on other requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum CaptureFault {
     /// The card is declined.
@@ -104,9 +104,9 @@ pub enum Error {
 pub enum Outcome {
     /// The provider took money.
     Charged {
-        /// How much it took, in minor units.
+        /// The amount that the provider captured, in minor currency units.
         amount: i64,
-        /// How much of that it gave back.
+        /// The part of the captured amount that the provider has refunded.
         refunded: i64,
     },
     /// The provider refused the payment.

@@ -1,4 +1,4 @@
-//! The master key: finding, generating and writing it. Tokens are signed with it.
+//! Finds, generates and writes the master key, which is used to sign tokens.
 
 use std::error::Error as _;
 use std::fs::{File, OpenOptions};

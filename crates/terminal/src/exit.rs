@@ -40,7 +40,7 @@ impl Exit {
         error.chain().find_map(Self::of_cause).unwrap_or(Self::Bug)
     }
 
-    /// The code as the shell sees it.
+    /// Returns the numeric exit code of the process.
     pub const fn code(self) -> u8 {
         self as u8
     }

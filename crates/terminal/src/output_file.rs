@@ -40,7 +40,8 @@ impl OutputFile {
         matches!(self, Self::Stream(file) if file.is_terminal())
     }
 
-    /// Makes a regular file durable, and puts it in its place.
+    /// Syncs the temporary file to disk, and renames it to the output path. Does nothing if the output
+    /// is a stream.
     pub fn finish(self) -> io::Result<()> {
         let Self::Replacement(new, file) = self else { return Ok(()) };
         new.as_file().sync_all()?;

@@ -29,10 +29,10 @@ const FILE: &str = "firstcome/session.json";
 /// session needs.
 const SPARE_BYTES: u64 = 16 << 10;
 
-/// One session, as the file has it.
+/// One login session, as stored in the session file.
 #[derive(Clone, Serialize, Deserialize)]
 pub struct Session {
-    /// The address that logged in, as it was typed.
+    /// The e-mail address that the user logged in with, exactly as typed.
     pub email: String,
     pub user_id: String,
     /// The session's id.
@@ -71,7 +71,7 @@ impl Session {
     }
 }
 
-/// A session of `firstcome login`, and where it is kept.
+/// A session created by `firstcome login`, together with the file that stores it.
 pub struct StoredSession {
     pub file: SessionFile,
     /// The first URL of the login.

@@ -47,7 +47,7 @@ const PREFIX: &str = "__Host-";
 /// visit.
 const REFRESH_SECONDS: u64 = 400 * 24 * 60 * 60;
 
-/// The cookies of one visit.
+/// The cookies of one page request.
 #[derive(Default)]
 pub(super) struct Cookies {
     /// Whether cookies get the `Secure` attribute and the `__Host-` name prefix, which browsers accept

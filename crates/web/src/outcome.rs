@@ -23,7 +23,7 @@ use crate::visit::Visit;
 /// and the links to earlier draws. More would not fit a phone's first screen.
 const NAMED_MAX: usize = 4;
 
-/// What is known about the outcome of one waitlist's draw.
+/// What is known about the outcome of the random draw among one waitlist's entries.
 pub(crate) enum Outcome {
     Early,
     ClosedBeforeDraw,

@@ -43,7 +43,7 @@ pub(crate) struct Preview {
     /// The page's canonical path.
     pub(crate) path: String,
     pub(crate) description: Option<String>,
-    /// A path, or a full URL. Without one, the logo is shown.
+    /// The path or full URL of the page's preview image. If `None`, the shop's logo is shown.
     pub(crate) image: Option<String>,
     /// The preview's title, if it differs from the page's title by adding more detail.
     pub(crate) title: Option<String>,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
 
-/// How often a stopping node checks whether it has answered everything.
+/// How often a node that is shutting down checks whether all in-flight commands have been answered.
 const IDLE_POLL: Duration = Duration::from_millis(5);
 
 /// Counts the commands in flight.

@@ -35,10 +35,11 @@ const ENOUGH: usize = 24;
 /// The capacity of the proposal queue, which is also the maximum size of a batch.
 pub(crate) const QUEUE_MAX: usize = 4096;
 
-/// A proposal, and what to call with its result.
+/// A proposal, and the callback that receives its result.
 pub(crate) type Queued = (Proposal, Box<dyn FnOnce(WriteResult) + Send>);
 
-/// Counts the idle request threads. Their runtime calls `park` and `unpark`.
+/// Counts the idle threads of the runtime that serves requests. That runtime calls `park` when a thread
+/// goes idle, and `unpark` when it wakes.
 #[derive(Debug, Default)]
 pub struct IdleThreads {
     count: AtomicUsize,

@@ -18,7 +18,8 @@ const REFUSAL_LOG_PERIOD: Duration = Duration::from_secs(30);
 pub(crate) enum AwaitedVote {
     /// The learner is a new node that has joined by itself.
     First,
-    /// The learner was a voter before its repair.
+    /// The learner was a voter until it left the cluster to repair its damaged data, and has now
+    /// rejoined.
     Regained,
 }
 

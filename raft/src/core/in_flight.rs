@@ -101,7 +101,8 @@ impl InFlightGuard<'_> {
         self.completion = Completion::Abandoned(linger);
     }
 
-    /// Marks the command as decided. It still counts as in flight for `linger`.
+    /// Records that the command's result is known. After the guard is dropped, the command still counts
+    /// as in flight for the duration `linger`.
     pub(crate) const fn decided(&mut self, linger: Duration) {
         self.completion = Completion::Decided(linger);
     }

@@ -25,7 +25,7 @@ struct Progress {
 }
 
 impl LogArchive {
-    /// Why the archive is falling behind, if it is.
+    /// Returns why the log archive is falling behind, or `None` if it is keeping up.
     pub(crate) fn problem(&self) -> Option<String> {
         let progress = self.progress.lock();
         let is_stuck = progress.busy_since.is_some_and(|since| since.elapsed() > STUCK_AFTER);

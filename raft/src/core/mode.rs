@@ -56,7 +56,8 @@ impl Core {
         }
     }
 
-    /// Describes a mode that this node is in, as `/readyz` lists it.
+    /// Returns the text with which `/readyz` reports that this node is in `mode`, a state that restricts
+    /// what the node may do.
     pub(crate) fn describe(&self, mode: Mode) -> String {
         let text = match mode {
             Mode::Stopping | Mode::Drained => "draining",

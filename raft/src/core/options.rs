@@ -17,7 +17,7 @@ use crate::network::tls::PeerKeys;
 /// How a node with an empty directory joins a running cluster.
 #[derive(Clone, Debug)]
 pub struct JoinOptions {
-    /// Peer addresses of members, `host:port`; one that answers is enough.
+    /// The peer addresses (`host:port`) of existing cluster members. Only one of them needs to answer.
     pub peers: Vec<String>,
     /// Whether the joining node stays a non-voting learner. Otherwise it becomes a voter once it has
     /// caught up with the leader.
@@ -84,13 +84,14 @@ impl Default for ArchiveOptions {
 #[derive(Clone, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a setting of its own")]
 pub struct Options {
-    /// This node's name; one of `peers` if there are any.
+    /// This node's name. Unless `peers` is empty, it must be the name of one of them.
     pub name: String,
     /// Label of the cluster.
     pub cluster_name: String,
     /// The directory of the log and the state.
     pub data_dir: PathBuf,
-    /// What `data_dir` is on: this machine's files, unless a test has its own.
+    /// The file system that holds `data_dir`. This is the machine's real file system, unless a test
+    /// supplies its own.
     pub disk: Arc<dyn Disk>,
     /// The REST API address that this node advertises.
     pub api: String,
@@ -160,7 +161,7 @@ pub struct Options {
     pub snapshot_interval: Duration,
     /// How many entries before the latest Raft snapshot are kept when the log is purged.
     pub retain_entries: u64,
-    /// Where entries go before they are purged.
+    /// The settings of the log archive, which stores log entries before they are purged.
     pub archive: ArchiveOptions,
     /// Bytes from the embedding program that are stored in the header of each encrypted backup.
     pub backup_attachment: Option<BackupAttachment>,

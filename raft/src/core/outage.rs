@@ -1,4 +1,4 @@
-//! When this node last saw a quorum. [`crate::write::outage`] keeps it up to date.
+//! Tracks when this node last saw a quorum. [`crate::write::outage`] keeps that time up to date.
 
 use std::time::{Duration, Instant};
 

@@ -16,7 +16,8 @@ const CROWD_MIN: usize = 4;
 /// the previous one. Tokio rounds it up to the next millisecond.
 const CROWD_PAUSE: Duration = Duration::from_micros(1);
 
-/// A confirmed read index, and when it was asked for.
+/// A confirmed read index and the time at which it was requested, or the reason why confirming it
+/// failed.
 pub(crate) type Confirmed = Result<(u64, Instant), Failure>;
 
 /// One waiting reader.

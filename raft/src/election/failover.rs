@@ -15,7 +15,7 @@ use openraft::raft::TransferLeaderRequest;
 
 use crate::core::Core;
 
-/// Not the id of a member: those start at 1.
+/// A sentinel that stands for no member. Real member ids start at 1.
 const NOBODY: u64 = 0;
 
 /// Whenever a connection from the leader closes, checks whether the leader's process is gone, and

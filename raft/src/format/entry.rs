@@ -34,7 +34,7 @@ const HEAD_BYTES: usize = 2 + 3 * 8;
 /// The size of the leader's timestamp, which precedes a command.
 const TIME_BYTES: usize = 8;
 
-/// An entry with its bytes; cheap to clone.
+/// A Raft log entry together with its encoded bytes. It is cheap to clone.
 #[derive(Clone)]
 pub(crate) struct Entry {
     pub(crate) log_id: LogId,

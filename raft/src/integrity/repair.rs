@@ -26,7 +26,7 @@ use crate::recovery::damage::{DamageRecord, Stage};
 
 const RETRY_PAUSE: Duration = Duration::from_millis(250);
 const CATCH_UP_PAUSE: Duration = Duration::from_millis(50);
-/// How often a node that cannot join tells its peers why.
+/// How often a node that cannot rejoin the cluster during its repair reports the reason to its peers.
 const JOIN_REPORT_PERIOD: Duration = Duration::from_secs(1);
 /// How often a node that waits for the shop's data checks that a leader is in touch.
 const COPY_CHECK_PERIOD: Duration = Duration::from_secs(2);

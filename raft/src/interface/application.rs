@@ -120,7 +120,8 @@ pub trait Application: Send + Sync + 'static {
     /// [`Application::housekeeping`] has work left, and so should be proposed again at once.
     fn is_unfinished(&self, outcome: &Outcome) -> bool;
 
-    /// Whether a command is one of those that [`Application::due`] asks for.
+    /// Returns whether `command` is a command that runs due timers, like those that [`Application::due`]
+    /// returns.
     fn is_due_work(&self, command: &Command) -> bool;
 }
 

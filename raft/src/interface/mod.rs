@@ -1,4 +1,4 @@
-//! The types that callers of a node see. None of them names openraft.
+//! The types in a node's public interface. None of them exposes an openraft type.
 
 pub(crate) mod application;
 pub(crate) mod fatal;

@@ -9,9 +9,9 @@
 /// A state that restricts what a node may do.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Mode {
-    /// Its process is shutting down.
+    /// The node's process is shutting down.
     Stopping,
-    /// An operator has taken it out of service.
+    /// An operator has taken the node out of service.
     Drained,
     /// The node has stopped taking part in Raft, because its files are damaged or gone. It may hold the
     /// last copy of the data.
@@ -22,9 +22,10 @@ pub enum Mode {
     /// The node cannot reach a leader that is able to commit, or has just stepped down because of a
     /// fault.
     Leaderless,
-    /// It is far behind in applying entries.
+    /// The node is far behind in applying log entries.
     Lagging,
-    /// It has not caught up since it started or was cut off.
+    /// The node has not caught up with the leader since it started, or since it was cut off from the
+    /// cluster.
     CatchingUp,
     /// It belongs to a new cluster that is still waiting for some of its nodes.
     Forming,
@@ -43,20 +44,21 @@ pub enum Mode {
     Unconfirmed,
 }
 
-/// Something that a node does only if its modes allow it.
+/// A kind of work that a node may be barred from doing, depending on its current modes, such as being
+/// drained or lagging.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Activity {
     /// Passing `/readyz`, and keeping event streams open.
     TakeTraffic,
     /// Counting as healthy in `doctor`, in alarms, and when members change.
     CountAsHealthy,
-    /// Serving browsers, and relying on its rows being current.
+    /// Serving browsers, and assuming that the node's local state is up to date.
     Serve,
     /// Accepting commands, other than those that repair a cluster.
     Write,
-    /// Expiring orders and running other timers, while it leads.
+    /// Expiring orders and running other timers, while the node is the leader.
     RunTimers,
-    /// Sending mail and webhooks and moving money, while it leads.
+    /// Sending mail and webhooks and moving money, while the node is the leader.
     RunEffects,
     /// Making automatic refunds, which no person has requested. This also needs [`Self::RunEffects`].
     RefundUnasked,

@@ -7,14 +7,14 @@ use firstcome_domain::{Outcome, Stamp};
 pub enum Executed {
     /// This request never takes effect.
     No,
-    /// It may take effect, now or later.
+    /// The request may have taken effect, or may still take effect later.
     Maybe,
 }
 
 /// Why there is no outcome.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum FailureReason {
-    /// No leader, or no majority behind it.
+    /// There is no leader, or the leader does not have the support of a majority.
     NoQuorum,
     /// Too much in flight here or on the leader.
     Overloaded,
@@ -40,7 +40,7 @@ pub enum FailureReason {
 pub struct Failure {
     /// The reason for the failure.
     pub reason: FailureReason,
-    /// Whether it may have run.
+    /// Whether the request may have taken effect despite the failure.
     pub executed: Executed,
 }
 
@@ -65,7 +65,8 @@ pub struct Reply {
     pub decided: Stamp,
     /// Whether the outcome was replayed from an earlier request with the same idempotency key.
     pub replayed: bool,
-    /// Whether it is a refusal answered from applied state, without a log entry.
+    /// Whether the command was rejected early, based on the state already applied, without being written
+    /// to the log.
     pub early: bool,
 }
 
@@ -108,7 +109,7 @@ pub enum StartError {
     /// The disk failed, or what is on it is damaged, while Raft read it.
     #[error("{reason}")]
     Failed {
-        /// The exit code for it.
+        /// The process exit code for this failure.
         code: i32,
         /// What failed.
         reason: String,

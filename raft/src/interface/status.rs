@@ -25,15 +25,15 @@ pub struct Member {
     pub id: u64,
     /// The member's name.
     pub name: String,
-    /// Where its REST API is reached.
+    /// The address of the member's REST API.
     pub api: String,
-    /// Where its peer protocol is reached.
+    /// The address at which the member serves the peer protocol.
     pub peer: String,
     /// Voter or learner.
     pub role: MemberRole,
     /// How many log entries the member is behind the leader, if this node knows that.
     pub lag: Option<u64>,
-    /// How long ago the leader heard from it, if it ever has.
+    /// How long ago the leader last heard from the member, or `None` if it never has.
     pub last_contact: Option<Duration>,
     /// What it says about itself; `None` if it did not answer or was not asked.
     pub report: Option<NodeReport>,
@@ -118,19 +118,19 @@ impl Member {
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one node")]
 pub struct NodeReport {
-    /// The release that it runs.
+    /// The software release that the member runs.
     pub release: String,
     /// The highest feature level that this release knows.
     pub level_max: u16,
-    /// The last revision that it has applied.
+    /// The last revision (log index) that the member has applied.
     pub applied: u64,
-    /// The last index in its log.
+    /// The index of the last entry in the member's log.
     pub last: u64,
-    /// If it leads: how long ago it heard from each member.
+    /// If this member is the leader, how long ago it last heard from each member, by id.
     pub heard: BTreeMap<u64, Duration>,
     /// Whether the member is taken out of service. See [`crate::MembershipChange::Drain`].
     pub is_drained: bool,
-    /// Whether its clock is within `clock.max` of the voters' median.
+    /// Whether the member's clock is within `clock.max` of the median of the voters' clocks.
     pub is_clock_fit: bool,
     /// How many ms the member's clock is ahead of the voters' median; 0 until the clocks were compared.
     pub clock_offset_ms: i64,
@@ -138,28 +138,28 @@ pub struct NodeReport {
     pub log_time_ahead_ms: i64,
     /// Whether less than `disk.low` is free.
     pub is_disk_low: bool,
-    /// Room on the disk of its data directory.
+    /// The free space on the disk that holds the member's data directory.
     pub disk_free_bytes: u64,
     /// Whether `sync_time` is above `disk.slow`.
     pub is_disk_slow: bool,
     /// The mean duration of recent syncs of its log; zero until there were enough.
     pub sync_time: Duration,
-    /// The size of its log.
+    /// The size of the member's Raft log.
     pub log_bytes: u64,
-    /// The size of its state file.
+    /// The size of the member's state file.
     pub state_bytes: u64,
     /// The revision at which a voter's state hash differed from this member's in the last comparison, if
     /// any did.
     pub differs_at: Option<u64>,
-    /// Whether it refuses writes because no state hash has a majority.
+    /// Whether the member refuses writes because no majority of the voters agrees on the state hash.
     pub is_disputed: bool,
-    /// If it leads: the names of members whose snapshot transfer keeps restarting.
+    /// If this member is the leader, the names of the members whose snapshot transfer keeps restarting.
     pub stuck_snapshots: Vec<String>,
-    /// The certificates that it uses.
+    /// The TLS certificates that the member uses.
     pub tls: TlsReport,
-    /// Why it cannot archive its log.
+    /// Why the member cannot archive its log, or `None` if there is no such error.
     pub archive_error: Option<String>,
-    /// Its files of the order archive.
+    /// The status of the member's files of archived orders.
     pub order_archive: OrderArchiveStatus,
     /// The embedding program's part of the report. See [`crate::Node::update_status`].
     pub notes: ApplicationStatus,
@@ -181,16 +181,16 @@ impl TlsReport {
     }
 }
 
-/// A certificate, as operators need to know it.
+/// The details of a TLS certificate that are reported to operators.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CertificateInfo {
-    /// What it is for.
+    /// What the certificate is used for.
     pub usage: CertificateUsage,
-    /// The start of its SHA-256, in hex.
+    /// A prefix of the certificate's SHA-256 hash, in hex.
     pub fingerprint: String,
-    /// For a node certificate: the fingerprint of its authority.
+    /// For a node certificate, the fingerprint of the certificate authority that issued it.
     pub issuer: Option<String>,
-    /// When it expires.
+    /// When the certificate expires.
     pub expires_at: Millis,
 }
 
@@ -258,7 +258,7 @@ pub struct OrderArchiveStatus {
 /// What the embedding program adds to a node's report.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ApplicationStatus {
-    /// When it made its newest scheduled backup.
+    /// When the node made its latest scheduled backup.
     pub backup_at: Option<Millis>,
     /// The time at which the node will have missed two scheduled backups; `None` if it has no schedule.
     pub backup_stale_at: Option<Millis>,
@@ -311,13 +311,13 @@ pub struct ClusterStatus {
 /// A node in the middle of its repair, between the removal of its old member id and its joining.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Rejoining {
-    /// The member id that it had.
+    /// The member id that the node had before its repair.
     pub old_id: u64,
-    /// Its name.
+    /// The node's name.
     pub name: String,
-    /// Its peer address.
+    /// The node's peer address.
     pub peer: String,
-    /// What it last said that it was waiting for.
+    /// What the node is waiting for, according to its latest report.
     pub reason: String,
 }
 

@@ -10,23 +10,24 @@ use serde::{Deserialize, Serialize};
 /// network that drops large packets.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Vitals {
-    /// Whether it reaches a leader that commits, and has caught up.
+    /// Whether the member can reach a leader that is committing entries, and has caught up with that
+    /// leader.
     pub is_ready: bool,
-    /// Whether it stands for election.
+    /// Whether the member may stand for election as leader.
     pub may_lead: bool,
-    /// Whether it leads, and has entries that it cannot commit.
+    /// Whether the member is the leader, and has log entries that it cannot commit.
     pub is_stalled: bool,
-    /// The last index in its log.
+    /// The index of the last entry in the member's log.
     pub last: u64,
-    /// The last index that it knows to be committed.
+    /// The last log index that the member knows to be committed.
     pub committed: u64,
-    /// The last index that it has applied.
+    /// The last log index that the member has applied.
     pub applied: u64,
     /// The state of this member's link to each other member, by id.
     pub links: BTreeMap<u64, Link>,
 }
 
-/// One direction between two members, as the caller sees it.
+/// One direction of the network link between two members, as seen by the member that sends the requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Link {
     /// Which traffic gets through the link.
@@ -67,11 +68,11 @@ impl LinkState {
 /// A leader that took over from another, or from itself in an earlier term.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LeaderChange {
-    /// When this node learned of it.
+    /// When this node learned of the leader change.
     pub at: Millis,
     /// The new leader's name.
     pub leader: String,
-    /// Its term.
+    /// The new leader's Raft term.
     pub term: u64,
     /// Whether the previous leader transferred leadership, as opposed to failing or becoming
     /// unreachable.

@@ -419,7 +419,8 @@ async fn apply(core: &Arc<Core>, wanted: MembershipChange) -> Result<(), PeerErr
         if let Some(new) = new
             && seen.voter_ids().count() == 1
         {
-            // The only voter's replacement must become a voter before it can take over.
+            // This node is the only voter, so its replacement must become a voter before leadership can
+            // be transferred to the replacement.
             if let Some(why) = why_ineligible(core, new).await {
                 return Err(rejected(why));
             }
@@ -457,7 +458,7 @@ async fn drain(core: &Arc<Core>, id: u64, is_drained: bool) -> Result<(), PeerEr
     if answer == Some(Response::Admin(id)) { Ok(()) } else { Err(PeerError::Unknown) }
 }
 
-/// Why a member cannot take over leadership, if it cannot.
+/// Returns why the member `id` cannot take over leadership, or `None` if it can.
 async fn why_ineligible(core: &Core, id: u64) -> Option<String> {
     let Some(report) = report::of_member(core, id).await else {
         return Some(format!("member {id} does not answer within {} ms", STATUS_MAX.as_millis()));

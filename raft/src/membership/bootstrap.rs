@@ -312,14 +312,14 @@ pub(super) async fn call(
 
 /// The kind of caller that has connected to a node that has no identity yet.
 pub(super) enum Contact {
-    /// The caller had a bootstrap request, and got its reply.
+    /// The caller sent a bootstrap request, and has received the reply.
     Answered,
     /// The caller is the member with this id, and expected one of its cluster's members at this address.
     /// It got no reply.
     Member(u64),
 }
 
-/// Serves one bootstrap request and answers with what `reply` says.
+/// Serves one bootstrap request, using the callback `reply` to compute the response.
 pub(super) async fn serve_one_request(
     listener: &mut Listener,
     reply: impl FnOnce(BootstrapRequest) -> BootstrapReply,

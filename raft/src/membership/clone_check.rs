@@ -25,7 +25,8 @@ const START_PERIOD: Duration = Duration::from_millis(5);
 /// The longest wait for the application to search for a running host that this node was cloned from. The
 /// search normally ends within a second.
 const SEARCH_TIME: Duration = Duration::from_secs(2);
-/// How long [`cluster_at`] waits for each step of its call.
+/// The timeout for each step of the request with which [`cluster_at`] asks a node for its cluster's
+/// UUID.
 const CALL_TIME: Duration = Duration::from_secs(3);
 
 /// Periodically checks whether this node is a copy of a node that is still running on another host. If

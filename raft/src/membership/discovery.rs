@@ -46,7 +46,7 @@ const LOST: &str = "its data directory is empty, as after the loss of its disk";
 enum Round {
     /// The data directory has an identity now, or the record of a repair.
     Done,
-    /// The node must ask again. The text says what it waits for.
+    /// This node must probe the founding nodes again. The text says what this node is waiting for.
     Wait(String),
 }
 
@@ -193,7 +193,7 @@ impl EmptyNode<'_> {
             && founders.get(&id).is_some_and(|it| it.name == self.options.name)
     }
 
-    /// Asks the founders in rounds, and acts on their answers.
+    /// Repeatedly probes the nodes that are configured to form the cluster, and acts on their answers.
     async fn ask(&self) -> Result<(), StartError> {
         let mut empty_since = None;
         let mut silent_since = None;

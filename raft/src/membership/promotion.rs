@@ -88,7 +88,7 @@ pub(crate) async fn become_voter(core: Arc<Core>) {
 /// Checks whether this learner is eligible to become a voter, and requests its promotion once it has
 /// been eligible for `promote_after`. The error gives the reason why it cannot be promoted.
 async fn advance(core: &Arc<Core>, in_sync_since: &mut Option<Instant>) -> Result<(), String> {
-    // Its promotion is in the log already, and only has to be committed.
+    // This node's promotion to voter is already in the log, and only has to be committed.
     if core.membership().voter_ids().any(|id| id == core.id()) {
         return Ok(());
     }

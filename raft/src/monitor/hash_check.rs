@@ -18,10 +18,10 @@ use crate::interface::status::NodeHash;
 use crate::monitor::report::STATUS_MAX;
 use crate::network::protocol::{Request, Response};
 
-/// How long a hash request waits until its revision is applied.
+/// The maximum time that a request for the state hash waits for the requested revision to be applied.
 const WAIT_MAX: Duration = Duration::from_secs(2);
 
-/// How often a node compares its hash with those of the voters.
+/// How often a node compares its state hash with the voters' state hashes.
 const PERIOD: Duration = Duration::from_secs(5);
 
 /// Waits briefly for `revision` to be applied, and returns this node's state hash right after it.

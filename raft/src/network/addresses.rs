@@ -20,9 +20,9 @@ const LOG_PERIOD: Duration = Duration::from_mins(1);
 pub struct Peer {
     /// Label, unique in the cluster.
     pub name: String,
-    /// Where its REST API is reached, `host:port`.
+    /// The address of the node's REST API, as `host:port`.
     pub api: String,
-    /// Where its peer protocol is reached, `host:port`.
+    /// The address at which the node serves the peer protocol, as `host:port`.
     pub peer: String,
 }
 

@@ -16,7 +16,7 @@ use super::protocol::AppendReply;
 use super::stream::Connection;
 use crate::format::type_config::{AppendRequest, AppendResult};
 
-/// Appends in flight on one connection.
+/// The maximum number of append requests in flight on one connection.
 const PIPELINE_MAX: usize = 64;
 
 /// The limit on bytes in flight, as a multiple of the current size limit for one append.

@@ -30,7 +30,7 @@ use crate::network::protocol::{
     SnapshotHeader,
 };
 
-/// Something that fills one frame.
+/// A message that makes up the whole body of one frame of the peer protocol.
 pub(crate) trait Frame: Sized {
     /// Encodes this message, and appends it to a frame's body.
     fn put(&self, body: &mut Vec<u8>);

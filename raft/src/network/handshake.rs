@@ -19,7 +19,7 @@ use super::frame::Frame;
 use super::incompatible::Incompatibility;
 use crate::network::protocol::{PROTOCOL, PROTOCOL_OLDEST};
 
-/// A release, and the protocols it knows.
+/// A node's software release, and the range of peer protocol versions that it supports.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct PeerVersion {
     oldest: u16,

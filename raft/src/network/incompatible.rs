@@ -12,10 +12,10 @@ use crate::interface::result::StartError;
 /// Why two nodes cannot talk to each other. Trying again does not help.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub(crate) enum Incompatibility {
-    /// Their releases have no protocol in common.
+    /// The two nodes run releases that have no protocol version in common.
     #[error("{0}")]
     Release(String),
-    /// They have different master keys.
+    /// The two nodes have different master keys.
     #[error("{0}")]
     Key(String),
     /// One does not accept the certificate of the other.

@@ -29,7 +29,7 @@ const REPLY_TIME: Duration = Duration::from_secs(30);
 pub struct JoinCall {
     /// The Ed25519 public key for which the joining host has proved that it holds the private key.
     pub key: [u8; 32],
-    /// Where it calls from.
+    /// The IP address that the joining host connects from.
     pub from: IpAddr,
     /// The line of text that the joining host sent.
     pub text: String,

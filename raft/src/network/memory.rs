@@ -54,7 +54,7 @@ pub(crate) struct Remembered {
 /// voter. See [`crate::integrity::stale`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct LoneStart {
-    /// The last revision in the node's log when it started.
+    /// The last revision in the node's log at the time when the node started.
     pub(crate) ended_at: u64,
     /// The revision of the node's first command after it started, or a later revision.
     pub(crate) revision: u64,
@@ -132,7 +132,8 @@ impl PeerMemory {
             .retain(|of, (kind, _)| !(*of == id && is_current && *kind == DamageKind::Corrupt));
     }
 
-    /// Records how far a follower has acknowledged this leader's log, or forgets it.
+    /// Records how far the follower `id` has acknowledged this leader's log. Passing `None` removes the
+    /// follower's record.
     pub(crate) fn set_acknowledged(&self, id: u64, acknowledged: Option<(Vote, u64)>) {
         let mut all = self.acknowledged.lock();
         match acknowledged {

@@ -162,7 +162,8 @@ pub(crate) async fn send_hello(
     limit: Duration,
 ) -> io::Result<Welcome> {
     writer.write_within(&Handshake::own(hello), limit).await?;
-    // In TLS 1.3, a dialler learns only now that its certificate was refused.
+    // In TLS 1.3, the connecting side learns only on this first read that the peer rejected its
+    // certificate.
     let handshake: Handshake<Welcome> = reader.expect(limit).await.map_err(certificate::explain)?;
     reader.protocol = handshake.protocol();
     Ok(handshake.into_payload()?)

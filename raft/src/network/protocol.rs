@@ -37,7 +37,7 @@ pub(crate) const REMOVED_BY_OPERATOR: &str = "an operator has removed this node"
 /// waits behind another.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Channel {
-    /// Pipelined appends of one leader.
+    /// The channel for a leader's pipelined append requests.
     Append,
     /// Heartbeats, votes, read indexes, clocks, status: answered out of order.
     Control,
@@ -88,7 +88,8 @@ pub(crate) struct Position {
 /// [`crate::network::memory`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct PeerState {
-    /// The sender's own position; `None` if it is quarantined.
+    /// The term and checkpoint revision that the sender has made durable. `None` if the sender is
+    /// quarantined, that is, running without Raft because its files are damaged or gone.
     pub(crate) own: Option<Position>,
     /// The highest position that the receiver has reported.
     pub(crate) reported: Position,
@@ -230,7 +231,7 @@ pub(crate) enum Request {
     Admin(AdminRequest),
     /// Marks the receiving node as drained, or clears that mark.
     Drain(bool),
-    /// Has the node read its certificates again. It answers with its status.
+    /// Asks the receiving node to reload its certificates. The node answers with its status report.
     ReloadCertificates,
     /// Asks the receiver to store a file of archived orders. This request, `FetchFile` and `CheckFiles`
     /// are explained in [`crate::recovery::order_archive`].
@@ -325,9 +326,9 @@ pub(crate) enum Response {
 /// Why a peer did not execute a request.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum PeerError {
-    /// Not executed: it does not lead.
+    /// The request was not executed, because the peer is not the leader.
     NotLeader,
-    /// Not executed: no majority behind it.
+    /// The request was not executed, because the peer does not have the support of a majority.
     NoQuorum,
     /// Not executed: too much in flight.
     Overloaded,
@@ -377,7 +378,8 @@ pub(crate) struct RepairRequest {
 /// What the receiver of a [`RepairRequest`] must do before it answers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum RepairStep {
-    /// Only reports. The receiver answers from its local state, without a majority.
+    /// The request is only a report. The receiver answers from its local state, without confirmation by
+    /// a majority.
     Report,
     /// The answer must be confirmed by a majority that does not include the caller.
     Confirm,
@@ -409,7 +411,8 @@ pub(crate) enum BootstrapReply {
         name: String,
         bootstrap: bool,
     },
-    /// Has an identity; `initialized` tells whether it has a log.
+    /// The node already has an identity in a cluster. `initialized` says whether the node also has a
+    /// Raft log.
     Taken {
         name: String,
         cluster_uuid: String,

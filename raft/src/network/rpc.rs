@@ -15,7 +15,7 @@ use super::Dialer;
 use super::stream::{FrameReader, FrameWriter};
 use crate::network::protocol::{Channel, Request, Response};
 
-/// The most requests in one frame.
+/// The maximum number of requests in one frame.
 const BATCH_MAX: usize = 4096;
 
 /// About the most bytes of proposals in one frame; well below the frame limit.
@@ -33,9 +33,9 @@ const FRAMES_MAX: usize = 4;
 pub(crate) enum CallError {
     /// The request never left.
     NotSent,
-    /// It left; whether it ran is unknown.
+    /// The request was sent, but it is unknown whether the peer executed it.
     Lost,
-    /// It never left, because the peer's release does not know such a request.
+    /// The request was never sent, because the peer's release does not support this kind of request.
     Unsupported,
 }
 

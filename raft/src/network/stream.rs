@@ -104,7 +104,8 @@ impl FrameReader {
                 return Ok(Some(frame));
             }
             let read = match self.half.read_buf(&mut self.buffer).await {
-                // A process that is killed does not end its TLS session first.
+                // Treat this as a normal end of the stream, because a peer process that is killed does
+                // not close its TLS session first.
                 Err(error) if error.kind() == io::ErrorKind::UnexpectedEof => 0,
                 read => read?,
             };

@@ -511,7 +511,8 @@ impl Node {
         &self.core.identity.name
     }
 
-    /// State hashes of all members at one revision (default: the newest decided one).
+    /// Returns the state hash of each member at `revision`, which defaults to the latest committed
+    /// revision.
     pub async fn hashes(
         &self,
         revision: Option<Revision>,
@@ -628,7 +629,8 @@ impl Node {
         self.core.health.set_condition(name, description);
     }
 
-    /// Hands leadership to `to` (default: the most advanced voter) and waits for it.
+    /// Transfers leadership to `to`, or by default to the eligible voter with the longest log, and waits
+    /// until that voter has taken over.
     pub async fn transfer_leader(&self, to: Option<u64>) -> Result<u64, Failure> {
         admin::send_to_leader(&self.core, AdminRequest::Transfer(to)).await
     }

@@ -30,7 +30,7 @@ pub struct Observed {
     pub vote: (u64, u64, bool),
     /// Whom a majority voted for in the current term, as far as known here.
     pub leader: Option<u64>,
-    /// Whether it considers itself the leader.
+    /// Whether this node considers itself the leader.
     pub leads: bool,
     /// The last entry of the log.
     pub last: Option<Position>,

@@ -283,7 +283,7 @@ async fn serve_append(
         ended = &mut responding => ended,
         ended = &mut reading => {
             ended?;
-            // The leader closed the connection: it does not wait for the remaining responses.
+            // The leader closed the connection, so it is not waiting for the remaining responses.
             Ok(())
         }
     }
@@ -482,7 +482,7 @@ async fn serve_snapshot(
     refuse_later_snapshot(&head)?;
     core.memory.check_leader(&head.vote.into_raft(), raft_log_id(head.meta.last))?;
     let (done, reply) = oneshot::channel();
-    // Reply from a separate task, because this one blocks on the disk.
+    // Reply from a separate task, because the current task blocks on disk I/O.
     let silence = Arc::<AtomicU32>::default();
     let replying = reply_to_snapshot(writer, limit / 4, reply, Arc::clone(&silence));
     let replying = tokio::spawn(replying);

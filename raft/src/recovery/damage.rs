@@ -38,7 +38,7 @@ pub(crate) enum Stage {
     Leaving,
     /// The node moves its files aside.
     Moving,
-    /// It joins under a new id, and takes its old role.
+    /// The node rejoins the cluster under a new member id, and resumes its former role.
     Joining,
 }
 
@@ -79,7 +79,7 @@ impl DamageRecord {
         }
     }
 
-    /// Returns whether there is a record, even an unreadable one.
+    /// Returns whether `dir` contains a damage record, even an unreadable one.
     pub(crate) fn exists(disk: &dyn Disk, dir: &Path) -> bool {
         !matches!(Self::read(disk, dir), Ok(None))
     }

@@ -22,7 +22,7 @@ use crate::format::stored::LogId;
 use crate::recovery::offline;
 use crate::store::state_machine::meta_of;
 
-/// Entries in one file, before compression: 8 MiB.
+/// The maximum total size of the log entries in one archive file, before compression: 8 MiB.
 pub(crate) const BATCH_BYTES_MAX: usize = 8 << 20;
 /// How long a node that stops waits for its archive, which may be on a network disk that is gone.
 const FLUSH_TIME_MAX: Duration = Duration::from_secs(10);
@@ -51,7 +51,8 @@ pub(crate) async fn run(core: Arc<Core>) {
         let expired = Millis::new(now.get().saturating_sub(ms(options.keep)));
         core.log_archive.begin_round();
         let node = Arc::clone(&core);
-        // Pruning comes first, because it makes room. Neither step depends on the other.
+        // Prune expired archive files before writing new ones, because pruning frees disk space. Each
+        // step runs even if the other fails.
         let round = move || writer(&node).prune(expired).and(catch_up(&node));
         let Ok(ended) = files::spawn_blocking(round).await else { return };
         let error = ended.err().map(|error| match error.source() {

@@ -22,7 +22,7 @@ const SCRATCH: &str = "look-ahead";
 /// Actions that a restore leaves out.
 #[derive(Debug, Default)]
 pub struct LaterActions {
-    /// Those that took effect, oldest first.
+    /// The actions that took effect but are left out by the restore, oldest first.
     pub done: Vec<Action>,
     /// The commands that could not be replayed, for example because they follow a gap in the log
     /// archive. They were requested, but it is unknown whether they took effect.

@@ -28,7 +28,7 @@ const PERIOD: Duration = Duration::from_secs(1);
 const RETRY_PAUSE: Duration = Duration::from_secs(5);
 /// Timeout of a request to a member, which may have to sync its disk.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(4);
-/// Files that are checked in one go.
+/// The maximum number of order archive files that are checked in one batch.
 const CHECKED_AT_ONCE: usize = 100;
 
 /// Counts the order archive files that the state lists, and those that are intact or missing on

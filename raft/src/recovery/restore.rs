@@ -20,7 +20,7 @@ use crate::store::state_machine::meta_of;
 /// How far the archive is replayed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum RestoreTarget {
-    /// All of it.
+    /// Replay the whole log archive.
     End,
     /// Up to and including this revision.
     Revision(u64),
@@ -43,7 +43,7 @@ pub enum RestoreError {
          more, or pass --to-revision {0}"
     )]
     ArchiveEnds(u64),
-    /// No node has archived the revisions between these two.
+    /// The log archive has a gap: no node has archived the revisions between the two given revisions.
     #[error(
         "the archive has a gap between revisions {0} and {1}: pass --to-revision {0} to give up \
          what follows, or else use a later backup, or add any folders of other nodes"

@@ -18,7 +18,8 @@ pub(crate) struct Counters {
     pub(crate) commands_encoded: Counter,
     pub(crate) commands_decoded: Counter,
     pub(crate) leader_changes: Counter,
-    /// From a proposal to its decision, on the node that took the request.
+    /// The time from proposing a command until its result is known, measured on the node that received
+    /// the request.
     pub(crate) decisions: DurationHistogram,
     pub(crate) stages: Stages,
 }

@@ -10,7 +10,7 @@ use crate::store::command;
 /// A stored log entry, summarised.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct EntrySummary {
-    /// Term of the leader that wrote it.
+    /// The term of the leader that wrote the entry.
     pub term: u64,
     /// The id of the leader that wrote the entry.
     pub leader: u64,

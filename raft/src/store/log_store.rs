@@ -28,7 +28,7 @@ use crate::store::state_machine::block_in_place;
 /// The most bytes in one read of the log, so that a huge append cannot stall the link to a peer.
 const READ_BYTES_MAX: usize = 4 << 20;
 
-/// Handle to the log; also its own reader.
+/// A handle to the Raft log. The same type also serves as openraft's log reader.
 #[derive(Clone)]
 pub(crate) struct LogStore {
     log: Log,

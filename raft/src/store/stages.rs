@@ -34,7 +34,8 @@ pub(crate) struct Stages {
     /// When the oldest command that is not in the log yet was proposed, in microseconds after `started`;
     /// 0 if there is none.
     waiting_since: AtomicU64,
-    /// The last index of each batch, and when the log got it.
+    /// For each batch of entries, the index of its last entry and the time at which the batch was passed
+    /// to the log.
     batches: Mutex<VecDeque<(u64, Instant)>>,
 }
 

@@ -19,7 +19,7 @@ use crate::store::state_machine::StateMachine;
 /// A disk, a folder on it, and the guard that removes the folder.
 type Location = (Arc<dyn Disk>, PathBuf, Option<TempDir>);
 
-/// Log and state in a folder of their own.
+/// Builds a Raft log and a state machine in a separate folder, for openraft's storage test suite.
 pub(crate) struct OnDisk(fn() -> Location);
 
 impl StoreBuilder<TypeConfig, LogStore, StateMachine, (Option<TempDir>, DataDir)> for OnDisk {

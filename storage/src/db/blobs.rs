@@ -53,7 +53,7 @@ pub(crate) fn name(table: TableId, key: &[u8], row: &[u8]) -> Bytes {
     [&table.0.to_be_bytes(), key, &hash.to_be_bytes()].concat().into()
 }
 
-/// The blob file of a directory, whether or not it exists yet.
+/// A handle to a data directory's blob file, which stores large rows. The file may not exist yet.
 pub(crate) struct BlobFile {
     pub(crate) path: PathBuf,
     /// The open database, if the file exists. The lock is held during each write.
@@ -263,7 +263,7 @@ fn names_in(state: &Database) -> Result<BTreeSet<Vec<u8>>, redb::Error> {
     Ok(names)
 }
 
-/// The blobs at one instant.
+/// A read-only snapshot of the blob file's contents.
 pub(crate) struct BlobReader {
     /// This field is declared before `file` so that it is dropped first, because a transaction must not
     /// outlive its database file.

@@ -14,7 +14,7 @@ use crate::dir::LockedDir;
 pub(crate) struct OpenFile {
     /// Always `Some`, until `drop` takes it.
     db: Option<Database>,
-    /// The bytes of its large rows.
+    /// The blob file, which stores the bytes of this database's large rows.
     pub(crate) blobs: Arc<BlobFile>,
     _locked: Arc<LockedDir>,
 }

@@ -51,7 +51,7 @@ impl Applied {
 /// row, which is written together with the tables.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct StateMeta {
-    /// The release that wrote it.
+    /// The release that wrote this metadata.
     pub(crate) release: String,
     /// The feature level of the rows.
     pub(crate) level: u16,
@@ -59,7 +59,7 @@ pub(crate) struct StateMeta {
     pub(crate) now: Millis,
     pub(crate) raft: Bytes,
     pub(crate) hash: u128,
-    /// Rows per primary table, by its number.
+    /// The number of rows in each primary table, keyed by table number.
     pub(crate) counts: BTreeMap<u16, u64>,
     /// Numbers of the indexes that the file has.
     pub(crate) indexes: Vec<u16>,

@@ -95,7 +95,7 @@ pub(crate) fn position(id: TableId) -> Option<usize> {
     POSITIONS.get(usize::from(id.0))?.map(usize::from)
 }
 
-/// A table by its number; `None` if this release has no such table.
+/// Returns the table with the number `id`, or `None` if this release has no such table.
 pub(crate) fn find(id: TableId) -> Option<Table> {
     ALL.get(position(id)?).copied()
 }

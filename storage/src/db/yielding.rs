@@ -12,7 +12,7 @@ use std::time::{Duration, Instant};
 const SLICE: Duration = Duration::from_micros(150);
 
 thread_local! {
-    /// When this thread last yielded; `None` if it never does.
+    /// When this thread last yielded the CPU, or `None` if yielding is not enabled for this thread.
     static SLICE_BEGAN: Cell<Option<Instant>> = const { Cell::new(None) };
 }
 

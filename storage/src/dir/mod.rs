@@ -79,7 +79,7 @@ const CHECK_CACHE_BYTES: usize = 1024 * 1024;
 pub struct Identity {
     /// Format of the directory; 1.
     pub format: u32,
-    /// The cluster, a UUID in its usual text form.
+    /// The cluster's UUID, in the standard text form.
     pub cluster_uuid: String,
     /// The cluster's incarnation, a number that rises with each restore or recovery.
     pub incarnation: u32,

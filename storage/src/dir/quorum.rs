@@ -14,7 +14,7 @@ use crate::disk::Disk as _;
 
 const FILE: &str = "quorum";
 
-/// The file of one node.
+/// A handle to the file that records when this node last saw a quorum.
 #[derive(Debug)]
 pub struct QuorumFile {
     locked: Arc<LockedDir>,

@@ -49,9 +49,9 @@ pub type Inode = (u64, u64);
 
 /// One open file.
 pub trait DiskFile: Send + Sync + Debug {
-    /// Its length in bytes.
+    /// Returns the file's length in bytes.
     fn len(&self) -> io::Result<u64>;
-    /// Whether it has no bytes.
+    /// Returns whether the file is empty.
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }
@@ -99,13 +99,13 @@ pub trait Disk: Send + Sync + Debug {
     fn open_read_only(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>>;
     /// Makes an empty file, readable by its owner only; replaces what was there.
     fn create(&self, path: &Path) -> io::Result<Arc<dyn DiskFile>>;
-    /// Gives a file another name; replaces what had it.
+    /// Renames a file, replacing any existing file at `to`.
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()>;
     /// Removes a file; fine if there is none.
     fn remove(&self, path: &Path) -> io::Result<()>;
     /// Syncs a directory, so that the creations, renames and removals in it are durable.
     fn sync_dir(&self, path: &Path) -> io::Result<()>;
-    /// Takes the lock file; `None` if somebody else has it.
+    /// Tries to lock the lock file at `path`. Returns `None` if the lock is already held.
     fn try_lock(&self, path: &Path) -> io::Result<Option<Box<dyn DiskLock>>>;
     /// Returns the free space of a directory's file system in bytes, or `None` if this disk has no
     /// limit.

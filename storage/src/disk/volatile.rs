@@ -100,7 +100,7 @@ impl Base {
     }
 }
 
-/// A file as this process sees it.
+/// A file's content as this process sees it, including writes that have not been synced yet.
 #[derive(Debug)]
 struct Content {
     base: Base,
@@ -245,7 +245,7 @@ impl Debug for Inode {
 #[derive(Debug)]
 struct VolatileFile {
     inode: Arc<Inode>,
-    /// Whether it may be written.
+    /// Whether the file may be written through this handle.
     writable: bool,
 }
 

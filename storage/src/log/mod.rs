@@ -279,7 +279,7 @@ impl Log {
         });
     }
 
-    /// Queues a vote; `done` after it is durable.
+    /// Queues a vote to be written, and calls `done` once the vote is durable.
     pub fn save_vote(&self, vote: Bytes, done: OnDurable) {
         self.submit(|_| Ok(Op::Vote(vote, done)));
     }

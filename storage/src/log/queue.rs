@@ -63,7 +63,7 @@ struct Pending {
 /// The log's in-memory state, including its write queue and its entry cache, all protected by one lock.
 pub(super) struct Queue {
     pub(super) ops: VecDeque<Op>,
-    /// Number of ops ever queued, and of those that are durable.
+    /// `queued` counts all operations ever queued, and `durable` counts those of them that are durable.
     pub(super) queued: u64,
     pub(super) durable: u64,
     /// The vote, commit position and purge position as callers see them. A vote appears here only once

@@ -32,7 +32,7 @@ pub(super) struct Writer {
     is_purging: bool,
 }
 
-/// What one commit does.
+/// The queued operations that the log writer writes to disk together, in one commit.
 #[derive(Default)]
 struct Batch {
     ops: Vec<Op>,

@@ -14,13 +14,13 @@ const ROW_OVERHEAD_BYTES: usize = 512;
 /// A decoded row, as it was last read or written while applying the log.
 #[derive(Clone, Default)]
 pub(crate) struct CachedRow {
-    /// `None`: there is no such row.
+    /// The decoded row, or `None` if the row does not exist.
     pub(crate) row: Option<AnyRow>,
-    /// Hash of its bytes.
+    /// The hash of the row's encoded bytes.
     pub(crate) hash: u128,
-    /// The revision since which it has had this value.
+    /// The revision since which the row has had this value.
     pub(crate) since: u64,
-    /// How long it is when encoded.
+    /// The row's encoded length in bytes.
     pub(crate) bytes: usize,
 }
 
@@ -37,7 +37,7 @@ impl CachedRow {
 /// Rows within a budget of bytes; the oldest entry is evicted first.
 #[derive(Default)]
 pub(super) struct Entries {
-    /// The cached rows, each with its key in `order`.
+    /// The cached rows, each with the number that is its key in `order`, the eviction order.
     rows: HashMap<RowKey, (CachedRow, u64), KeyHashBuilder>,
     /// The eviction order. The hash map's own order differs between processes, which would make
     /// disk reads nondeterministic.

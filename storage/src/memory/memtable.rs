@@ -29,7 +29,7 @@ const BLOB_WEIGHT: usize = 32;
 /// The bytes of a row, or `None` for a removed one. An index row has no bytes.
 pub(crate) type Slot = Option<Bytes>;
 
-/// What a row is found by: its table, and its key there.
+/// Identifies a row by its table and its key in that table.
 pub(crate) type RowKey = (TableId, Key);
 
 /// A special revision number that makes a read return the newest version of every row. It is used while
@@ -131,7 +131,7 @@ impl Memtable {
         rows.map(move |(key, row)| (Key::from(*key), row.at(revision)))
     }
 
-    /// Each table with the newest version of its rows, in key order.
+    /// Iterates over the tables, and for each table over the newest version of each row, in key order.
     pub(crate) fn newest(
         &self,
     ) -> impl Iterator<Item = (TableId, impl Iterator<Item = (Key, Option<&Bytes>)>)> {
@@ -140,12 +140,12 @@ impl Memtable {
         })
     }
 
-    /// Roughly how much memory it takes, earlier versions included.
+    /// Returns the memtable's approximate memory use in bytes, including older row versions.
     pub(crate) const fn bytes(&self) -> usize {
         self.bytes
     }
 
-    /// How many versions of each row are kept beside its newest one.
+    /// Returns, for each row, how many older versions are kept in addition to the newest.
     #[cfg(test)]
     pub(crate) fn older(&self) -> impl Iterator<Item = usize> {
         self.tables.values().flat_map(SortedMap::iter).map(|(_, row)| row.older.len())

@@ -52,7 +52,8 @@ impl<K: Ord + Copy, V> SortedMap<K, V> {
         Some(value)
     }
 
-    /// The value of a key, or else where to [`insert`](Self::insert) it.
+    /// Returns the value for `key`, or, if the key is absent, the position at which to
+    /// [`insert`](Self::insert) it.
     pub(crate) fn find(&mut self, key: &K) -> Result<&mut V, Position> {
         let position @ Position(leaf, at) = self.position(|other| other < key);
         match self.leaves.get_mut(leaf).map(|leaf| &mut leaf[at]) {

@@ -35,13 +35,14 @@ type Guard = OwnedAccessGuard<&'static [u8]>;
 /// The greatest key of a table, cached on first use.
 type LastKey = OnceLock<Option<Key>>;
 
-/// The rows of the last checkpoint: one read transaction, its tables opened once.
+/// The rows as of the last checkpoint, read through a single read transaction whose tables are opened
+/// only once.
 pub(crate) struct BaseLayer {
     path: PathBuf,
     /// Each table's handle and cached greatest key, indexed by [`table::position`].
     tables: Vec<Option<(Rows, LastKey)>>,
     blobs: Arc<BlobReader>,
-    /// Keeps the file open: redb cannot read once it is closed.
+    /// Keeps the database file open, because redb cannot read from a closed file.
     _file: Arc<OpenFile>,
 }
 
@@ -117,7 +118,7 @@ impl BaseLayer {
     }
 }
 
-/// The bytes of a row, wherever they are.
+/// The encoded bytes of a row, held either in memory or in a database file.
 pub(crate) enum RowBytes {
     Memory(Bytes),
     Disk(Guard),

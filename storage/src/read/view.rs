@@ -24,7 +24,7 @@ use crate::memory::range::Direction;
 use crate::memory::row_cache::RowCache;
 use crate::read::scan::{Layers, RowBytes, Scan};
 
-/// Reads of rows at one revision; the base of both views.
+/// Reads rows as of one revision. Both `ApplyView` and `ReadView` are built on this reader.
 pub(crate) struct RowReader<'a> {
     pub(crate) layers: &'a Layers,
     pub(crate) cache: &'a RowCache,
@@ -282,7 +282,8 @@ impl OpenViews {
     }
 }
 
-/// Rows at one revision, whatever is applied meanwhile. Implements [`RowSource`].
+/// A consistent snapshot of the rows at one revision, unaffected by log entries that are applied later.
+/// Implements [`RowSource`].
 pub struct ReadView {
     published: Arc<Published>,
     error: Mutex<Option<Error>>,

@@ -53,11 +53,11 @@ pub struct Inspection {
 /// What a table holds.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct TableSummary {
-    /// Its name.
+    /// The table's name.
     pub name: &'static str,
-    /// Whether it is part of the state hash.
+    /// Whether the table is included in the state hash.
     pub is_primary: bool,
-    /// How many rows it has.
+    /// The number of rows in the table.
     pub rows: u64,
     /// How many rows the table occupies in the file. This is less than `rows` for an index that packs
     /// several keys into each row, and 0 for an in-memory index.
@@ -79,7 +79,8 @@ impl Finding {
     /// Returns whether this finding is about damaged data. If not, the data is intact, but violates one
     /// of the shop's invariants.
     pub fn is_damage(&self) -> bool {
-        // The names of invariants, such as `S13`, begin with a capital.
+        // The name of an invariant check, such as `S13`, begins with a capital letter. All other checks
+        // look for damage.
         !self.check.starts_with(|first: char| first.is_ascii_uppercase())
     }
 }

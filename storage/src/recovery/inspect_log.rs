@@ -28,7 +28,7 @@ pub struct LogSummary {
     pub committed: Option<Bytes>,
     /// The number of entries that were not purged.
     pub entries: u64,
-    /// Bytes of those entries.
+    /// The total size in bytes of the entries that were not purged.
     pub bytes: u64,
 }
 

@@ -50,7 +50,7 @@ pub(crate) fn number(file_name: &OsStr) -> Option<u64> {
     Some(number)
 }
 
-/// Whether one of these names is that of a segment.
+/// Returns whether any of the file names in `names` is the name of a log segment.
 pub(crate) fn is_among(names: &[OsString]) -> bool {
     names.iter().any(|name| number(name).is_some())
 }

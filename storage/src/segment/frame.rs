@@ -72,7 +72,7 @@ impl<'a> Entries<'a> {
     }
 }
 
-/// Builds a frame; keeps its memory for the next one.
+/// Builds a log frame, and reuses its buffer for the next frame.
 #[derive(Default)]
 pub(crate) struct FrameBuilder {
     bytes: Vec<u8>,

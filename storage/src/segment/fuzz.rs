@@ -30,7 +30,7 @@ pub fn reencode_frame(payload: &[u8]) -> Result<Vec<u8>, &'static str> {
     Ok(again.payload().to_vec())
 }
 
-/// The payload of a frame with these entries, as appending writes it.
+/// Returns the payload of a frame that holds `entries`, exactly as an append to the log would write it.
 pub fn frame_of(entries: &[Entry]) -> Vec<u8> {
     let mut frame = FrameBuilder::default();
     frame.clear();

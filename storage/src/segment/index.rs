@@ -8,7 +8,7 @@ use super::file::Segment;
 use super::{Entry, frame};
 use crate::error::Error;
 
-/// Entries that follow each other in one record of one frame.
+/// A run of consecutive log entries that are stored together in one record of a log frame.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Extent {
     pub(crate) first: u64,
@@ -31,7 +31,8 @@ impl Extent {
 /// The existing segments, and the extents of all entries in them.
 #[derive(Default, Debug)]
 pub(crate) struct Index {
-    /// In order of their numbers, without gaps; the last one is being written.
+    /// The log's segments, in order of their numbers and without gaps. The last segment is the one being
+    /// written.
     pub(crate) segments: VecDeque<Arc<Segment>>,
     extents: VecDeque<Extent>,
     /// Where the durable frames of the last segment end.

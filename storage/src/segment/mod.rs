@@ -13,7 +13,8 @@ pub(crate) mod salvage;
 
 use bytes::Bytes;
 
-/// One log entry; opaque but for its index.
+/// One log entry. The storage layer knows only the entry's index, and treats its content as opaque
+/// bytes.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Entry {
     /// Place in the log, from 0 (openraft's membership entry) up, without gaps.

@@ -101,10 +101,11 @@ pub struct Committed {
     pub command: Option<Command>,
 }
 
-/// What became of one command.
+/// The result of applying one command.
 #[derive(Clone, PartialEq, Eq, Debug, serde::Serialize, serde::Deserialize)]
 pub struct Decided {
-    /// The answer, as it was encoded for the receipt and the reply.
+    /// The command's result, encoded both for the reply and for storing under the idempotency key, so
+    /// that retries get the same answer.
     pub outcome: OutcomeBytes,
     /// The index and time of the log entry in which the command ran. For a retry with the same
     /// idempotency key, that is the entry of the original command.

@@ -6,7 +6,7 @@ use super::{Shared, State};
 use crate::db::file::redb_error;
 use crate::error::Error;
 
-/// How much of a database one step reads.
+/// How many bytes of a database are read and verified in one step of a scrub.
 const STEP_BYTES: usize = 1 << 20;
 
 /// The progress of a scrub, which rereads and verifies both databases and the log, bypassing the

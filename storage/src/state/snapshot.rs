@@ -57,11 +57,11 @@ const SUM_BYTES: usize = 8;
 /// The row counts and checksums that the receiver verifies at the end of a snapshot.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 struct Trailer {
-    /// Rows of every table by its number, as they are in the file.
+    /// The number of rows that each table has in the file, keyed by table number.
     rows: BTreeMap<u16, u64>,
     /// State hash of the primary rows.
     hash: u128,
-    /// xxh3-128 over all records before this one.
+    /// The xxh3-128 checksum of all snapshot records that precede this trailer.
     checksum: u128,
 }
 

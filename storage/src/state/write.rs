@@ -59,7 +59,7 @@ pub(crate) struct Applier {
     writes: Writes,
 }
 
-/// What one log entry writes.
+/// The row and index writes that result from applying one log entry.
 #[derive(Default)]
 struct Writes {
     /// The writes to the active memtable.

@@ -42,7 +42,8 @@ pub(super) struct Reader<'a> {
     pub(super) origin: Origin,
     /// Options that were too long, grouped by their shortened text.
     pub(super) long_options: BTreeMap<String, BTreeMap<String, usize>>,
-    /// The lines that count as drafts because their status could not be read.
+    /// The numbers of the file's lines whose status cell could not be read. Their products count as
+    /// unpublished drafts.
     pub(super) unclear_status: BTreeSet<usize>,
     /// The currency for price cells that do not state one. It comes from the price column's title, or
     /// else is the shop's currency.

@@ -152,7 +152,7 @@ fn is_misspelled(title: &str, name: &str) -> bool {
     let title = letters(title);
     let name = letters(name);
     let same = title.iter().zip(&name).take_while(|(a, b)| a == b).count();
-    // In a short name, one changed letter makes a different word.
+    // Ignore names under five letters: there, one changed letter is likely a different word, not a typo.
     name.len() >= 5
         && match (&title[same..], &name[same..]) {
             ([a, b, title @ ..], [c, d, name @ ..]) if (a, b, title) == (d, c, name) => true,

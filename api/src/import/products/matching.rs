@@ -88,7 +88,7 @@ pub(super) fn targets(
         false
     });
     for products in namesakes.values_mut() {
-        // A discontinued product's name is free for its replacement.
+        // Do not match discontinued products by name, so that a new product can reuse the name.
         products.retain(|product| !product.discontinued);
     }
     for (name, family, target) in open {

@@ -25,7 +25,7 @@ use crate::request::sheet::{Line, MAPPING_HINT, Table};
 const REMOVABLE: [&str; 6] =
     ["cancel_until", "description", "image_url", "ships_from", "sku", "tax_basis_points"];
 
-/// How a variant names its parent.
+/// How a variant in the file refers to its parent product.
 #[derive(PartialEq, Eq, PartialOrd, Ord)]
 enum Parent {
     Id(ProductId),

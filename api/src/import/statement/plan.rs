@@ -36,7 +36,7 @@ pub(super) const TAKEN_BACK: &str = "taken_back";
 const NO_ORDER: &str = "no_order";
 
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
-/// The maximum age of a transfer. The domain rules refuse older ones.
+/// The maximum age of a bank transfer that can be recorded. The domain crate rejects older transfers.
 const AGE_MAX_MS: i64 = 366 * DAY_MS;
 /// How far in the future a statement line's date may be. Banks date the transfers of a weekend or a
 /// holiday on the next working day.

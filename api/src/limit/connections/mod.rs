@@ -32,7 +32,7 @@ pub(crate) const SPARE_SLOTS: usize = 64;
 /// The maximum number of evicted connections that may still be closing while a busy node accepts new
 /// ones. Each holds a file descriptor, which storage might need.
 const CLOSING_MAX: usize = 512;
-/// How often a busy node checks whether it has room again.
+/// How often a node that has stopped accepting connections checks whether it has room for more.
 const ROOM_PAUSE: Duration = Duration::from_millis(2);
 /// How long a node counts as full after a connection found no slot. The current count alone is
 /// unreliable, because slots are freed and taken all the time.

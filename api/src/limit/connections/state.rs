@@ -24,7 +24,7 @@ const SEARCHED_MAX: usize = 8;
 pub(super) enum Inactivity {
     /// The client has stopped reading or sending. Stalled connections are closed before idle ones.
     Stalled,
-    /// It is between two requests.
+    /// The connection is waiting for the client's next request.
     Idle,
 }
 
@@ -105,7 +105,7 @@ impl State {
         }
     }
 
-    /// Lists a connection as one that may be closed, and returns its number.
+    /// Marks a connection as evictable. Returns the key to pass to `remove_evictable`.
     pub(super) fn add_evictable(&mut self, evictable: Evictable) -> u64 {
         self.last_number += 1;
         let number = self.last_number;

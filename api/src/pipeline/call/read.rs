@@ -13,7 +13,7 @@ use crate::request::query::Consistency;
 use crate::response::cache::{CacheKey, ReadTime};
 use crate::response::success::ApiResponse;
 
-/// What one read returned, and the revision it was served at.
+/// The result of a read, and the revision (Raft log index) of the state that was read.
 pub(crate) struct Read<R> {
     pub(crate) value: R,
     pub(crate) revision: Revision,

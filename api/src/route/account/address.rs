@@ -29,13 +29,13 @@ use crate::route::table::routes;
 
 const TAG: &str = "addresses";
 
-/// How long a response waits until its node has applied what was decided.
+/// How long a request waits for this node to apply the write that saved the address.
 const APPLY_MAX: Duration = Duration::from_secs(2);
 
 routes! {
     with { tag: TAG }
 
-    /// Saves an address, of 20 at most. The first one becomes the default.
+    /// Saves an address. A customer can have up to 20, and the first one becomes the default.
     add_address { codes: &[AddressLimit, IdInUse] } => add;
 
     /// Lists the caller's addresses, newest first by default.

@@ -143,7 +143,7 @@ async fn typed(
     let mailbox = account::mailbox(&call.ring()?.own, address.0);
     let scope = CodeScope::sign_in(mailbox, address);
     let Some(code) = OneTimeCode::parse(code, scope.digits()) else {
-        // A malformed code cannot be correct, so it needs no log entry.
+        // A malformed code cannot be correct, so reject it without writing the attempt to the Raft log.
         return Err(Problem::new(Code::EmailCodeInvalid));
     };
     Ok(SignInCode { mailbox, mac: scope.typed_mac(call, &code).await? })

@@ -62,7 +62,7 @@ async fn withdraw(call: Call) -> Result<ApiResponse, Problem> {
     let (_, email) = read_email(&call, &email).await?;
     call.limit_repeats(email, Device::Unknown)?;
     let scope = CodeScope::withdrawal(email);
-    // A malformed code cannot be correct, so it needs no log entry.
+    // A malformed code cannot be correct, so reject it without writing the attempt to the Raft log.
     let code = OneTimeCode::parse(&code, scope.digits())
         .ok_or_else(|| Problem::new(Code::EmailCodeInvalid))?;
     let mac = scope.typed_mac(&call, &code).await?;

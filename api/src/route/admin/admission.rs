@@ -13,7 +13,8 @@ use crate::request::fields::Fields;
 
 const ENTRIES_OPEN_AT: &str = "/opening/entries_open_at";
 
-/// The fields as they were sent: `None` is absent, and `Some(None)` is `null`.
+/// A sale's admission fields as sent in a request. `None` means that a field was absent, and
+/// `Some(None)` that it was `null`.
 #[expect(clippy::option_option, reason = "null and absence differ in a PATCH")]
 pub(super) struct AdmissionFields {
     pub(super) opening: Option<NewOpening>,

@@ -87,7 +87,7 @@ fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventP
     EventPage { items, next, removed_until: view.events_removed_until() }
 }
 
-/// Maximum number of events that one request searches for an order's events.
+/// The maximum number of events that one request scans when it filters events by order.
 const SEARCHED_MAX: usize = 2000;
 
 fn unread_of(
@@ -198,7 +198,7 @@ async fn follow(call: &Call, after: Option<EventPosition>) -> Result<ApiResponse
     Ok(ApiResponse::stream(route, stream::MEDIA, body))
 }
 
-/// The state of one client's stream.
+/// The state of one client's stream of server-sent events.
 struct Follower {
     app: Arc<App>,
     route: &'static Spec,
@@ -214,7 +214,8 @@ impl Follower {
     /// has stopped. That ends the stream, and the client learns why when it reconnects.
     async fn next(&mut self) -> Option<String> {
         if !std::mem::replace(&mut self.has_begun, true) {
-            // A client that loses the connection before its first event resumes from here.
+            // Send the starting position first, so that a client that disconnects before its first event
+            // can resume from that position.
             return Some(self.position());
         }
         let heartbeat_at = Instant::now() + stream::HEARTBEAT;

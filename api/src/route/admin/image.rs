@@ -26,7 +26,7 @@ use crate::request::picture;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// Chunks of one upload that are proposed at the same time.
+/// The maximum number of chunks of one image upload that are proposed to Raft concurrently.
 const AT_ONCE: usize = 4;
 /// How long an upload waits for a new leader.
 const PATIENCE: Duration = Duration::from_secs(5);

@@ -39,7 +39,7 @@ routes! {
     /// Mails a text to the customers of a product, its variants and all its sales.
     send_product_message { codes: &[IdInUse] } => |call| send(call, OF_PRODUCT);
 
-    /// Lists the messages of staff with their texts, newest first by default.
+    /// Lists the bulk messages that staff have written, with their texts, newest first by default.
     list_messages { sortable: true } => list;
 
     /// Stops a message that is being sent. Its mails that are still in the outbox are dropped.

@@ -100,7 +100,8 @@ routes! {
     /// Takes orders off the lists `label_outdated`, `called_off` and `postponed`. Nothing else changes.
     acknowledge_orders { status: 204, codes: &[NotFound] } => acknowledge;
 
-    /// Refuses a return. The order goes back to its earlier status and deadline.
+    /// Rejects a request to return an order. The order gets back the status and deadline that it had
+    /// before the request.
     reject_return { codes: &[WrongStatus] } => reject;
 
     /// Places a new order with the lines, prices and address of an expired one, if the units are
@@ -164,7 +165,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.shown(&body, read.revision)?.tagged(order.row.version))
 }
 
-/// Proposes an action of staff, and responds with its order.
+/// Proposes a staff action on an order to Raft, and responds with the resulting order.
 pub(super) async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
     answer(call, &call.propose(action).await?, "/v1/admin/orders")
 }

@@ -26,7 +26,7 @@ use crate::response::user::user_body;
 use crate::route::shop::order::current;
 use crate::route::table::routes;
 
-/// The most orders that one search compares.
+/// The maximum number of orders that one search scans.
 const SEARCHED_MAX: u32 = 5_000;
 /// The default number of matching orders after which a search stops.
 const FOUND_MAX: usize = 30;
@@ -44,7 +44,7 @@ routes! {
     search_orders => search;
 }
 
-/// What a search has found, and how far it went.
+/// The orders that a search has found so far, and how far it has scanned.
 #[derive(Default)]
 struct Progress {
     found: Vec<Arc<Order>>,

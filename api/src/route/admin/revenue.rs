@@ -21,7 +21,7 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: sales", permission: PaymentsRead, budget: Admin }
 
-    /// Returns the shop's payments and refunds, summed by day. It reads no orders.
+    /// Returns the shop's payments and refunds, summed by day. The request does not scan the orders.
     get_revenue {
         query: &[parameter("days", Form::Whole(1, 366), "How many days, today included; default 30.")],
     } => get;

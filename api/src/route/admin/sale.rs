@@ -1,4 +1,4 @@
-//! Staff: sales and their units.
+//! Staff routes for managing sales and their stock.
 
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
@@ -94,7 +94,7 @@ fn variants(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, u6
     named.iter().take(VARIANTS_MAX).map(read).collect()
 }
 
-/// Reads the prices of those variants that have their own.
+/// Parses the prices of the variants in `named`, skipping variants that have no price of their own.
 fn variant_prices(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, Money)> {
     let mut prices = Vec::new();
     for (at, variant) in named.iter().take(VARIANTS_MAX).enumerate() {

@@ -137,7 +137,8 @@ fn was_paid(order: &Order) -> bool {
 /// refunded, and then to the remaining value of each order line.
 fn share_of(order: &Order, pool: PoolId) -> [i64; 4] {
     let of_pool = |parts: &[i64]| of_pool(order, pool, parts);
-    // If all lines are free, they share the shipping fee equally.
+    // Split the payment over the order lines by price. If every line is free, only the shipping fee was
+    // paid, so split it equally.
     let weight = |line: &Line| if order.subtotal() == 0 { 1 } else { line.price_of(line.quantity) };
     let paid = split(order.payment.captured(), &order.lines.iter().map(weight).collect::<Vec<_>>());
     let (mut of_refunded_units, mut of_kept_units): (Vec<_>, Vec<_>) = order
@@ -175,7 +176,8 @@ fn tax_of(order: &Order, pool: PoolId) -> [i64; 2] {
     [of_pool(order, pool, &charged), back.into_iter().sum()]
 }
 
-/// Sums the `parts` (one per order line) of the lines from this sale.
+/// Sums the amounts in `parts`, which has one per order line, over the lines that were bought from the
+/// sale `pool`.
 fn of_pool(order: &Order, pool: PoolId, parts: &[i64]) -> i64 {
     order.lines.iter().zip(parts).filter(|(line, _)| line.is_from(pool)).map(|(_, it)| it).sum()
 }

@@ -1,4 +1,4 @@
-//! The checklist for going live, and its test mail.
+//! Routes for the go-live checklist and for sending a test mail.
 
 use std::time::Duration;
 

@@ -47,7 +47,7 @@ routes! {
     /// Removes a voter and promotes a learner, in one change.
     replace_member { body_optional: false } => replace;
 
-    /// Prepares a member for a stop: it fails `/readyz` and hands leadership over.
+    /// Prepares a member for shutdown: the member starts failing `/readyz` and transfers leadership.
     drain_member { master_key: MasterKey::Accepted } => drain;
 
     /// Makes a drained member ready again.

@@ -14,7 +14,7 @@ use crate::route::table::routes;
 routes! {
     with { tag: "bench", budget: Purchase }
 
-    /// Parses an order and responds without proposing it.
+    /// Parses an order request and responds without proposing a command to Raft.
     noop { is_direct: true, hidden: true } => noop;
 }
 

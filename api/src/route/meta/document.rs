@@ -44,7 +44,7 @@ const CSS: &str = "text/css; charset=utf-8";
 const JS: &str = "text/javascript; charset=utf-8";
 const TEXT: &str = "text/plain; charset=utf-8";
 
-/// Responds with a file that is made when it is first asked for.
+/// Responds with a static file whose content is built on the first request and then cached.
 macro_rules! static_file {
     ($call:ident, $media:expr, $body:expr) => {{
         static FILE: OnceLock<StaticFile> = OnceLock::new();

@@ -229,7 +229,8 @@ pub(crate) fn show_product<R>(
     show(product, &pool_of(view, PoolId::Product(product.id)), &Variant::all_of(view, product))
 }
 
-/// A product, unless it is a draft and the caller is not staff.
+/// Returns a product, or `None` if it does not exist or is an unpublished draft and the caller is not
+/// staff.
 pub(super) fn visible(view: &ReadView, id: ProductId, staff: bool) -> Option<Arc<Product>> {
     view.get::<Product>(id).filter(|product| staff || !product.extra.is_draft)
 }

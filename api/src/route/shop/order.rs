@@ -83,7 +83,8 @@ const STATUS_WORDS: [&str; Status::ALL.len()] = {
 routes! {
     with { ..PLACE_ORDER }
 
-    /// Places an order: holds its units until `pay_by`, all lines or none.
+    /// Places an order, and reserves its units until the payment deadline `pay_by`. Either all lines are
+    /// reserved or none.
     create_order => create;
 
     with { tag: "orders" }
@@ -122,7 +123,8 @@ routes! {
 
     with { tag: "orders", body_optional: true, codes: &[WrongStatus] }
 
-    /// Withdraws a return. The order goes back to its earlier status and deadline.
+    /// Withdraws a request to return an order. The order gets back the status and deadline that it had
+    /// before the request.
     withdraw_return => |call| step(call, |id| Action::ReturnWithdraw(ReturnWithdraw { id }));
 
     /// Confirms a delivered order, after which it can no longer be returned. If the shop offers

@@ -58,7 +58,8 @@ async fn events(call: Call) -> Result<ApiResponse, Problem> {
 struct Watcher {
     updates: watch::Receiver<SaleState>,
     is_brief: bool,
-    /// The revision that the client had when it connected.
+    /// The id of the last event that the client had received before it connected. Event ids are
+    /// revisions (Raft log indexes).
     last_id: Option<u64>,
     /// The sale phase and the data that the client has last seen.
     seen: Option<(Phase, Arc<str>)>,

@@ -67,7 +67,7 @@ routes! {
     /// has its drawn place and proof. Ended entries are kept for 30 days.
     get_waitlist_entry { is_direct: true } => get;
 
-    /// Lowers the quantity of an entry, which keeps its place.
+    /// Lowers the quantity of a waitlist entry. The entry keeps its position on the waitlist.
     update_waitlist_entry { codes: &[NotWaiting] } => update;
 
     /// Gives up a place in line.
@@ -214,7 +214,8 @@ fn positioned(
     view: &ReadView,
     entry: &WaitlistEntry,
 ) -> Result<WaitlistEntryBody, Problem> {
-    // Count one past the maximum, to tell whether there are more.
+    // Count the entry's position up to one past `POSITION_MAX`, to detect a position beyond that
+    // maximum.
     let most = usize::try_from(POSITION_MAX).unwrap_or(usize::MAX).saturating_add(1);
     let draw = if let PoolId::Sale(sale) = entry.pool { view.get::<Draw>(sale) } else { None };
     let Some(draw) = draw else {

@@ -32,7 +32,8 @@ routes! {
         codes: &[WithdrawalOff, NothingToWithdraw, RefundLimitExceeded],
     } => record;
 
-    /// Accepts or rejects those withdrawals of an order that await a staff decision.
+    /// Accepts or rejects the buyer's withdrawals from the purchase contract that await a staff decision
+    /// on this order.
     decide_withdrawal {
         tag: "staff: orders",
         permission: OrdersAct,

@@ -98,7 +98,8 @@ pub(crate) async fn serve(
     let eviction = slot.eviction();
     let mut look = tokio::time::interval(HEAD_TIME / 2);
     look.set_missed_tick_behavior(MissedTickBehavior::Skip);
-    // These futures are polled only when they are woken, not on every request.
+    // Group these futures in `select_all`, which polls each only when it is woken, instead of on every
+    // request.
     let mut events = stream::select_all([
         stream::once(eviction.notified()).map(|()| Event::Evicted).boxed(),
         stream::once(stopping.changed()).map(|told| Event::Stopping(told.is_ok())).boxed(),
@@ -154,7 +155,7 @@ pub(crate) async fn serve(
     }
 }
 
-/// What happens to a connection besides its requests.
+/// An event other than a request that a connection's task must handle.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Event {
     /// The connection was evicted, because another connection needs its slot.
@@ -278,7 +279,7 @@ impl Phase {
     }
 }
 
-/// Answers the requests of a connection, and tracks its phases.
+/// Serves the requests of one connection, and keeps the connection's `Phase` up to date.
 #[derive(Clone)]
 struct Requests {
     gate: StartupGate,

@@ -54,7 +54,7 @@ pub(crate) struct Metrics {
 }
 
 impl Metrics {
-    /// Counters for these routes.
+    /// Creates the metrics for the routes in `specs`.
     pub(crate) fn new(specs: &[&'static Spec]) -> Self {
         let problems = Family::<_, Counter>::default();
         let codes = Code::ALL.iter();

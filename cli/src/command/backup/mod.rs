@@ -37,7 +37,7 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Save everything that a node has applied to a file, while it works.
+    /// Save a running node's current state to a backup file.
     Save {
         /// File to write, readable only by you, or - for standard output.
         file: PathBuf,

@@ -1,4 +1,5 @@
-//! `firstcome bench`: measures purchases per second of one sale, then checks every unit.
+//! `firstcome bench`: measures the purchases per second in one sale, then checks that every unit of
+//! stock is accounted for.
 
 mod disk;
 mod opening;
@@ -53,7 +54,7 @@ pub(crate) struct Args {
     /// Give the nodes certificates, and buy over https.
     #[arg(long, conflicts_with_all = ["url", "products", "readers"])]
     tls: bool,
-    /// Master key of the running cluster; without it FIRSTCOME_MASTER_KEY_FILE,
+    /// Master key file of the running cluster; defaults to FIRSTCOME_MASTER_KEY_FILE,
     /// FIRSTCOME_MASTER_KEY or ./data/master.key.
     #[arg(long, value_name = "FILE")]
     key_file: Option<PathBuf>,
@@ -76,7 +77,7 @@ pub(crate) struct Args {
     /// Which nodes receive the requests.
     #[arg(long, value_enum, default_value_t = Nodes::All)]
     through: Nodes,
-    /// Change a setting of the nodes that it starts; may be repeated.
+    /// Change a setting of the nodes that the benchmark starts; may be repeated.
     #[arg(long, value_name = "KEY=VALUE", conflicts_with = "url")]
     set: Vec<String>,
     /// Number of sales at once; each connection buys from one of them.
@@ -94,7 +95,8 @@ pub(crate) struct Args {
     #[arg(long, value_name = "N", value_parser = parse::between::<u64>(1, 1_000_000),
         conflicts_with_all = ["url", "tls", "ceiling", "draw", "sold_out"])]
     real_buyers: Option<u64>,
-    /// Pay for each order with the sandbox, before its connection places the next.
+    /// Pay for each order with the sandbox payment provider before placing the next order on that
+    /// connection.
     #[arg(long, conflicts_with_all = ["ceiling", "draw", "sold_out"])]
     pay: bool,
     /// After the purchases, start new nodes and let this many buyers enter a draw for 500 units. Then
@@ -134,7 +136,7 @@ pub(crate) struct Args {
 enum Part {
     /// Measure how long a disk takes to make a write durable.
     Disk(disk::Args),
-    /// Measure a whole opening: many browsers, one click each, and a few units.
+    /// Measure the rush when a sale opens: many browsers, one click each, and only a few units.
     Opening(opening::Args),
     /// Run browsers for `bench opening`, which starts this itself.
     #[command(hide = true)]

@@ -69,7 +69,7 @@ Once it has joined, start it with `serve`.")]
 enum RemoteVerb {
     /// Show leader, term, revision, and how many node failures the cluster still tolerates.
     Status {
-        /// Show it again every second, until Ctrl-C.
+        /// Refresh the status every second, until Ctrl-C.
         #[arg(long)]
         watch: bool,
     },
@@ -80,10 +80,10 @@ enum RemoteVerb {
         /// The node's name (node.name).
         #[arg(long)]
         name: String,
-        /// Address of its REST API.
+        /// Address of the node's REST API.
         #[arg(long, value_name = "HOST:PORT")]
         api: String,
-        /// Address for its peers.
+        /// Address at which the other nodes reach this node.
         #[arg(long, value_name = "HOST:PORT")]
         peer: String,
     },
@@ -91,10 +91,10 @@ enum RemoteVerb {
     SetAddress {
         /// Id or name, as shown by `cluster members`.
         member: String,
-        /// Address of its REST API.
+        /// New address of the member's REST API.
         #[arg(long, value_name = "HOST:PORT")]
         api: String,
-        /// Address for its peers.
+        /// New address at which the other nodes reach the member.
         #[arg(long, value_name = "HOST:PORT")]
         peer: String,
     },

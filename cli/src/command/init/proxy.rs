@@ -1,4 +1,4 @@
-//! The proxies that a shop can choose from, and where their files go.
+//! The reverse proxies that `init` supports, and where their configuration files go.
 
 /// The path from which the proxy reads its copy of `certs/ca.pem`. The proxy's system user has no access
 /// to the shop's directory.

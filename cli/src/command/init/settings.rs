@@ -21,7 +21,8 @@ struct Section {
     comment: &'static str,
     /// The prefixes of the setting keys that belong to this section.
     prefixes: &'static [&'static str],
-    /// Example settings, written as comments unless the first of them is set.
+    /// Example settings, as key and value. They are written as comments, unless the first example's key
+    /// is already set.
     examples: &'static [(&'static str, &'static str)],
 }
 

@@ -89,7 +89,7 @@ enum Verb {
     RejectCancellation {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// Why, 1 to 200 characters; the customer sees it.
+        /// Reason for the rejection, 1 to 200 characters; shown to the customer.
         #[arg(long)]
         reason: String,
     },
@@ -187,13 +187,14 @@ enum Verb {
     DecideWithdrawal {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// Refund its units, or request their return if they were shipped.
+        /// Accept the withdrawal: refund the units that it covers, or request their return if they were
+        /// shipped.
         #[arg(long, group = "verdict")]
         accept: bool,
         /// Reject the withdrawal; the order continues.
         #[arg(long, group = "verdict", requires = "reason")]
         reject: bool,
-        /// Why, 1 to 200 characters; the customer sees it.
+        /// Reason for the decision, 1 to 200 characters; shown to the customer.
         #[arg(long)]
         reason: Option<String>,
         /// With --accept: state that the parcel has already been sent, although the order is not marked
@@ -230,7 +231,7 @@ enum Verb {
     Reveal {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// Why you need it, 1 to 200 characters.
+        /// Why you need the address, 1 to 200 characters.
         #[arg(long)]
         reason: String,
     },
@@ -239,7 +240,7 @@ enum Verb {
         /// Order ids (ord_...).
         #[arg(required = true, value_parser = parse::id)]
         ids: Vec<String>,
-        /// Why you need them; required unless the setting `show_customers` is on.
+        /// Why you need the customers' data; required unless the setting `show_customers` is on.
         #[arg(long)]
         reason: Option<String>,
     },
@@ -312,7 +313,7 @@ enum Verb {
     RejectReturn {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// Why, 1 to 200 characters; the customer sees it.
+        /// Reason for refusing the return, 1 to 200 characters; shown to the customer.
         #[arg(long)]
         reason: String,
     },

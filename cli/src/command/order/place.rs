@@ -31,7 +31,7 @@ pub(super) struct Args {
     pub(super) key: Option<String>,
     #[command(flatten)]
     delivery: Delivery,
-    /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
+    /// Only reserve the units. The order becomes binding when you pay or run `firstcome order commit`.
     #[arg(long, conflicts_with = "buyer")]
     reserve: bool,
     /// Reserve the units with a shorter deadline, which applies until you make the order binding. The

@@ -39,7 +39,7 @@ pub(super) struct Args {
     /// The units cannot be sold again.
     #[arg(long)]
     scrap: bool,
-    /// Why, 1 to 200 characters; the customer sees it.
+    /// Reason for the refund, 1 to 200 characters; shown to the customer.
     #[arg(long)]
     reason: Option<String>,
     /// Idempotency key; a retry with the same key never refunds twice.

@@ -15,7 +15,7 @@ pub(super) struct Args {
     /// a mail domain (@example.com), a tracking number or a payment reference.
     #[arg(required = true)]
     text: Vec<String>,
-    /// Search the orders before this one (ord_...), as an earlier search suggests.
+    /// Search only orders older than this order (ord_...); use it to continue an earlier search.
     #[arg(long, value_parser = parse::id)]
     before: Option<String>,
 }

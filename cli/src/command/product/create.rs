@@ -52,10 +52,10 @@ pub(super) struct Args {
     /// URL of a picture that is hosted elsewhere.
     #[arg(long)]
     image_url: Option<String>,
-    /// Only staff see it and its sales.
+    /// Make the product and its sales visible only to staff.
     #[arg(long)]
     draft: bool,
-    /// It can be ordered only in a sale.
+    /// Allow the product to be ordered only in a sale.
     #[arg(long)]
     sale_only: bool,
     /// Tax rate that the price includes, such as 7 [default: the shop's].
@@ -67,7 +67,7 @@ pub(super) struct Args {
     /// Customers may wait in line when the general stock is sold out.
     #[arg(long)]
     waitlist: bool,
-    /// Whether buyers may return it [default: true].
+    /// Whether buyers may return the product [default: true].
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     returnable: Option<bool>,
     /// For a pre-order: the first day of shipping, such as 2027-03-01.

@@ -59,7 +59,7 @@ enum Verb {
     },
     /// Change the given fields of a product.
     Update(update::Args),
-    /// Withdraw a product and its sales.
+    /// Discontinue a product and its sales.
     Discontinue {
         /// Product id (prd_...).
         #[arg(value_parser = parse::id)]

@@ -44,10 +44,10 @@ pub(super) struct Args {
     /// New image URL; an empty value removes it.
     #[arg(long)]
     image_url: Option<String>,
-    /// Whether only staff see it and its sales; false publishes it.
+    /// Whether only staff see the product and its sales; false publishes the product.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     draft: Option<bool>,
-    /// Whether it can be ordered only in a sale.
+    /// Whether the product can be ordered only in a sale.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     sale_only: Option<bool>,
     /// New tax rate in percent, such as 7; an empty value makes the product use the shop's rate.
@@ -59,7 +59,7 @@ pub(super) struct Args {
     /// Whether customers may wait in line when the general stock is sold out.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     waitlist: Option<bool>,
-    /// Whether buyers may return it; existing orders keep their terms.
+    /// Whether buyers may return the product; existing orders keep their terms.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     returnable: Option<bool>,
     /// New first day of shipping, such as 2027-03-01; an empty value removes it.

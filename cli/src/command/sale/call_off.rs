@@ -1,4 +1,4 @@
-//! `firstcome sale call-off`: undoes a sale, and says what happens to its units.
+//! `firstcome sale call-off`: cancels a sale, and prints what happens to its units.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;

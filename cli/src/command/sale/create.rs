@@ -1,4 +1,4 @@
-//! `firstcome sale create`: a sale of a product, or over its variants.
+//! `firstcome sale create`: creates a sale of one product, or of a product's variants.
 
 use firstcome_api_types::admission::OpeningBody;
 use firstcome_api_types::op;
@@ -52,7 +52,7 @@ pub(super) struct Args {
     /// How the public sees the stock: exact, bucketed or hidden.
     #[arg(long)]
     disclosure: Option<String>,
-    /// Customers may wait in line when it is sold out.
+    /// Let customers join a waitlist when the sale is sold out.
     #[arg(long)]
     waitlist: bool,
     /// Make it a pre-order with this first day of shipping, such as 2027-03-01 [default: the product's].

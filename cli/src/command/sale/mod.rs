@@ -110,18 +110,18 @@ enum Verb {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Only those of this customer (usr_...).
+        /// List only the entries of this customer (usr_...).
         #[arg(long, value_parser = parse::id)]
         customer: Option<String>,
         #[command(flatten)]
         paging: Paging,
     },
-    /// Remove an entry from its line, and mail its owner why.
+    /// Remove an entry from a waitlist, and mail the reason to the customer.
     RemoveEntry {
         /// Entry id (wle_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Why, 1 to 200 characters; its owner sees it.
+        /// Reason for the removal, 1 to 200 characters; shown to the customer.
         #[arg(long)]
         reason: String,
     },
@@ -163,7 +163,7 @@ enum Verb {
         /// The variant (prd_...).
         #[arg(long, value_parser = parse::id)]
         product: String,
-        /// Units to take from its available stock.
+        /// Number of units to take from the variant's available stock.
         #[arg(long, value_parser = parse::count::<u64>)]
         units: u64,
         /// Price of one unit [default: set in the same way as for the sale's other variants].
@@ -175,7 +175,8 @@ enum Verb {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Why, 1 to 200 characters; buyers and people in line see it.
+        /// Reason for calling off the sale, 1 to 200 characters; shown to buyers and people on the
+        /// waitlist.
         #[arg(long)]
         reason: String,
     },

@@ -44,14 +44,15 @@ pub(super) struct Args {
     /// How the public sees the stock: exact, bucketed or hidden.
     #[arg(long)]
     disclosure: Option<String>,
-    /// Whether customers may wait in line when it is sold out.
+    /// Whether customers may join a waitlist when the sale is sold out.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     waitlist: Option<bool>,
     /// New first day of shipping for this sale's unshipped orders; it can be changed even after the sale
     /// has closed. With an empty value, the product's date applies.
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
-    /// New pick-up instructions for later orders; an empty value gives them the shop's.
+    /// New pick-up instructions for future orders; an empty value restores the shop's default
+    /// instructions.
     #[arg(long, value_name = "TEXT")]
     pickup_instructions: Option<String>,
     /// With false, publishes a draft.

@@ -1,4 +1,4 @@
-//! `firstcome shop set`: changes of the profile, some of them from files.
+//! `firstcome shop set`: changes fields of the shop's profile. Some values are read from files.
 
 use std::path::PathBuf;
 
@@ -48,7 +48,7 @@ pub(super) struct Changes {
     shipping: Vec<Rule>,
 }
 
-/// A shipping rule whose prices may lack their currency.
+/// A shipping rule from the command line, in which the prices may have no currency.
 #[derive(Clone)]
 struct Rule {
     countries: Vec<String>,

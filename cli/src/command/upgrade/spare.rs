@@ -26,7 +26,7 @@ const VOTERS_TO_SPARE_ONE: usize = 3;
 pub(super) enum Effect {
     /// The other hosts keep selling.
     Unnoticed,
-    /// The shop has too few hosts to sell without this one.
+    /// The shop cannot sell while this node restarts, because it has too few other hosts.
     Outage,
 }
 
@@ -46,7 +46,8 @@ pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::R
         return Ok(Effect::Outage);
     }
     let polled = client.get(op::get_certificates()).await?.members;
-    // Without a certificate, no node opens its port for browsers.
+    // Test the other nodes' HTTPS ports only if the shop has a certificate: without one, no node opens
+    // that port.
     let name = shop.acme.as_ref().filter(|it| it.expires_at.is_some()).map(|it| &it.name);
     let mut missing = Vec::new();
     for other in voters.iter().filter(|it| it.name != shop.node) {

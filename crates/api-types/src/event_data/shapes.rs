@@ -47,7 +47,7 @@ pub struct OrderCreatedData {
     #[schema(format = DateTime)]
     pub pay_by: String,
     pub source: words::OrderSource,
-    /// The log entry that placed it.
+    /// The index of the log entry that placed the order.
     pub ticket: u64,
 }
 
@@ -78,7 +78,7 @@ pub struct OrderStatusData {
 pub struct OrderChangedData {
     #[serde(flatten)]
     pub order: EventOrder,
-    /// Its status after the change.
+    /// The order's status after the change.
     pub status: words::OrderStatus,
 }
 
@@ -92,7 +92,7 @@ pub struct TrackingChangedData {
     pub carrier: Option<String>,
 }
 
-/// These units were taken out of an order.
+/// The units in `lines` were taken out of an order and refunded.
 #[derive(Serialize, ToSchema)]
 pub struct UnitsRefundedData {
     #[serde(flatten)]
@@ -123,7 +123,7 @@ pub struct ExchangedData {
     pub quantity: u32,
 }
 
-/// The buyer withdrew from the contract for these units.
+/// The buyer withdrew from the purchase contract for the units in `lines`.
 #[derive(Serialize, ToSchema)]
 pub struct WithdrawnData {
     #[serde(flatten)]
@@ -165,7 +165,7 @@ pub struct PaymentData {
     pub external: Option<bool>,
 }
 
-/// Something has happened to one refund. `amount` is its whole amount.
+/// An event about one refund. `amount` is the refund's full amount.
 #[derive(Serialize, ToSchema)]
 pub struct RefundData {
     #[serde(flatten)]
@@ -176,7 +176,7 @@ pub struct RefundData {
     pub refund_id: Option<String>,
 }
 
-/// Money of an ended order now belongs to the order that reinstates it.
+/// The money paid for an order that has ended now belongs to the new order that replaces it.
 #[derive(Serialize, ToSchema)]
 pub struct CarriedOverData {
     #[serde(flatten)]
@@ -226,9 +226,9 @@ pub struct SessionData {
 pub struct WaitlistData {
     pub waitlist_entry_id: String,
     pub pool: String,
-    /// The order that it became.
+    /// The order that was created from the waitlist entry.
     pub order_id: Option<String>,
-    /// Why it ended without an order.
+    /// Why the waitlist entry ended without an order.
     pub reason: Option<words::WaitlistEntryEnd>,
 }
 

@@ -10,7 +10,7 @@ use super::{
     StockAccount,
 };
 
-/// Returns the id of a pool: that of its product or sale.
+/// Returns the id of the product or sale that a stock pool belongs to, as text.
 pub fn pool_text(pool: PoolId) -> String {
     match pool {
         PoolId::Product(id) => id.to_string(),

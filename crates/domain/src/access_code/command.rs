@@ -6,9 +6,9 @@ use crate::kernel::id::SaleId;
 use crate::kernel::identity::Digest;
 use crate::kernel::version::Versioned;
 
-/// The most codes in one command.
+/// The maximum number of access codes in one command.
 pub const CODES_MAX: usize = 10_000;
-/// The most uses of one code.
+/// The maximum number of times that one access code can be used.
 pub const USES_MAX: u32 = 1_000_000;
 
 /// `POST /v1/admin/sales/{id}/access-codes`

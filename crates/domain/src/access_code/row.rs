@@ -10,7 +10,7 @@ use crate::kernel::version::Versioned;
 /// One code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AccessCode {
-    /// Its hash.
+    /// The hash of the access code.
     pub hash: Digest,
     /// The sale that the code admits buyers to; for a sale with variants, the parent sale.
     pub sale: SaleId,

@@ -18,9 +18,9 @@ pub enum AcmeReport {
     Waiting(String),
     /// The order is about to be sent.
     Begun,
-    /// It has succeeded.
+    /// The certificate order succeeded.
     Issued(AcmeCertificate),
-    /// It has failed.
+    /// The certificate order failed.
     Failed {
         /// Why the order failed.
         problem: String,

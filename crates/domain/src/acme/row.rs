@@ -15,12 +15,12 @@ pub struct Acme {
     pub certificate: Option<AcmeCertificate>,
     /// When the next order is due.
     pub next_at: Millis,
-    /// Orders that have failed since the last one that succeeded.
+    /// The number of certificate orders that have failed since the last successful one.
     pub failures: u32,
     /// How many certificate orders were begun since the last reported result. The leader may have
     /// crashed during each of them.
     pub unfinished: u32,
-    /// Why the last order failed, or what the next one waits for.
+    /// Why the last certificate order failed, or what the next one is waiting for.
     pub problem: Option<String>,
     /// Whether the data was restored from a backup, so that no certificate is ordered until an operator
     /// requests one.
@@ -42,15 +42,15 @@ pub struct AcmeAccount {
 /// A certificate for the shop's name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AcmeCertificate {
-    /// The name that it is for.
+    /// The domain name that the certificate is for.
     pub name: String,
     /// The URL of the authority's directory.
     pub directory: String,
-    /// The start of its validity.
+    /// When the certificate becomes valid.
     pub begins_at: Millis,
-    /// The end of its validity.
+    /// When the certificate expires.
     pub expires_at: Millis,
-    /// Its chain and its key, in PEM.
+    /// The certificate chain and private key, in PEM format and encrypted.
     pub sealed: Sealed,
 }
 

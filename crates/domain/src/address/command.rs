@@ -28,7 +28,7 @@ pub struct AddressUpdate {
     pub body: Sealed,
     /// The country in `body`, from level 2 on.
     pub country: Option<CountryCode>,
-    /// Makes it the default; otherwise the default stays as it is.
+    /// Whether to make this address the customer's default. If false, the default does not change.
     pub make_default: bool,
 }
 
@@ -52,7 +52,7 @@ pub struct CountriesFill {
 }
 
 impl CountriesFill {
-    /// The most rows of each kind in one command.
+    /// The maximum length of each of `addresses` and `entries` in one command.
     pub const ROWS_MAX: usize = 100;
 }
 

@@ -10,11 +10,11 @@ use crate::kernel::value::{CountryCode, Revision, RowStamp, Sealed};
 /// it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Address {
-    /// Whose it is.
+    /// The customer who owns the address.
     pub customer: UserId,
-    /// Its id.
+    /// The id of the address.
     pub id: AddressId,
-    /// The address, sealed for its owner.
+    /// The address, encrypted for the customer who owns it.
     pub body: Sealed,
     /// The country in `body`, from level 2 on.
     pub country: Option<CountryCode>,

@@ -1,4 +1,4 @@
-//! The one row that lists the alarms that were mailed.
+//! The single stored row that records which alarms have been sent by mail.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,13 +14,13 @@ pub const REPEAT_AFTER_MS: i64 = 24 * 3_600_000;
 pub struct AlarmText {
     /// The alarm's stable name, such as `disk_low`.
     pub name: String,
-    /// The node that it is about; `None` for the whole shop.
+    /// The node that the alarm is about; `None` if it is about the whole shop.
     pub node: Option<String>,
     /// What is wrong.
     pub cause: String,
     /// What to do.
     pub remedy: String,
-    /// The page of the manual that deals with it.
+    /// The page of the manual that explains the alarm.
     pub page: String,
 }
 

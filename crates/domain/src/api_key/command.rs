@@ -14,15 +14,15 @@ pub struct ApiKeyCreate {
     pub id: ApiKeyId,
     /// The member of staff whose permissions the key uses.
     pub owner: UserId,
-    /// What it is for, 1..=100 characters.
+    /// What the key is for, 1..=100 characters.
     pub name: String,
     /// SHA-256 of the secret.
     pub secret: [u8; 32],
-    /// What it may do.
+    /// The key's permissions.
     pub scopes: Scopes,
     /// The IP networks from which the key may be used; empty for any.
     pub networks: Vec<Network>,
-    /// How long it lasts.
+    /// How long the key is valid, in milliseconds.
     pub life_ms: i64,
 }
 

@@ -9,7 +9,7 @@ use crate::kernel::id::{ApiKeyId, UserId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Revision, RowStamp};
 
-/// The most networks of one key.
+/// The maximum number of IP networks that one API key can be restricted to.
 pub(crate) const NETWORKS_MAX: usize = 32;
 
 /// How long an expired key is still listed, so that staff see why a program was refused: 30 days.
@@ -34,11 +34,11 @@ impl Network {
 /// One API key. A key that was revoked has no row.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ApiKey {
-    /// Its id, which is also part of the key string.
+    /// The key's id, which is also part of the key string that clients send.
     pub id: ApiKeyId,
     /// The member of staff whose permissions the key uses.
     pub owner: UserId,
-    /// A description of its purpose, written by staff.
+    /// A description of the key's purpose, written by staff.
     pub name: String,
     /// SHA-256 of the secret.
     pub secret: [u8; 32],
@@ -47,7 +47,7 @@ pub struct ApiKey {
     /// Where it may be used; empty for anywhere. The API checks this, because rules never see IP
     /// addresses.
     pub networks: Vec<Network>,
-    /// First instant at which it is refused.
+    /// When the key expires. It is refused from this instant on.
     pub expires_at: Millis,
     /// Version and stamps.
     pub row: RowStamp,
@@ -56,7 +56,8 @@ pub struct ApiKey {
 indexes! {
     /// API keys, ordered by the revision at which they were created.
     ApiKeysByTicket(1063, "api_keys_by_ticket", IndexKind::Stored): (Revision, ApiKeyId);
-    /// API keys by the instant at which they stop being listed.
+    /// API keys, ordered by the time at which they stop being listed, which is `LISTED_MS` after they
+    /// expire.
     ApiKeysByEnd(1064, "api_keys_by_end", IndexKind::Stored): (Millis, ApiKeyId);
 }
 

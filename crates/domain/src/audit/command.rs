@@ -59,7 +59,7 @@ pub struct AddressExport {
     /// The reason for the export. It is encrypted, and bound to the filter text in `orders`, which the
     /// audit log records as the target of the export.
     pub reason: Sealed,
-    /// Its optional fields.
+    /// The optional fields of this command.
     #[serde(skip)]
     pub extra: AddressExportExtra,
 }
@@ -101,7 +101,7 @@ pub enum ClusterRequest {
     Backup(u64),
     /// `POST /v1/cluster/certs/reloads`
     ReloadCertificates,
-    /// Not requested by a user: only a node may record these.
+    /// A membership change that no user requested. Only a node may record it.
     Automatic(AutomaticChange),
     /// Releases the refunds that are waiting for a response from the backup bucket. Available from
     /// feature level 6.
@@ -115,7 +115,7 @@ pub enum AutomaticChange {
     Join {
         /// The id that the node gets.
         id: u64,
-        /// Its name.
+        /// The name of the joining node.
         name: String,
     },
     /// A node that joined has been in sync for long enough.

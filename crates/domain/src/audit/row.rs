@@ -13,7 +13,7 @@ use crate::kernel::version::Versioned;
 pub struct AuditEntry {
     /// Counts up from 1 without gaps.
     pub seq: u64,
-    /// The log entry that decided it.
+    /// The index and time of the Raft log entry that carried the audited command.
     pub stamp: Stamp,
     /// Who: a user, or [`AuditEntry::CLUSTER`].
     pub actor: UserId,
@@ -79,12 +79,12 @@ indexes! {
     Restores(1132, "restores", IndexKind::Stored): (Revision, u64);
 }
 
-/// The newest entry of the audit log; one row.
+/// The head of the audit log's hash chain: a single row that identifies the newest entry.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct AuditHead {
-    /// Its number; 0 while there is none.
+    /// The sequence number of the newest audit entry; 0 if the audit log is empty.
     pub seq: u64,
-    /// Its hash.
+    /// The hash of the newest audit entry.
     pub hash: [u8; 32],
     /// Version and stamps.
     pub row: RowStamp,

@@ -1,4 +1,5 @@
-//! The cluster's own rows: which feature level it runs at.
+//! Stored state about the cluster itself: its feature level, the version of the rules and stored formats
+//! that it uses.
 
 pub mod command;
 pub mod row;

@@ -1,4 +1,5 @@
-//! The feature level of the cluster; no row while it was never raised.
+//! The row that stores the cluster's feature level. The row does not exist until the level is first
+//! raised.
 
 use serde::{Deserialize, Serialize};
 

@@ -15,7 +15,7 @@ pub struct ConnectionSet {
     /// The version of the connection that the new settings are based on; 0 if there was no connection
     /// yet.
     pub if_version: u64,
-    /// Its settings and secrets.
+    /// The connection's settings and secrets, encrypted.
     pub sealed: Sealed,
     /// Whether the new settings switch to a different account at the provider than the one that received
     /// earlier payments.

@@ -69,12 +69,12 @@ impl Service {
     }
 }
 
-/// How the cluster reaches one service.
+/// The stored settings with which the cluster connects to one external service.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Connection {
     /// The service that this connection is for.
     pub service: Service,
-    /// Its settings and secrets.
+    /// The connection's settings and secrets, encrypted.
     pub sealed: Sealed,
     /// When the current account at the payment provider came into use. Earlier orders were paid into
     /// another account.

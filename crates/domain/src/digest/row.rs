@@ -1,4 +1,4 @@
-//! The one row with the latest daily mail.
+//! The single stored row with the contents of the latest daily digest mail to admins.
 
 use serde::{Deserialize, Serialize};
 

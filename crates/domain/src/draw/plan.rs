@@ -34,7 +34,7 @@ pub enum Randomness {
 /// The parameters of a drand chain: a public beacon that publishes a signed random value in each round.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Chain {
-    /// The BLS key that signs its rounds.
+    /// The BLS public key that verifies the signature of each beacon round.
     pub public_key: Vec<u8>,
     /// The time of round 1.
     pub genesis: Millis,

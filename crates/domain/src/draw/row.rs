@@ -17,9 +17,9 @@ use crate::kernel::version::Versioned;
 pub enum DrawState {
     /// Buyers can enter.
     Collecting,
-    /// The list is fixed, and waits for its randomness.
+    /// The list of entrants is fixed, and the draw is waiting for the random value that orders them.
     Frozen,
-    /// Every entry has its place.
+    /// The entries have been shuffled, so each has its position in the drawn order.
     Drawn,
 }
 
@@ -37,7 +37,7 @@ impl DrawState {
 /// The draw of one waitlist. A parent sale has none; each of its variants has its own.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Draw {
-    /// Its sale.
+    /// The sale that the draw belongs to.
     pub sale: SaleId,
     /// The number of leaves in the draw's Merkle tree, including those of entries that have left the
     /// draw.
@@ -46,7 +46,8 @@ pub struct Draw {
     pub root: Option<Hash>,
     /// The random value that decided the order of the entries.
     pub randomness: Option<Hash>,
-    /// The signature of the beacon's round. The randomness is its hash.
+    /// The signature of the drand beacon round that the draw uses. `randomness` is the hash of this
+    /// signature.
     pub beacon_signature: Option<Vec<u8>>,
     /// The next position in the drawn order to be served.
     pub cursor: u32,
@@ -149,14 +150,14 @@ pub struct Entrant {
     pub sale: SaleId,
     /// The customer.
     pub customer: UserId,
-    /// Their entry.
+    /// The customer's waitlist entry.
     pub entry: WaitlistEntryId,
     /// The entry's leaf index and salt.
     pub lot: Lot,
 }
 
 indexes! {
-    /// Draws that are frozen and wait for their randomness.
+    /// Draws whose list of entrants is fixed, and that are waiting for their random value.
     DrawsAwaited(1115, "draws_awaited", IndexKind::Stored): SaleId;
 }
 

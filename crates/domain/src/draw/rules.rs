@@ -44,8 +44,8 @@ impl Rule for DrawThrow {
         let mut is_new = false;
         for id in sale.sales_with_stock() {
             let Some(line) = draft.get::<Sale>(id) else { continue };
-            // Freeze the draw's list of entrants here. The timer that opens a sale normally does that,
-            // but for a variant it may not have run yet.
+            // `follow` freezes the list of entrants once a sale has opened. The sale's opening timer normally
+            // calls it, but each product variant has its own timer, and some may still be waiting to run.
             list::follow(draft, &line);
             if let Some(draw) = draft.get::<Draw>(id).filter(|draw| draw.randomness.is_none()) {
                 let beacon_signature = self.round.map(|_| self.proof.clone());

@@ -92,7 +92,7 @@ fn is_change_counted(order: &Order, change: OrderNotice) -> bool {
         | OrderNotice::TransferReversed
         | OrderNotice::PaidLate
         | OrderNotice::AuthorizationFailed
-        // Only staff can cause these.
+        // Only staff can trigger these mails, so they are not capped.
         | OrderNotice::Extended
         | OrderNotice::Reinstated
         | OrderNotice::TrackingChanged

@@ -16,16 +16,16 @@ pub enum Attempt {
     Begun,
     /// The attempt succeeded.
     Done,
-    /// It may succeed later.
+    /// The attempt failed, but a retry may succeed.
     Retry {
         /// How long to wait.
         wait_ms: i64,
-        /// Why it failed.
+        /// Why the attempt failed.
         code: String,
     },
-    /// It will never succeed.
+    /// The attempt failed, and no retry can succeed.
     Failed {
-        /// Why it failed.
+        /// Why the attempt failed.
         code: String,
     },
     /// The mail was sent successfully at this time. From feature level 4 on.
@@ -38,7 +38,7 @@ pub enum Attempt {
         call: Call,
         /// How long to wait.
         wait_ms: i64,
-        /// Why it has to be made again.
+        /// Why the call to the payment provider must be retried.
         code: String,
     },
 }

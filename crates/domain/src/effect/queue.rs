@@ -27,7 +27,7 @@ pub enum Priority {
     Alarm,
     /// Somebody is waiting for it, and it expires: codes, reset links, and waitlist promotions.
     Urgent,
-    /// Other mails to one person.
+    /// All other mails that go to a single recipient.
     Normal,
     /// Mails queued by mailings, and reminders of an opening.
     Bulk,

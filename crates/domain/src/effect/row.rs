@@ -50,7 +50,8 @@ pub struct PaymentCall {
     pub payment: PaymentId,
     /// The call to make.
     pub call: Call,
-    /// The deadline for starting the call: after it, the money is not requested.
+    /// The deadline for starting the call to the payment provider. Once the deadline has passed, the
+    /// money is not requested.
     pub not_after: Option<Millis>,
     /// When a node last started this call to the payment provider. If set, the provider may have
     /// received the call. From feature level 7 on, a call about a payment link (an order in the seller's
@@ -75,7 +76,7 @@ pub enum Mail {
     Letter {
         /// The content, in the mailer's format.
         sealed: Sealed,
-        /// When its code or link expires, or it is no longer worth sending.
+        /// When the code or link in the mail expires, or the mail is no longer worth sending.
         expires_at: Millis,
     },
     /// A notice to a user. It goes to the address that their account has at the time of sending.
@@ -87,28 +88,28 @@ pub enum Mail {
     },
 }
 
-/// An automatic mail to a user, by what it is about.
+/// An automatic mail to a user. Each variant is one subject that the mail can be about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Notice {
-    /// Somebody tried to use their e-mail address for another account.
+    /// Somebody tried to use the recipient's e-mail address for another account.
     AlreadyRegistered,
-    /// Their password was changed.
+    /// The recipient's password was changed.
     PasswordChanged,
     /// An old refresh token was used, and the session ended.
     SessionReuse,
-    /// Their waitlist entry became an order.
+    /// The recipient's waitlist entry became an order.
     Promoted {
         /// The order.
         order: OrderId,
     },
-    /// Their order changed status.
+    /// The status of the recipient's order changed.
     Order {
         /// The order.
         order: OrderId,
-        /// Its new status.
+        /// The order's new status.
         status: Status,
     },
-    /// Something else happened to their order. From level 2 on.
+    /// The recipient's order changed in some way other than its status. From feature level 2 on.
     OrderChanged {
         /// The order.
         order: OrderId,
@@ -150,7 +151,7 @@ pub enum Notice {
     NextDrop {
         /// The sale or, for a variant, its parent sale.
         sale: SaleId,
-        /// The variant that they had chosen.
+        /// The product variant that the recipient had chosen.
         variant: Option<ProductId>,
     },
 }
@@ -171,40 +172,41 @@ pub enum AdminNotice {
 /// What a mail tells a customer about an order, other than a change of status.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum OrderNotice {
-    /// Staff gave them more time to pay.
+    /// Staff gave the buyer more time to pay.
     Extended,
-    /// It replaces an expired order, and awaits payment.
+    /// The order replaces an expired order, and awaits payment.
     Reinstated,
-    /// Its address was replaced.
+    /// The order's shipping address was replaced.
     AddressChanged,
-    /// Its tracking number or its carrier was corrected.
+    /// The order's tracking number or carrier was corrected.
     TrackingChanged,
     /// A refund was issued that did not cancel or return the order.
     Refund(RefundId),
-    /// They requested its return at this instant.
+    /// The buyer asked to return the order. Holds the time of the request.
     ReturnRequested(Millis),
-    /// Staff refused its return.
+    /// Staff rejected the buyer's request to return the order.
     ReturnRejected,
-    /// Staff exchanged some of its units. From level 3 on.
+    /// Staff exchanged some of the order's units. From feature level 3 on.
     Exchanged,
-    /// Staff removed units from it without refunding any money. From level 3 on.
+    /// Staff removed units from the order without refunding any money. From feature level 3 on.
     UnitsRemoved,
     /// The order needs a shipping address before the buyer can be asked for a bank transfer. This notice
     /// and all that are declared after it need at least feature level 4.
     AddressWanted,
     /// The order's total changed after the buyer was asked for a bank transfer.
     TotalChanged,
-    /// Half of their time to pay is over.
+    /// Half of the buyer's time to pay for the order has passed.
     Reminder,
     /// A bank transfer came too late, and will be paid back. Holds its position among the captures of
     /// the order's payment.
     LateTransfer(u32),
-    /// A refund that they were told of has failed.
+    /// A refund that was announced to the buyer has failed.
     RefundFailed(RefundId),
     /// The buyer's withdrawal from the contract was received. Holds its position among the order's
     /// withdrawals.
     Withdrawn(u8),
-    /// Staff rejected their withdrawal at this instant.
+    /// Staff rejected the buyer's withdrawal from the purchase contract. Holds the time of the
+    /// rejection.
     WithdrawalRejected(Millis),
     /// The buyer paid in the seller's other shop after their payment link had ended.
     PaidLate,
@@ -213,9 +215,9 @@ pub enum OrderNotice {
     /// A transfer was reversed or corrected, so what they were told about the money has changed. From
     /// level 5 on.
     TransferReversed,
-    /// Their request to cancel it has reached staff. From level 6 on.
+    /// The buyer's request to cancel the order has reached staff. From feature level 6 on.
     CancellationRequested,
-    /// Staff rejected their request to cancel the order. From level 6 on.
+    /// Staff rejected the buyer's request to cancel the order. From feature level 6 on.
     CancellationRejected,
     /// Their authorised payment in the other shop has failed, so they must pay again. From level 6 on.
     AuthorizationFailed,
@@ -237,7 +239,7 @@ pub struct Effect {
     pub give_up_at: Millis,
     /// Why the last attempt failed.
     pub last_code: Option<String>,
-    /// Whether it has failed for good, and is not retried.
+    /// Whether the mail or provider call has failed permanently, and is no longer retried.
     pub failed: bool,
     /// Version and stamps.
     pub row: RowStamp,
@@ -248,13 +250,13 @@ indexes! {
     EffectsByNext(1057, "effects_by_next", IndexKind::Live): (u8, Millis, EffectId);
     /// Failed effects, by the instant at which they are dropped.
     EffectsFailed(1058, "effects_failed", IndexKind::Stored): (Millis, EffectId);
-    /// Effects, by the log entry that created them.
+    /// Outbox entries (mails and calls to payment providers), by the log entry that created them.
     EffectsByTicket(1059, "effects_by_ticket", IndexKind::Stored): (Revision, EffectId);
     /// Calls to payment providers, by [`PaymentCall::queue`] and the instant of the next attempt.
     CallsByQueue(1101, "calls_by_queue", IndexKind::Live): ((u8, u8), Millis, EffectId);
     /// Unsent mails about an order, in the order in which they were queued.
     MailsByOrder(1137, "mails_by_order", IndexKind::Live): (OrderId, Revision, EffectId);
-    /// Unsent and failed notices, by their recipient.
+    /// Automatic mails that are unsent or have failed, by recipient.
     MailsByUser(1138, "mails_by_user", IndexKind::Live): (UserId, EffectId);
 }
 

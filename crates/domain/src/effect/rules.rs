@@ -182,7 +182,8 @@ fn move_to(draft: &mut Draft<'_>, id: EffectId, next_at: Millis) {
     }
 }
 
-/// Returns when the payment's pending call was started, if it was.
+/// Returns when the payment's pending call to its provider was started, or `None` if there is no such
+/// call or it has not started.
 pub(crate) fn begun_at(draft: &mut Draft<'_>, payment: PaymentId) -> Option<Millis> {
     let effect = draft.get::<Effect>(EffectId::new(payment.get()))?;
     if let Work::Payment(call) = &effect.work { call.begun_at } else { None }

@@ -15,11 +15,12 @@ pub const CODE_LIFE_MAX_MS: i64 = 2 * 60 * 60 * 1000;
 /// The verification codes that were issued for one purpose and one exact spelling of an e-mail address.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct IssuedCodes {
-    /// What they are for.
+    /// What the verification codes are for.
     pub purpose: CodePurpose,
     /// The keyed hash of the e-mail address that the codes were issued for.
     pub email: EmailIndex,
-    /// Oldest first. The next request removes those that are no longer valid.
+    /// The issued codes, oldest first. The next request for a code removes those that are no longer
+    /// valid.
     pub codes: Vec<IssuedCode>,
     /// The counter of code requests for this exact spelling of the address.
     pub sends: Sends,
@@ -55,7 +56,7 @@ impl IssuedCode {
 }
 
 indexes! {
-    /// Rows by the instant at which they can be dropped.
+    /// The `IssuedCodes` rows, by the time at which each can be deleted.
     IssuedCodesByEnd(1125, "issued_codes_by_end", IndexKind::Stored): (Millis, EmailCodeKey);
     /// Maps the id of an unsent mail to the row that holds the verification code in that mail. The key
     /// has only the low 64 bits of the mail's id, because the whole id does not fit.

@@ -13,7 +13,7 @@ pub const CODE_LIFE_MS: i64 = 10 * MINUTE;
 pub const PROOF_LIFE_MS: i64 = 30 * MINUTE;
 /// Wrong tries after which a code is used up.
 pub const ATTEMPTS_MAX: u32 = 5;
-/// How long after a code the next one can be sent.
+/// The minimum time between sending one verification code and the next.
 pub const RESEND_AFTER_MS: i64 = MINUTE;
 /// The most codes sent to one address within [`SENDS_WITHIN_MS`].
 pub const SENDS_MAX: u32 = 5;
@@ -51,9 +51,9 @@ impl CodePurpose {
 /// Proof that a person controls an e-mail address.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Proof {
-    /// SHA-256 of the token that they were given.
+    /// The SHA-256 hash of the token that was issued as proof of controlling the e-mail address.
     pub hash: [u8; 32],
-    /// When it expires.
+    /// When the proof of controlling the e-mail address expires.
     pub expires_at: Millis,
 }
 
@@ -79,7 +79,7 @@ impl Sends {
 /// 4 on, new codes are stored in [`IssuedCodes`](super::IssuedCodes) instead of here.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EmailCode {
-    /// What it is for.
+    /// What the verification code is for, such as signing up.
     pub purpose: CodePurpose,
     /// The keyed hash of the e-mail address.
     pub email: EmailIndex,
@@ -172,7 +172,7 @@ impl EmailCode {
 }
 
 indexes! {
-    /// Codes by the instant at which their row can be dropped.
+    /// The `EmailCode` rows, by the time at which each can be deleted.
     EmailCodesByEnd(1056, "email_codes_by_end", IndexKind::Stored): (Millis, EmailCodeKey);
 }
 

@@ -22,7 +22,7 @@ pub enum ExtensionLength {
 /// payment when it was granted.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Extension {
-    /// The log entry that granted it.
+    /// The log entry that granted the deadline extension.
     pub stamp: Stamp,
     /// The sale whose unpaid orders are extended. `None` means all unpaid orders, after an outage.
     pub sale: Option<SaleId>,

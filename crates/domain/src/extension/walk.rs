@@ -17,7 +17,8 @@ use crate::view::View as _;
 /// How many orders the command itself updates. Below level 6, the others are updated only when they
 /// are next accessed.
 const AT_ONCE_MAX: usize = 256;
-/// How many orders each later step updates. Their changes fit into `sweep::STEP_CHANGES_MAX`.
+/// How many orders get their new payment deadline in each batch after the first. The changes of one
+/// batch fit into `sweep::STEP_CHANGES_MAX`.
 const STEP_ORDERS_MAX: usize = 30;
 
 const FIRST_ORDER: (Revision, OrderId) = (REVISIONS.0, OrderId::new(0));

@@ -7,7 +7,8 @@ use super::sizes::SizeFile;
 use crate::kernel::id::ImageId;
 use crate::kernel::version::Versioned;
 
-/// A step of `POST /v1/admin/images`: stores one chunk. It may be repeated.
+/// Stores one chunk of an uploaded picture, as a step of `POST /v1/admin/images`. The command may be
+/// repeated.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ImageChunkPut {
     /// The chunk.
@@ -21,7 +22,7 @@ pub struct ImageAdd {
     pub id: ImageId,
     /// Its format.
     pub format: ImageFormat,
-    /// Its size.
+    /// The size of the picture's file, in bytes.
     pub bytes: u32,
     /// In pixels.
     pub width: u32,

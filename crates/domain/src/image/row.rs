@@ -83,7 +83,7 @@ pub(super) fn chunk_numbers(bytes: u32) -> Range<u8> {
 }
 
 impl ImageFormat {
-    /// Returns the `Content-Type` of such a file.
+    /// Returns the `Content-Type` of a file in this format.
     pub const fn media_type(self) -> &'static str {
         match self {
             Self::Jpeg => "image/jpeg",

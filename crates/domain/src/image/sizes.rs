@@ -34,13 +34,13 @@ pub enum Size {
 /// The file of one resized copy of a picture.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SizeFile {
-    /// Which size it is.
+    /// Which of the picture's sizes this copy has.
     pub size: Size,
     /// The key of its chunks: a hash of the file and of its picture's id.
     pub id: ImageId,
     /// Its format.
     pub format: ImageFormat,
-    /// Its length.
+    /// The length of the file, in bytes.
     pub bytes: u32,
     /// In pixels, after the picture was turned upright.
     pub width: u32,

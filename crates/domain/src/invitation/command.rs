@@ -20,7 +20,7 @@ pub struct InvitationRedeem {
     /// See [`JoiningHost::id`](super::row::JoiningHost::id).
     #[serde(rename = "guest")]
     pub host: [u8; 32],
-    /// Its peer address, for the audit log.
+    /// The joining host's peer address, for the audit log.
     pub address: String,
     /// The highest number that any cluster member uses, either as its id or in its name. The joining
     /// host's node is named with a higher number.

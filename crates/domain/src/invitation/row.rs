@@ -1,4 +1,4 @@
-//! The one row with all invitations.
+//! The single row that stores all invitations to join the cluster.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,9 +21,9 @@ pub struct Invitations {
 /// One invitation.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Invitation {
-    /// The Ed25519 public key that its holder shows.
+    /// The Ed25519 public key that a joining host presents to use this invitation.
     pub key: [u8; 32],
-    /// When it stops working.
+    /// When the invitation expires.
     pub expires_at: Millis,
     /// The host that has used the invitation, if any.
     #[serde(rename = "guest")]
@@ -35,7 +35,7 @@ pub struct Invitation {
 pub struct JoiningHost {
     /// The hash of a secret that only this host has. It lets the same host redeem the invitation again.
     pub id: [u8; 32],
-    /// The number in the name of its node.
+    /// The number in the joining host's node name, such as 4 in `n4`.
     pub number: u64,
 }
 

@@ -1,4 +1,4 @@
-//! An invitation works for an hour, and for one host.
+//! Invitations to join the cluster. Each is valid for one hour, and for one host.
 
 use super::command::{InvitationCreate, InvitationRedeem, InvitationRevoke};
 use super::row::{INVITATION_LIFE_MS, Invitation, Invitations, JoiningHost};

@@ -16,7 +16,7 @@ use crate::waitlist::row::{EntryEnd, EntryStatus};
 /// The position of an event, or the end of a log entry's events.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct EventPosition {
-    /// The log entry that caused it.
+    /// The index of the log entry that caused the event.
     pub revision: Revision,
     /// Counted from 0 within the log entry.
     pub offset: u32,
@@ -146,7 +146,7 @@ pub enum Event {
         currency: Currency,
         /// The payment deadline.
         pay_by: Millis,
-        /// How it was placed.
+        /// How the order was placed.
         source: Source,
     },
     /// `order.paid`, `.expired`, `.canceled`, `.shipping`, `.delivered`, `.confirmed`,
@@ -158,7 +158,7 @@ pub enum Event {
         from: Status,
         /// The order's new status.
         to: Status,
-        /// When its next timer is due.
+        /// When the order's next timer is due.
         due_at: Option<Millis>,
         /// The tracking number.
         tracking_no: Option<String>,
@@ -181,13 +181,15 @@ pub enum Event {
         /// For a declined payment: the code that says why.
         code: Option<String>,
     },
-    /// `stock.changed`: one per touched pool and log entry.
+    /// `stock.changed`: published once per log entry for each product or sale whose stock the entry
+    /// touched.
     StockChanged {
         /// The pool.
         pool: PoolId,
-        /// Its balances after the log entry.
+        /// The number of units in each state, such as available or sold, after the log entry was
+        /// applied.
         balances: Balances,
-        /// Entries on its waitlist.
+        /// The number of entries on the waitlist for this stock.
         waiting: u32,
     },
     /// `sale.created`, `.updated`, `.opened`, `.paused`, `.resumed`, `.closed`, `.sold_out`,
@@ -215,14 +217,14 @@ pub enum Event {
     User {
         /// The user.
         user: UserId,
-        /// What happened to them.
+        /// What happened to the user.
         what: UserEvent,
     },
     /// `session.opened`, `.closed`, `.reuse_detected`
     Session {
         /// The session.
         session: SessionId,
-        /// Whose it is.
+        /// The user who owns the session.
         user: UserId,
         /// What happened to it.
         what: SessionEvent,
@@ -231,11 +233,11 @@ pub enum Event {
     Waitlist {
         /// The entry.
         entry: WaitlistEntryId,
-        /// What it waits for.
+        /// The product or sale that the waitlist entry waits for.
         pool: PoolId,
         /// Its status after the log entry.
         status: EntryStatus,
-        /// The order that it became.
+        /// The order that the waitlist entry became, if any.
         order: Option<OrderId>,
         /// Why the waitlist entry ended without an order.
         reason: Option<EntryEnd>,
@@ -256,9 +258,9 @@ pub enum Event {
     WaitlistLowered {
         /// The entry.
         entry: WaitlistEntryId,
-        /// What it waits for.
+        /// The product or sale that the waitlist entry waits for.
         pool: PoolId,
-        /// The units that it wants now.
+        /// The number of units that the waitlist entry now asks for.
         quantity: u32,
     },
     /// A payment event that concerns one particular refund. From feature level 5 on.
@@ -271,14 +273,14 @@ pub enum Event {
         what: PaymentEvent,
         /// The whole amount of the refund, in minor units.
         amount: i64,
-        /// Why it has failed, or is held.
+        /// Why the refund has failed, or is on hold.
         code: Option<String>,
     },
     /// `payment.carried_over`. From level 5 on.
     CarriedOver {
         /// The order that has ended.
         from: OrderId,
-        /// The order that reinstates it, and now has its money.
+        /// The new order that replaces the ended order, and to which the money was moved.
         to: OrderId,
         /// Minor units.
         amount: i64,
@@ -288,16 +290,16 @@ pub enum Event {
 /// A change to an order, other than advancing to its next status.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum OrderEvent {
-    /// It got an address, or another one.
+    /// The order's shipping address was set or replaced.
     AddressChanged,
-    /// Its shipment was corrected.
+    /// The order's tracking number or carrier was corrected.
     TrackingChanged {
         /// The tracking number.
         tracking_no: Option<String>,
         /// The carrier.
         carrier: Option<String>,
     },
-    /// Staff refused its return.
+    /// Staff rejected the buyer's request to return the order.
     ReturnRejected,
     /// The customer withdrew the return request.
     ReturnWithdrawn,
@@ -305,9 +307,10 @@ pub enum OrderEvent {
     UnitsRefunded(Vec<EventLine>),
     /// The order was reinstated as the new order with this id.
     Reinstated(OrderId),
-    /// The units of the first line were exchanged for those of the second.
+    /// Units of the order were exchanged. The first field lists the old units, and the second their
+    /// replacements.
     Exchanged(EventLine, EventLine),
-    /// The first shipping day of one of its products changed.
+    /// The first shipping day of one of the order's products changed.
     ShipsFromChanged,
     /// The customer withdrew from the contract for these units.
     Withdrawn(Vec<EventLine>, WithdrawalEffect),
@@ -316,7 +319,7 @@ pub enum OrderEvent {
     /// The order's parcel changed after its address was exported for a shipping label, so that label may
     /// be wrong.
     LabelOutdated,
-    /// Its total is now this many minor units. From level 5 on.
+    /// The order's total changed. Holds the new total in minor units. From feature level 5 on.
     TotalChanged(i64),
     /// The order's arrival was reported, without changing its status. From feature level 5 on.
     DeliveryReported,
@@ -335,7 +338,7 @@ pub enum UserEvent {
     Updated,
     /// The password was changed or reset.
     PasswordChanged,
-    /// Staff gave them another role.
+    /// Staff changed the user's role.
     RoleChanged,
     /// Blocked by staff.
     Blocked,
@@ -350,7 +353,7 @@ pub enum UserEvent {
 pub enum SessionEvent {
     /// Somebody logged in.
     Opened,
-    /// Closed before it expired.
+    /// The session was closed before it expired.
     Closed,
     /// Closed because an old refresh token was reused.
     ReuseDetected,
@@ -382,7 +385,7 @@ pub enum PaymentEvent {
     Disputed,
     /// A dispute was decided; the code is `won` or `lost`.
     DisputeClosed,
-    /// Staff closed a review; the code says what it was for.
+    /// Staff closed their review of a problem with the payment. The event's `code` names the problem.
     Reviewed,
     /// Money arrived that does not complete an order's payment: it came too late, or is a partial
     /// payment or an overpayment. From feature level 5 on.
@@ -413,9 +416,9 @@ pub enum SaleEvent {
     SoldOut,
     /// Units came back.
     AvailableAgain,
-    /// Its draw was performed.
+    /// The sale's draw took place, which puts the entrants in a random order.
     Drawn,
-    /// Staff called it off.
+    /// Staff canceled the sale.
     CalledOff,
 }
 

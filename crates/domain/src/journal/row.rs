@@ -1,4 +1,4 @@
-//! The journal row, which records what one log entry decided.
+//! The journal row, which records the results of applying one log entry.
 
 use serde::{Deserialize, Serialize};
 
@@ -22,7 +22,8 @@ pub struct Journal {
     /// The sender of the command, or the node if the only changes came from timers and from serving
     /// waitlists.
     pub actor: Actor,
-    /// The outcome, if the request had an idempotency key, until its retention ends.
+    /// The command's result, stored for retries if the request had an idempotency key. It is kept until
+    /// its retention period ends.
     pub receipt: Option<Receipt>,
     /// Units that moved, in order.
     pub movements: Vec<LedgerEntry>,
@@ -40,14 +41,14 @@ pub struct LedgerEntry {
     pub pool: PoolId,
     /// What moved.
     pub movement: Movement,
-    /// The order that caused it, if one did.
+    /// The order that caused the stock movement, if any.
     pub order: Option<OrderId>,
     /// The other pool, if the units moved between two pools.
     pub peer: Option<PoolId>,
     /// Whether a timer or a waitlist promotion caused the movement, rather than the sender of the
     /// command.
     pub by_node: bool,
-    /// What staff wrote about it.
+    /// The note that staff wrote about the stock movement.
     pub note: Option<String>,
 }
 
@@ -69,15 +70,15 @@ pub struct LedgerRow {
     pub key: LedgerKey,
     /// What moved.
     pub movement: Movement,
-    /// The order that caused it, if one did.
+    /// The order that caused the stock movement, if any.
     pub order: Option<OrderId>,
     /// The other pool, if the units moved between two pools.
     pub peer: Option<PoolId>,
-    /// Who caused it.
+    /// Who caused the stock movement.
     pub actor: Actor,
-    /// What staff wrote about it.
+    /// The note that staff wrote about the stock movement.
     pub note: Option<String>,
-    /// When it was decided.
+    /// The index and time of the log entry that moved the units.
     pub stamp: Stamp,
 }
 

@@ -220,7 +220,7 @@ pub enum Actor {
     /// A program with an API key. [`decide`](crate::decide::decide) narrows the role and the scopes
     /// to those that the owner and the key currently have.
     ApiKey {
-        /// Whose key it is: `usr_...`
+        /// The user who owns the API key: `usr_...`
         owner: UserId,
         /// `key_...`
         key: ApiKeyId,

@@ -160,7 +160,7 @@ features! {
     AlarmMail,
     /// The cluster stores a bucket for its backups.
     BackupBucket,
-    /// A restore records whether its result is the real shop or a copy.
+    /// A restore from backup records whether the restored data is the real shop or only a copy.
     RestorePurpose,
     /// The leader makes smaller copies of every picture.
     PictureSizes,
@@ -179,7 +179,7 @@ features! {
     /// The bank transfers for an order are added up. Staff can reverse a transfer, or waive the amount
     /// that is still unpaid.
     Balances,
-    /// A command about an order can name the version that its sender saw.
+    /// A command about an order can include the version of the order that the sender last saw.
     OrderVersions,
     /// The period for withdrawing from a purchase is counted in whole days. Buyers can withdraw with a
     /// mailed code or through staff, and a repeated withdrawal is not acknowledged again.
@@ -238,7 +238,7 @@ features! {
     CheckedTransfers,
     /// Erasing a customer removes the references of their bank transfers.
     ErasedReferences,
-    /// A sale with variants publishes the sum of their stock.
+    /// A sale with variants publishes the total stock of all its variants.
     WholeSaleStock,
     /// The profile can require a phone number in addresses.
     RequiredPhone,

@@ -154,7 +154,8 @@ ids! {
     WebhookId = "whk_";
     /// A mailing: a message from staff, or a notice.
     MessageId = "msg_";
-    /// An event; derived from its stamp and offset.
+    /// The id of an event, derived from the index and time of its log entry and from its offset within
+    /// that entry.
     EventId = "evt_";
 }
 

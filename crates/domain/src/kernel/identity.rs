@@ -20,7 +20,7 @@ pub struct LimitBy {
 /// The credentials that a buyer sends with an order or a waitlist entry. From level 2 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Pass {
-    /// The access code that they sent.
+    /// The presale access code that the buyer sent.
     pub access_code: Option<Digest>,
     /// The keyed hash of the token claim that identifies the buyer across accounts. It replaces the hash
     /// that is stored in the buyer's user row.

@@ -17,7 +17,7 @@ pub struct TableId(pub u16);
 
 /// A kind of row.
 pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
-    /// Its table.
+    /// The table that stores rows of this kind.
     const TABLE: TableId;
     /// The table's name in listings and messages.
     const NAME: &'static str;
@@ -76,7 +76,7 @@ pub enum LiveRows {
 
 /// A secondary index: a sorted list of keys derived from rows.
 pub trait Index {
-    /// Its table.
+    /// The table that holds the index's keys.
     const TABLE: TableId;
     /// The table's name in listings and messages.
     const NAME: &'static str;
@@ -111,7 +111,7 @@ pub struct IndexRow {
     pub key: Key,
 }
 
-/// The index rows of one row.
+/// The entries that one row contributes to secondary indexes.
 #[derive(Default, Debug)]
 pub struct IndexRows(pub Vec<IndexRow>);
 
@@ -129,7 +129,7 @@ impl IndexRows {
 /// A type-erased description of an index, for listings and storage.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct IndexDef {
-    /// Its table.
+    /// The table that holds the index's keys.
     pub table: TableId,
     /// Its name.
     pub name: &'static str,

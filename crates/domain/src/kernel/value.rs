@@ -150,7 +150,7 @@ impl fmt::Debug for Currency {
 pub struct Money {
     /// Whole minor units.
     pub amount: i64,
-    /// The currency they are units of.
+    /// The currency of `amount`.
     pub currency: Currency,
 }
 
@@ -299,7 +299,8 @@ pub fn constant_time_eq(a: &[u8; 32], b: &[u8; 32]) -> bool {
     a.iter().zip(b).fold(0, |differs, (a, b)| differs | (a ^ b)) == 0
 }
 
-/// Authenticated ciphertext, made before proposing; `decide` only copies it.
+/// Authenticated ciphertext. Values are encrypted before their command is proposed to Raft, and `decide`
+/// only copies them.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct Sealed(#[serde(with = "serde_bytes")] pub Vec<u8>);
 

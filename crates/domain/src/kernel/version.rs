@@ -47,7 +47,7 @@ impl Level {
     }
 }
 
-/// Turns values into bytes; storage's codec is one.
+/// Serializes values into bytes. The storage codec is one implementation.
 pub trait Encoder {
     /// The result of encoding.
     type Output;

@@ -10,7 +10,7 @@ use crate::kernel::version::Versioned;
 /// A master key version that a node has in its key file.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MasterCheck {
-    /// Its number.
+    /// The version number of the master key.
     pub number: u32,
     /// A MAC made with this version of the key, which shows whether two nodes have the same key.
     pub check: [u8; 32],
@@ -20,9 +20,9 @@ pub struct MasterCheck {
 /// and the first proposal wins.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeyringCreate {
-    /// The node that proposes it.
+    /// The node that proposes creating the keyring.
     pub node: u64,
-    /// The versions in its file.
+    /// The master key versions in the proposing node's key file.
     pub versions: Vec<MasterCheck>,
     /// The cluster's newly generated keys. The master key version that wraps (encrypts) them becomes the
     /// active one.
@@ -35,7 +35,7 @@ pub struct KeyringCreate {
 pub struct MasterVersionAdd {
     /// The node.
     pub node: u64,
-    /// The versions in its file.
+    /// The master key versions in the node's key file.
     pub versions: Vec<MasterCheck>,
 }
 
@@ -44,7 +44,8 @@ pub struct MasterVersionAdd {
 pub struct MasterVersionActivate {
     /// The version.
     pub number: u32,
-    /// The ids of all members. Each of them must have the version.
+    /// The ids of all cluster members. Each member must have the master key version that is being
+    /// activated.
     pub members: Vec<u64>,
     /// All keys of the cluster, wrapped (encrypted) by the master key version that is being activated.
     pub keys: Vec<ClusterKey>,

@@ -19,7 +19,7 @@ pub enum MasterState {
     Known,
     /// The version also signs and encrypts new values. Exactly one version is active.
     Active,
-    /// No row needs it, and no token that it signed is accepted.
+    /// The version is out of use: no stored data needs it, and tokens signed with it are rejected.
     Retired,
 }
 
@@ -37,15 +37,15 @@ impl MasterState {
 /// One version of the master key.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MasterVersion {
-    /// Its number in the key files.
+    /// The number that identifies this master key version in the nodes' key files.
     pub number: u32,
     /// A MAC made with this version of the key. It is the same on all nodes that have the same key.
     pub check: [u8; 32],
-    /// What it is used for.
+    /// What this master key version is currently used for.
     pub state: MasterState,
     /// Since when it has been in this state.
     pub since: Millis,
-    /// Ids of the nodes whose file has it.
+    /// The ids of the nodes whose key file contains this master key version.
     pub nodes: Vec<u64>,
 }
 
@@ -127,13 +127,13 @@ const ACCESS_TOKEN_MS_MAX: i64 = 60 * 60 * 1000;
 /// A key of the cluster, wrapped by a version of the master key.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClusterKey {
-    /// What it is for.
+    /// What the key is used for.
     pub purpose: Purpose,
-    /// Counted from 1 within its purpose.
+    /// The key's number among the keys with the same purpose, counted from 1.
     pub number: u32,
     /// The encrypted key. Only a node with version `master` of the master key can decrypt it.
     pub wrapped: Sealed,
-    /// The version of the master key that wraps it.
+    /// The version of the master key that wraps (encrypts) this key.
     pub master: u32,
 }
 
@@ -144,7 +144,7 @@ pub enum KeyState {
     Next,
     /// Creates and verifies values. Each purpose has exactly one active key.
     Active,
-    /// Only verifies the values that it created.
+    /// The key creates no new values, and only verifies those that it created earlier.
     Retiring,
 }
 
@@ -166,7 +166,7 @@ pub struct KeyringEntry {
     pub key: ClusterKey,
     /// Its state.
     pub state: KeyState,
-    /// When it enters the next state; none while it is active.
+    /// When the key enters its next state, or `None` while the key is active.
     pub until: Option<Millis>,
 }
 

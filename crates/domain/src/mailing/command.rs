@@ -19,7 +19,7 @@ pub struct MessageSend {
     pub id: MessageId,
     /// The sale or the product.
     pub target: PoolId,
-    /// Who gets it.
+    /// Who receives the message.
     pub to: Audience,
     /// The subject, a single line.
     pub subject: String,

@@ -36,7 +36,7 @@ pub enum Audience {
 pub enum Content {
     /// A text by staff.
     Message {
-        /// Who gets it.
+        /// Who receives the message.
         to: Audience,
         /// The subject, a single line.
         subject: String,
@@ -63,7 +63,7 @@ pub enum Content {
     /// A message that staff stopped before all its mails were sent. This variant and `RefundRetry` exist
     /// from feature level 4 on.
     Stopped {
-        /// Who was to get it.
+        /// The intended recipients of the stopped message.
         to: Audience,
         /// The subject.
         subject: String,
@@ -121,17 +121,17 @@ pub enum Detail {
     PayWithin,
     /// When the sale closes.
     Closing,
-    /// Whether it comes in a parcel.
+    /// Whether the product is shipped in a parcel.
     Parcel,
-    /// Whether it can be returned.
+    /// Whether the product can be returned.
     Returnable,
     /// Until when a paid order can be canceled.
     CancelUntil,
     /// The first day of shipping.
     ShipsFrom,
-    /// Where it ships, and for how much.
+    /// Where the product can be shipped to, and the shipping fees.
     Shipping,
-    /// Whether it is on offer.
+    /// Whether the product or sale is currently offered to buyers.
     Offer,
     /// Whether tax is added to the price.
     Tax,
@@ -224,7 +224,7 @@ pub enum Stage {
     /// The mailing updates orders, or waits for the winners of a draw. It queues no mails in this stage,
     /// so it does not wait for the mail server.
     Orders,
-    /// It queues the mails of buyers.
+    /// The mailing queues the mails to buyers.
     Buyers,
     /// The mailing queues mails to the customers on the waitlist, or to those who have booked a reminder
     /// of the sale.
@@ -243,21 +243,23 @@ pub type Position = (Revision, u128);
 pub struct Mailing {
     /// `msg_...`
     pub id: MessageId,
-    /// The sale or the product that it is about.
+    /// The sale or product that the mailing is about.
     pub target: PoolId,
-    /// What it says.
+    /// What the mails say.
     pub content: Content,
     /// The stock pools whose orders and waitlist entries the mailing processes.
     pub pools: Vec<PoolId>,
-    /// The log entry that started it. Later orders and entries are not included.
+    /// The log entry that started the mailing. Orders and waitlist entries created after it are not
+    /// included.
     pub since: Stamp,
-    /// The mailing's current stage. Together with `pool` and `next`, it forms the cursor.
+    /// The mailing's current stage. This field, `pool` and `next` together record where the mailing
+    /// resumes.
     pub stage: Stage,
     /// The index in `pools` of the pool that the mailing is processing.
     pub pool: u32,
     /// The next order or waitlist entry to process in the current pool.
     pub next: Position,
-    /// Mails that it has put into the outbox.
+    /// The number of mails that the mailing has put into the outbox.
     pub queued: u64,
 }
 
@@ -299,7 +301,7 @@ impl Mailing {
 /// One mail of a mailing, in the outbox.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailingMail {
-    /// Its mailing.
+    /// The id of the mailing (bulk mail) that this mail belongs to.
     pub mailing: MessageId,
     /// The log entry that started the mailing.
     pub since: Revision,

@@ -26,7 +26,7 @@ use crate::waitlist::row::WaitlistEntry;
 pub const OUTBOX_MAX: u32 = 1_000;
 /// The most mails that one step queues, and the most orders that it changes.
 pub const STEP_MAX: u32 = 64;
-/// The most rows that one step examines.
+/// The most rows that one step of a mailing examines.
 const LOOKED_AT_MAX: usize = 256;
 
 /// Returns the ids of up to `OUTBOX_MAX` bulk mails, from mailings and reminders, that are in the

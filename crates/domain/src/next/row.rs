@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 pub struct OrderNote {
     /// The order.
     pub order: OrderId,
-    /// Who wrote it last.
+    /// The member of staff who last wrote the note.
     pub author: UserId,
     /// The text.
     pub text: String,

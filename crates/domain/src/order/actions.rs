@@ -60,7 +60,7 @@ actions! {
     Pay = "pay",
     /// Set or change the address before shipping.
     SetAddress = "set_address",
-    /// Cancel it at once.
+    /// Cancel the order immediately.
     Cancel = "cancel",
     /// The buyer asks staff to cancel an order that is being packed.
     RequestCancellation = "request_cancellation",
@@ -70,9 +70,9 @@ actions! {
     Return = "return",
     /// The buyer takes back their request for a return.
     WithdrawReturn = "withdraw_return",
-    /// The buyer confirms that it has arrived.
+    /// The buyer confirms that the order has arrived.
     Confirm = "confirm",
-    /// Staff mark it as paid.
+    /// Staff mark the order as paid.
     Settle = "settle",
     /// Staff record money that has arrived.
     RecordTransfer = "record_transfer",
@@ -84,17 +84,17 @@ actions! {
     Extend = "extend",
     /// Staff exchange units for another variant.
     Exchange = "exchange",
-    /// Staff mark it as being packed.
+    /// Staff mark the order as being packed.
     Pack = "pack",
     /// Staff remove the mark that says that the order is being packed.
     Unpack = "unpack",
-    /// Staff mark it as shipped.
+    /// Staff mark the order as shipped.
     Ship = "ship",
-    /// Staff correct its tracking number or carrier.
+    /// Staff correct the order's tracking number or carrier.
     CorrectShipment = "correct_shipment",
     /// Staff give an undeliverable parcel a new address.
     Redirect = "redirect",
-    /// Staff mark it as delivered or handed over.
+    /// Staff mark the order as delivered, or as handed over without a parcel.
     Deliver = "deliver",
     /// Staff refund money or units.
     Refund = "refund",

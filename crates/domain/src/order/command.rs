@@ -62,9 +62,10 @@ impl ShipTo {
 pub struct OrderCreate {
     /// Fresh id.
     pub id: OrderId,
-    /// 1..=20 lines; lines on one pool are summed.
+    /// The requested order lines, 1..=20. The quantities of lines for the same product or sale are added
+    /// up.
     pub lines: Vec<RequestedLine>,
-    /// Where it goes.
+    /// The address to ship the order to.
     pub address: Option<ShipTo>,
     /// The total that the buyer saw, if the request includes it.
     pub expected_total: Option<Money>,
@@ -99,9 +100,9 @@ pub struct OrderReenter {
 /// A customer's account without a password. Its owner gets in with a mailed code or a password reset.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LostAccount {
-    /// Their data key.
+    /// The key that encrypts the customer's personal data.
     pub data_key: Sealed,
-    /// Their e-mail address and profile.
+    /// The customer's e-mail address and profile.
     pub account: Account,
     /// The keyed hash of the customer's e-mail address, which is the same for all its spellings.
     pub mailbox: Digest,
@@ -137,7 +138,7 @@ pub struct OrderDeliver {
 pub struct OrderDeliverAt {
     /// Which order.
     pub id: OrderId,
-    /// When it arrived.
+    /// When the parcel arrived.
     pub at: Millis,
 }
 
@@ -233,7 +234,7 @@ pub struct OrderAddressSet {
     /// The customer that the order must belong to. The address is encrypted for this customer, or is one
     /// of their saved addresses.
     pub customer: UserId,
-    /// Where it goes.
+    /// The address to ship the order to.
     pub address: ShipTo,
     /// The order's current encrypted address, and the country that the proposing node found by
     /// decrypting it. The order does not store that country in plain text.
@@ -251,7 +252,7 @@ pub struct OrderReinstate {
     pub expired: OrderId,
     /// Fresh id.
     pub id: OrderId,
-    /// Its optional fields.
+    /// The command's optional fields.
     #[serde(skip)]
     pub extra: SupplyExtra,
 }
@@ -302,7 +303,7 @@ pub struct ReturnReceive {
     pub id: OrderId,
     /// Whether the returned units become available again. Otherwise they are scrapped.
     pub restock: bool,
-    /// Its optional fields.
+    /// The command's optional fields.
     #[serde(skip)]
     pub extra: ReturnReceiveExtra,
 }
@@ -313,7 +314,7 @@ optional_fields! {
         /// The units that came back, if there are fewer than announced or some are damaged.
         #[since(LinesApart)]
         pub lines: Vec<ReceivedLine>,
-        /// What staff note on the order. No rule reads it.
+        /// The note that staff attach to the order. It has no effect on how commands are processed.
         #[cfg(feature = "next")]
         #[since(OrderNotes)]
         pub note: Option<String>,
@@ -334,7 +335,7 @@ pub struct ReceivedLine {
 pub struct OrderWithdraw {
     /// Which order.
     pub id: OrderId,
-    /// The name that the buyer gave, sealed under their key.
+    /// The name that the buyer gave, encrypted with the buyer's data key.
     pub name: Sealed,
     /// The units to withdraw from. An empty list means all remaining units.
     pub lines: Vec<RequestedLine>,
@@ -411,13 +412,13 @@ pub struct OrderReturnLines {
 pub struct OrderExchange {
     /// Which order.
     pub id: OrderId,
-    /// The sale or the product of one of its lines.
+    /// The sale or product of the order line whose units are exchanged.
     pub from: PoolId,
     /// The sale or the product of the variant to exchange for.
     pub to: PoolId,
     /// Units, 1..=100.
     pub quantity: u32,
-    /// Its optional fields.
+    /// The command's optional fields.
     #[serde(skip)]
     pub extra: SupplyExtra,
 }

@@ -168,7 +168,8 @@ pub(super) fn prepare(
     });
     let id = command.id;
     let mut lines: Vec<_> = lines.collect();
-    // A destination with its own tax rate overrides that of each shipped line.
+    // If the destination country has its own tax rate, use that rate for every order line that is
+    // shipped.
     let rate = address.as_ref().and_then(|address| address.tax(draft));
     for line in &mut lines {
         line.follow_shipping_tax(rate);

@@ -8,16 +8,16 @@ use crate::kernel::value::Millis;
 pub enum Delivery {
     /// The order has not left the shop, or was canceled.
     NotSent,
-    /// It is on its way.
+    /// The order is on its way to the buyer.
     Underway(Evidence),
-    /// It is with the buyer, or was before it came back.
+    /// The order has reached the buyer, even if it was returned later.
     Arrived(Evidence),
 }
 
 /// Whether a shipment or a delivery was reported, or only assumed by a timer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Evidence {
-    /// Staff, a program or the buyer reported it.
+    /// Staff, a program or the buyer reported the shipment or delivery.
     Reported,
     /// A timer set the status.
     Assumed,

@@ -39,7 +39,7 @@ pub struct OrderNumber {
 pub struct KeptNumber {
     /// The number that the buyer knows.
     pub number: OrderNumber,
-    /// The order that has it now, which may have been archived.
+    /// The replacement order, which now has the lost order's number. It may have been archived.
     pub order: OrderId,
 }
 

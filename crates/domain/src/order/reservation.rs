@@ -36,7 +36,7 @@ use crate::wishlist::rules as wishlist;
 pub struct Reserve<C> {
     /// The wrapped command that places the order or joins the waitlist.
     pub command: C,
-    /// Its optional fields.
+    /// The reservation's optional fields.
     #[serde(skip)]
     pub extra: ReserveExtra,
 }
@@ -55,11 +55,12 @@ optional_fields! {
 pub type OrderReserve = Reserve<OrderCreate>;
 /// A [`WishlistOrder`] whose order is a reservation.
 pub type WishlistReserve = Reserve<WishlistOrder>;
-/// A [`WaitlistJoin`] whose entry becomes a reservation at its turn.
+/// A [`WaitlistJoin`] whose waitlist entry, once it is served, becomes a reservation: an unpaid order
+/// that does not bind the buyer yet.
 pub type WaitlistReserve = Reserve<WaitlistJoin>;
 
 impl<C> Reserve<C> {
-    /// Wraps a command, so that its order is a reservation.
+    /// Wraps a command so that the resulting order is a reservation, which does not bind the buyer yet.
     pub const fn new(command: C, is_short_hold: bool) -> Self {
         Self { command, extra: ReserveExtra { is_short_hold } }
     }

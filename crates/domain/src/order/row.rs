@@ -23,11 +23,11 @@ use crate::stock::row::PoolId;
 /// The status of an order.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Status {
-    /// Holds its units until `pay_by`.
+    /// The order awaits payment, and its units are set aside until `pay_by`.
     PaymentPending,
     /// Paid for; ships next.
     Paid,
-    /// On its way.
+    /// The order is on its way to the buyer.
     Shipping,
     /// Arrived; may be returned for a while.
     Delivered,
@@ -126,7 +126,7 @@ pub struct Line {
     pub unit_price: Money,
     /// Units, 1..=100.
     pub quantity: u32,
-    /// Its optional fields.
+    /// The order line's optional fields.
     pub extra: LineExtra,
 }
 
@@ -136,9 +136,9 @@ optional_fields! {
     pub struct LineExtra {
         /// Units that were paid for and then refunded.
         pub refunded_quantity: u32,
-        /// It needs no parcel.
+        /// Whether the line's product needs no shipping.
         pub no_shipping: bool,
-        /// The buyer cannot return it.
+        /// Whether the line's units are excluded from returns.
         pub is_final_sale: bool,
         /// The first day of shipping that the buyer was last told.
         pub ships_from: Option<Date>,
@@ -146,9 +146,9 @@ optional_fields! {
         pub sku: Option<String>,
         /// The tax rate that the line's price includes, in basis points.
         pub tax_basis_points: u16,
-        /// For a variant: its options.
+        /// If the line is for a product variant: the variant's options, such as size and colour.
         pub options: Options,
-        /// For a variant: its parent product.
+        /// If the line is for a product variant: the variant's parent product.
         pub parent_product: Option<ProductId>,
         /// For a variant in a parent sale: that sale.
         pub parent_sale: Option<SaleId>,
@@ -157,11 +157,11 @@ optional_fields! {
         pub cancel_until: Option<Millis>,
         /// The value of `ships_from` at the time of ordering, if it has changed since.
         pub ordered_ships_from: Option<Option<Date>>,
-        /// It was canceled or refunded because its sale was called off.
+        /// Whether the order line was canceled or refunded because staff canceled its sale.
         pub is_called_off: bool,
         /// While a return is requested: returnable units that the buyer keeps.
         pub kept_quantity: u32,
-        /// An exchange added it to the order.
+        /// Whether this line was added to the order by an exchange of units.
         pub is_from_exchange: bool,
         /// If the line was won in a draw: the winner's position in the drawn order. Set only if that
         /// draw has a report.
@@ -234,9 +234,9 @@ impl Line {
 pub struct BeforeReturn {
     /// `Shipping` or `Delivered`; after an accepted withdrawal, also `Confirmed`.
     pub status: Status,
-    /// When it entered that status.
+    /// When the order entered `status`.
     pub entered_at: Millis,
-    /// When its timer was due.
+    /// When the order's timer was due before the return was requested.
     pub due_at: Option<Millis>,
     /// See [`OrderExtra::is_assumed`].
     pub is_assumed: bool,
@@ -271,9 +271,9 @@ pub enum EndReason {
 pub struct Order {
     /// `ord_...`
     pub id: OrderId,
-    /// Whose it is.
+    /// The customer who owns the order.
     pub customer: UserId,
-    /// 1..=20 lines, one per pool.
+    /// The order's 1..=20 lines, one per product or sale.
     pub lines: Vec<Line>,
     /// Sum of all lines and the shipping fee, minor units.
     pub total: i64,
@@ -282,7 +282,7 @@ pub struct Order {
     /// The encrypted shipping address. `None` if every product is `no_shipping`, or the buyer has yet to
     /// provide the address.
     pub address: Option<Sealed>,
-    /// How it was placed.
+    /// How the order was placed.
     pub source: Source,
     /// Its status.
     pub status: Status,
@@ -292,21 +292,21 @@ pub struct Order {
     pub pay_by: Option<Millis>,
     /// The furthest that payment attempts can extend `pay_by`. Set by the first attempt.
     pub pay_by_max: Option<Millis>,
-    /// The revision of the last bulk extension that was applied to it.
+    /// The log index of the last bulk extension of payment deadlines that was applied to this order.
     pub extended: Option<Revision>,
-    /// When its next timer is due; `None` once it is terminal.
+    /// When the order's next timer is due, or `None` once the order has reached a final status.
     pub due_at: Option<Millis>,
-    /// Its one payment.
+    /// The order's payment. Each order has exactly one.
     pub payment: Payment,
     /// The tracking number.
     pub tracking_no: Option<String>,
-    /// Why it ended early.
+    /// Why the order ended early, if it did.
     pub reason: Option<EndReason>,
     /// The log entry that placed it, which fixes its position among all orders.
     pub ticket: Stamp,
     /// Version and stamps.
     pub row: RowStamp,
-    /// Its optional fields.
+    /// The order's optional fields.
     pub extra: OrderExtra,
 }
 
@@ -321,23 +321,24 @@ optional_fields! {
         /// The order's position among those that the same log entry placed, from 0. Orders of feature
         /// level 1 have none.
         pub position: Option<u16>,
-        /// When it was paid. Read it with [`Order::paid_at`].
+        /// When the order was paid. Read this field with [`Order::paid_at`].
         pub paid_at: Option<Millis>,
         /// The carrier.
         pub carrier: Option<String>,
-        /// A timer set `Shipping` or `Delivered`: nobody reported it.
+        /// Whether the status `Shipping` or `Delivered` was set by a timer, without anybody reporting
+        /// the shipment or delivery.
         pub is_assumed: bool,
         /// The state to restore if the return is rejected or withdrawn.
         pub before_return: Option<BeforeReturn>,
-        /// Why staff rejected its last return.
+        /// Why staff rejected the latest request to return the order.
         pub return_rejection: Option<BuyerText>,
-        /// The expired order whose place it takes.
+        /// The expired order that this order replaces.
         pub reinstates: Option<OrderId>,
-        /// The order that took its place.
+        /// The new order that replaced this one.
         pub reinstated_as: Option<OrderId>,
         /// The shipping fee, which is part of the total.
         pub shipping: ShippingFee,
-        /// The access code that it uses, or used while it was unpaid.
+        /// The presale access code that the order uses, or used while it was unpaid.
         pub access_code: Option<Digest>,
         /// The return window promised to its buyer. This and the later fields are set from level 3
         /// on.
@@ -352,7 +353,7 @@ optional_fields! {
         /// The country whose tax applies to the order. This and the later fields are set from feature
         /// level 4 on.
         pub tax_country: Option<CountryCode>,
-        /// Its buyer was shown how to pay by transfer.
+        /// Whether the buyer was shown how to pay for the order by bank transfer.
         pub is_transfer_asked: bool,
         /// Whether the shop let buyers declare a legal withdrawal when the order was placed.
         pub offers_withdrawal: bool,
@@ -375,9 +376,10 @@ optional_fields! {
         /// Whether a timer moved the order to `Confirmed` although nobody had reported its arrival. From
         /// feature level 5 on.
         pub is_confirmed_unreported: bool,
-        /// It began as a [reservation](super::reservation). From level 5 on.
+        /// Whether the order began as a [reservation](super::reservation), which does not bind its
+        /// buyer. From feature level 5 on.
         pub is_reservation: bool,
-        /// When its buyer committed to the reservation and its current total, without paying.
+        /// When the buyer made the reservation a binding order at its current total, without paying yet.
         pub committed_at: Option<Millis>,
         /// The regular payment deadline of a reservation that currently has an earlier one (a [short
         /// hold](super::short_hold)). It takes effect once the buyer proceeds with the purchase. This
@@ -387,7 +389,7 @@ optional_fields! {
         pub bound: Option<Stamp>,
         /// When its shipment was reported. Read it with [`Order::shipped_at`].
         pub shipped_at: Option<Millis>,
-        /// When it arrived, as reported. Read it with [`Order::delivered_at`].
+        /// When the order was reported to have arrived. Read this field with [`Order::delivered_at`].
         pub delivered_at: Option<Millis>,
         /// When its address was last replaced.
         pub readdressed_at: Option<Millis>,
@@ -397,7 +399,7 @@ optional_fields! {
         /// When staff last removed the order's "being packed" mark. Address exports for shipping labels
         /// before this time no longer count as the start of packing.
         pub unpacked_at: Option<Millis>,
-        /// The buyer's request to cancel it while it was being packed.
+        /// The buyer's request to cancel the order, made while the order was being packed.
         pub cancellation: Option<CancellationRequest>,
         /// How many times the order's partial payments were rebooked to another country for tax
         /// purposes, because the shipping address changed.
@@ -415,7 +417,7 @@ optional_fields! {
         /// When the order's address was last exported for printing a shipping label. This field and
         /// those declared after it are set from feature level 7 on.
         pub exported_at: Option<Millis>,
-        /// How many packing slips were printed since it was marked as being packed.
+        /// How many packing slips were printed since the order was marked as being packed.
         pub slips: u8,
         /// The private note of staff.
         pub staff_note: Option<BuyerText>,
@@ -432,9 +434,10 @@ optional_fields! {
 pub enum Concern {
     /// Staff have to decide about a withdrawal.
     Withdrawal,
-    /// Its parcel has changed since its address was exported for a label.
+    /// The order's parcel has changed since the address was exported for printing a shipping label.
     LabelOutdated,
-    /// Its sale was called off after staff had handed it over.
+    /// Staff canceled one of the order's sales, but the order stays valid, because it was already handed
+    /// over to the buyer or was paid in the seller's other shop.
     CalledOff,
     /// The payment provider is holding one of the order's refunds, because the shop's balance there is
     /// too low.

@@ -18,9 +18,9 @@ pub const TURN_HOLD_MS: i64 = 24 * 3_600_000;
 /// Whether a new order binds its buyer.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Start {
-    /// It binds them at once.
+    /// The order is binding for the buyer as soon as it is placed.
     Binding,
-    /// It is a reservation with the full time to pay.
+    /// The order is a reservation, which does not bind the buyer yet, and has the full time to pay.
     Reserved,
     /// The order is a reservation that expires after this many milliseconds, unless its buyer proceeds
     /// with the purchase.

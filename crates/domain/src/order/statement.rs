@@ -21,30 +21,30 @@ pub struct WithdrawalPeriod {
 /// One statement by which a buyer withdraws from the contract.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Withdrawal {
-    /// When it was received.
+    /// When the buyer's withdrawal from the contract was received.
     pub at: Millis,
-    /// The name that the buyer gave, sealed under their key.
+    /// The name that the buyer gave, encrypted with the buyer's data key.
     pub name: Sealed,
     /// The units that the buyer no longer wants, as a quantity for each product or sale.
     pub units: Vec<(PoolId, u32)>,
     /// The immediate effect on the order.
     pub effect: WithdrawalEffect,
-    /// The money that it gave back at once, in minor units.
+    /// The amount that was refunded immediately because of the withdrawal, in minor units.
     pub refund: i64,
-    /// What staff decided, if it was left to them.
+    /// The decision of staff, if the withdrawal needed one.
     pub verdict: Option<Verdict>,
 }
 
 /// The immediate effect of a withdrawal on its order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum WithdrawalEffect {
-    /// It ended the unpaid order.
+    /// The withdrawal canceled the order, which was unpaid.
     Canceled,
-    /// It refunded its units.
+    /// The units that the buyer no longer wants were refunded.
     Refunded,
-    /// It requested their return.
+    /// A return was requested for the units that the buyer no longer wants.
     ReturnRequested,
-    /// Staff decide, and the order is not shipped until they have.
+    /// Staff must accept or reject the withdrawal. The order is not shipped until they do.
     WithStaff,
 }
 
@@ -63,7 +63,7 @@ impl WithdrawalEffect {
 /// A buyer's request to cancel an order that is being packed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CancellationRequest {
-    /// When it was received.
+    /// When the request to cancel the order was received.
     pub at: Millis,
     /// Whether the request was granted or rejected, or `None` while it is open. Canceling the order
     /// grants it, and shipping the order rejects it without a stated reason.
@@ -73,9 +73,9 @@ pub struct CancellationRequest {
 /// The decision of staff about a withdrawal or a request to cancel.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Verdict {
-    /// When they decided.
+    /// When staff made the decision.
     pub at: Millis,
-    /// Whether they accepted it.
+    /// Whether staff accepted the buyer's withdrawal or cancellation request.
     pub is_accepted: bool,
     /// What the buyer is told.
     pub reason: Option<BuyerText>,

@@ -40,15 +40,15 @@ impl fmt::Display for FileId {
 pub struct ArchiveFile {
     /// The file's number and checksum.
     pub id: FileId,
-    /// Number of orders in it.
+    /// The number of orders in the archive file.
     pub orders: u64,
-    /// When the first and the last of them were placed.
+    /// When the first and the last order in the archive file were placed.
     pub placed: Option<(Millis, Millis)>,
-    /// Number of ledger rows in it.
+    /// The number of stock movements in the archive file.
     pub movements: u64,
     /// The last revision whose stock movements are in this archive file or an earlier one.
     pub ledger_until: Revision,
-    /// The log entry that removed its rows.
+    /// The log entry that removed the archived rows from the live state.
     pub stamp: Stamp,
 }
 
@@ -59,7 +59,7 @@ pub struct ArchivedOrder {
     pub id: OrderId,
     /// The order's customer. No other customer may learn that the order existed.
     pub customer: UserId,
-    /// Number of the file that has it.
+    /// The number of the archive file that contains the order.
     pub file: u64,
     /// The order's units that still count towards the customer's purchase limit, by sale. Lists only
     /// sales that had not closed when the order was archived (invariant S5).

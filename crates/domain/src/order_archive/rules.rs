@@ -1,4 +1,4 @@
-//! Removing archived rows, and carrying their sums forward.
+//! Removes rows that were written to an archive file from the live state, and keeps only their sums.
 
 use super::command::ArchiveCommit;
 use super::row::{ArchiveFile, ArchivedOrder, CarryForward};
@@ -97,7 +97,7 @@ fn remove_order(draft: &mut Draft<'_>, order: &Order, file: u64) {
         }
         let Some(sale) = line.whole_sale() else { continue };
         let Some(usage) = draft.get::<Usage>((sale, customer)) else { continue };
-        // A closed sale never opens again, so its limit no longer matters.
+        // A closed sale never opens again, so its per-customer purchase limit no longer matters.
         if sold > 0 && draft.get::<Sale>(sale).is_some_and(|sale| !sale.closed) {
             counted.push((sale, sold));
         } else if usage.used == u64::from(sold) {

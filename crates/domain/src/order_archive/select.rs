@@ -23,12 +23,12 @@ const LOOKED_AT_MAX: usize = 1_000;
 /// each order.
 const CUTOFF_STEP_MS: i64 = 60 * 60 * 1_000;
 
-/// The rows of one file.
+/// The rows that go into one archive file.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Contents {
     /// The orders, in the order in which they were placed.
     pub orders: Vec<Arc<Order>>,
-    /// Sorted by revision. These rows hold only movements.
+    /// The journal rows, sorted by log index. They contain only stock movements.
     pub journal: Vec<Arc<Journal>>,
 }
 

@@ -16,7 +16,7 @@ pub const TRANSFERS_MAX: usize = 20;
 /// are in minor units.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Balance {
-    /// In the order in which they were recorded.
+    /// The order's bank transfers, listed in the sequence in which they were recorded.
     pub transfers: Vec<Transfer>,
     /// Money that has arrived for the unpaid order. It is 0 in every other status.
     pub deposit: i64,
@@ -25,7 +25,7 @@ pub struct Balance {
     pub captures: Vec<u32>,
     /// The part of the total that staff waived, even if the buyer has paid it since.
     pub waived: i64,
-    /// Money that was carried over to the order that reinstated this one.
+    /// Money that was moved from this order to the new order that replaced it.
     pub carried_over: i64,
 }
 
@@ -38,16 +38,17 @@ pub struct Transfer {
     pub received_at: Millis,
     /// The bank's reference, if staff entered one.
     pub reference: Option<BuyerText>,
-    /// Whether it counts, and where it came from.
+    /// Whether the transfer counts as money received, and whether it was recorded for this order or
+    /// moved from an earlier one.
     pub status: TransferStatus,
 }
 
 /// The status of a transfer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum TransferStatus {
-    /// Staff recorded it.
+    /// Staff recorded the bank transfer as received.
     Received,
-    /// Staff had recorded it by mistake, so it does not count.
+    /// Staff recorded the transfer by mistake and then undid it, so it does not count as money received.
     Reversed,
     /// The money was carried over from the ended order that this order reinstates.
     CarriedOver,

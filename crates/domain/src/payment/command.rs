@@ -42,10 +42,10 @@ pub enum Settlement {
     /// Staff received the money directly, not through a payment provider. This counts as payment in
     /// full, and is accepted only while the order is unpaid.
     PaidOutside {
-        /// What staff wrote about it; 1..=200 characters.
+        /// What staff wrote about the payment; 1..=200 characters.
         reference: Option<BuyerText>,
     },
-    /// The provider took the money, whichever attempt it was.
+    /// The payment provider took the money. It does not matter which payment attempt succeeded.
     Captured {
         /// The provider.
         provider: Provider,
@@ -68,7 +68,7 @@ pub enum Settlement {
         /// Which attempt.
         attempt: u32,
     },
-    /// The provider has created its object for the payment.
+    /// The payment provider has created its own record of the payment.
     Created {
         /// The provider's id for the payment; 1..=200 characters.
         reference: String,
@@ -92,7 +92,7 @@ pub enum Settlement {
 pub struct PaymentSettle {
     /// The payment's order.
     pub order: OrderId,
-    /// What became of it.
+    /// The result of the payment.
     pub settlement: Settlement,
 }
 
@@ -102,7 +102,7 @@ pub struct PaymentSettle {
 pub struct TransferRecord {
     /// The order that the money is for.
     pub order: OrderId,
-    /// What staff wrote about it; 1..=200 characters.
+    /// What staff wrote about the bank transfer; 1..=200 characters.
     pub reference: Option<BuyerText>,
     /// Minor units; by default the order's total.
     pub amount: Option<i64>,
@@ -121,14 +121,14 @@ pub struct TransferAdd {
     pub order: OrderId,
     /// In minor units.
     pub amount: i64,
-    /// When it arrived; by default now.
+    /// When the money arrived. Defaults to the current time.
     pub received_at: Option<Millis>,
     /// The bank's reference; 1..=200 characters.
     pub reference: Option<BuyerText>,
     /// An unused order id. If it is set and the order has ended, the order is placed again under this id
     /// and paid with this money.
     pub reinstate_as: Option<OrderId>,
-    /// Its optional fields.
+    /// The command's optional fields.
     #[serde(skip)]
     pub extra: SupplyExtra,
 }
@@ -309,7 +309,7 @@ pub struct LinkReport {
 /// A [`LinkReport`] about a payment link at which the buyer has begun a payment that has not completed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LinkAttemptReport {
-    /// The request and its response.
+    /// The request to the seller's other shop about the payment link, and that shop's response.
     pub report: LinkReport,
     /// How far the buyer has got.
     pub attempt: LinkAttempt,

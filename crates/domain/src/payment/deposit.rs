@@ -98,7 +98,8 @@ pub(super) fn allocate(
     // to that much of this money. The rest must be refunded.
     let kept = pay_waived_part(&mut order, amount);
     if kept < amount {
-        // The rest pays for nothing, so it is owed to the buyer.
+        // The rest of the transferred amount is not needed to pay for the order, so it must be refunded
+        // to the buyer.
         let position = captures::owe(
             draft,
             &mut order,
@@ -209,7 +210,8 @@ fn pay(draft: &mut Draft<'_>, mut order: Order, paid_at: Millis, route: Route) -
     let mut announced = amount;
     if route == Route::Settlements && order.payment.deposit() > 0 {
         announced = order.payment.captured();
-        // The surplus becomes the next capture when the order enters its new status.
+        // The overpayment is appended to `captures` when the order enters its new status. Remember the
+        // position that it will get.
         order.payment.extra.surplus = u32::try_from(order.payment.captures.len()).ok();
     }
     // Earlier partial payments had their own events, so this event reports only the remaining amount.

@@ -55,7 +55,7 @@ impl RefundEntry {
 pub enum RefundStatus {
     /// Neither the provider nor staff have confirmed the refund yet.
     Pending,
-    /// The provider, or staff, confirmed it.
+    /// The payment provider or staff confirmed the refund.
     Succeeded,
     /// The refund failed, so the buyer did not get the money.
     Failed,
@@ -169,7 +169,7 @@ pub enum Review {
     /// The buyer paid in the external shop after this shop had ended the payment link or the order. This
     /// variant and `ClosedElsewhere` need feature level 4.
     PaidLate,
-    /// The other shop has closed its order, which was paid.
+    /// The buyer paid in the seller's other shop, which has since closed the corresponding order there.
     ClosedElsewhere,
     /// The buyer paid in the external shop, through a payment link that was created before the order's
     /// address changed in this shop. This variant and the following ones need feature level 5 or later.
@@ -250,7 +250,7 @@ pub struct ChargeRefund {
     pub amount: i64,
     /// Its status.
     pub status: RefundStatus,
-    /// Why it failed.
+    /// Why the refund failed.
     pub failure_code: Option<String>,
 }
 

@@ -15,13 +15,13 @@ const LINKS_MAX: usize = 20;
 /// The state of a payment link, as the other shop reports it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum LinkState {
-    /// It can be paid.
+    /// The buyer can pay through the payment link.
     Open,
-    /// It was paid.
+    /// The buyer has paid through the payment link.
     Paid,
     /// The other shop has shipped the goods.
     Fulfilled,
-    /// It was canceled, refunded or deleted.
+    /// The link's order in the seller's other shop was canceled, refunded or deleted.
     Closed,
     /// The order is on hold in the other shop: either that shop awaits the money, as with a bank
     /// transfer, or we asked it not to ship. From feature level 5 on.
@@ -71,7 +71,7 @@ pub enum Phase {
     Opening,
     /// The buyer can pay there.
     Offered,
-    /// It is being closed.
+    /// The payment link is being closed.
     Closing,
     /// The link was closed at this time. A payment that was already in progress may still arrive.
     Closed(Millis),
@@ -105,9 +105,9 @@ impl Phase {
 /// A request to the other shop about a payment link.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum LinkCall {
-    /// Create it, unless it exists.
+    /// Create the payment link, unless it already exists.
     Open,
-    /// Close it, unless it is paid.
+    /// Close the payment link, unless it has been paid.
     Close,
     /// Put the link's order on hold in the other shop, so that it is not shipped.
     Flag,
@@ -115,7 +115,7 @@ pub enum LinkCall {
     Read(Revision),
     /// Read the link's state a last time after it was closed.
     LastRead,
-    /// Read it periodically.
+    /// Read the payment link's state periodically.
     Poll,
     /// Lift the hold that `Flag` put on the order in the other shop, so that it can be shipped. From
     /// feature level 5 on.
@@ -125,13 +125,14 @@ pub enum LinkCall {
 /// An order in the other shop, as that shop has reported it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ExternalOrderState {
-    /// Its state.
+    /// The order's state in the seller's other shop.
     pub state: LinkState,
     /// The order's id in the other shop. Empty if that shop looks the order up by our id.
     pub reference: String,
-    /// Its order number in the other shop.
+    /// The order's number in the seller's other shop.
     pub number: Option<String>,
-    /// Its total in minor units; `None` if it is in another currency.
+    /// The order's total in the seller's other shop, in minor units. `None` if that total is in a
+    /// different currency from ours.
     pub total: Option<i64>,
     /// The host name of the shop at which the buyer pays.
     pub shop: Option<String>,
@@ -195,7 +196,7 @@ pub enum Ending {
     },
     /// Staff cancel the order.
     ByStaff {
-        /// Whether its units go back into stock.
+        /// Whether the order's units go back into stock.
         restock: bool,
     },
     /// Staff canceled the order's whole sale. A separate mail tells buyers about that.
@@ -221,13 +222,13 @@ pub struct Mismatch {
 pub struct Comparison {
     /// The total that each link had when it was offered, by the link's number.
     pub offered_totals: BTreeMap<u32, i64>,
-    /// The mismatches that staff have accepted by closing their review.
+    /// The differences between the order and its payment links that staff have reviewed and accepted.
     pub accepted: Vec<Mismatch>,
     /// The link that was paid in time, but for another total. The order keeps its units until staff decide.
     pub disputed_link: Option<u32>,
     /// Whether the payment deadline was extended for a bank transfer, which happens only once.
     pub was_held_for_transfer: bool,
-    /// The order has ended because its link was closed in the other shop.
+    /// Whether the order ended because its payment link was closed in the seller's other shop.
     pub was_closed_there: bool,
     /// Whether several payment links have failed, so that the next one is created only when the buyer
     /// asks again.

@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 pub struct Reminder {
     /// The unpaid order.
     pub order: OrderId,
-    /// When it is sent; `None` once it was.
+    /// When the payment reminder is due to be sent, or `None` once it has been sent.
     pub due_at: Option<Millis>,
 }
 

@@ -23,7 +23,7 @@ pub struct Grace {
     /// Whether the deadline was extended because the last lookup before the order's expiry failed. That
     /// happens only once.
     pub was_held_for_lookup: bool,
-    /// The attempt at each payment link that has one, by the link's number.
+    /// The buyer's payment attempts, keyed by the number of the payment link at which each was made.
     pub attempts: BTreeMap<u32, LinkAttempt>,
     /// Since when the buyer has been waiting for a payment link, leaving out any time that was already
     /// added to their deadline.
@@ -153,7 +153,7 @@ pub struct Capture {
     pub provider_ref: String,
     /// Minor units, in the order's currency.
     pub amount: i64,
-    /// Whether it is refunded.
+    /// Whether the captured money has been refunded.
     pub refund: RefundState,
 }
 
@@ -177,7 +177,7 @@ pub struct Payment {
     pub captures: Vec<Capture>,
     /// The last decline's code.
     pub last_code: Option<String>,
-    /// Its optional fields.
+    /// The payment's optional fields.
     pub extra: PaymentExtra,
 }
 

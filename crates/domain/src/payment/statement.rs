@@ -41,7 +41,7 @@ pub struct StatementRecord {
     pub order: OrderId,
     /// The amount that arrived.
     pub money: Money,
-    /// When it arrived.
+    /// When the money arrived.
     pub received_at: Millis,
     /// The line's payer and text.
     pub reference: Option<BuyerText>,

@@ -29,7 +29,8 @@ pub struct PersonCharge {
     pub sale: SaleId,
     /// The order.
     pub order: OrderId,
-    /// The one or two identities that the order's units were counted for.
+    /// The one or two identities whose purchase counts include the order's units. An identity is a keyed
+    /// hash that stands for one person across accounts.
     pub identities: Vec<Digest>,
 }
 

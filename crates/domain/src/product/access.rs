@@ -45,7 +45,8 @@ pub(super) fn done(draft: &mut Draft<'_>, product: &Product) -> Done {
     Done::Product(Box::new(product.clone()), pool)
 }
 
-/// Returns a product's variants with their general stock, including this draft's writes.
+/// Returns a product's variants with their general stock, including the changes that the current command
+/// has made so far.
 fn current_variants(draft: &mut Draft<'_>, parent: &Product) -> Vec<Variant> {
     let rows = variant_rows(draft, parent).into_iter();
     rows.map(|row| Variant::of(&row, row.price, *pool_of(draft, PoolId::Product(row.id)))).collect()

@@ -30,7 +30,7 @@ pub struct ProductCreate {
     pub stock: u64,
     /// Whether customers may join a waitlist.
     pub waitlist: bool,
-    /// Its optional fields, except those that link parents and variants.
+    /// The product's optional fields, except those that link parent products and variants.
     pub extra: ProductExtra,
 }
 
@@ -53,33 +53,34 @@ pub struct ProductUpdate {
     pub price: Option<Money>,
     /// Whether customers may join a waitlist.
     pub waitlist: Option<bool>,
-    /// Changes of its optional fields.
+    /// Changes to the product's optional fields.
     pub extra: ProductChanges,
 }
 
 optional_fields! {
     /// Changes of a [`ProductExtra`], from level 2 on.
     pub struct ProductChanges {
-        /// Whether buyers cannot return it.
+        /// Whether the product is excluded from returns.
         pub is_final_sale: Option<bool>,
         /// New first day of shipping; `Some(None)` removes it.
         pub ships_from: Option<Option<Date>>,
         /// New stock keeping unit; `Some(None)` removes it.
         pub sku: Option<Option<String>>,
-        /// Whether only staff see it.
+        /// Whether the product is visible only to staff.
         pub is_draft: Option<bool>,
         /// Whether the product can be bought only in sales, and not from its general stock.
         pub is_sale_only: Option<bool>,
-        /// All its pictures. A variant without any shows its parent's.
+        /// The complete list of the product's pictures. A variant without pictures shows those of its
+        /// parent product.
         pub images: Option<Vec<ProductImage>>,
         /// The new tax rate. `Some(None)` uses the shop's rate.
         pub tax_basis_points: Option<Option<u16>>,
-        /// For a variant: all its options.
+        /// If the product is a variant: all its options, such as size and colour.
         pub options: Option<Options>,
         /// New deadline for cancellations by buyers; `Some(None)` removes it.
         #[since(CancellationTerms)]
         pub cancel_until: Option<Option<Millis>>,
-        /// For a parent: all its variants, in a new order.
+        /// If the product has variants: all of them, in their new sort order.
         #[since(VariantOrder)]
         pub variants: Option<Vec<ProductId>>,
     }
@@ -155,7 +156,7 @@ impl ProductUpdate {
 pub struct VariantCreate {
     /// Fresh id.
     pub id: ProductId,
-    /// The product that it is a variant of.
+    /// The parent product of the new variant.
     pub parent: ProductId,
     /// 1..=3 options.
     pub options: Options,
@@ -165,7 +166,7 @@ pub struct VariantCreate {
     pub price: Option<Money>,
     /// Initial stock, 0..=10^9.
     pub stock: u64,
-    /// Its optional fields.
+    /// The new variant's optional fields.
     #[serde(skip)]
     pub extra: VariantCreateExtra,
 }
@@ -173,7 +174,7 @@ pub struct VariantCreate {
 optional_fields! {
     /// The optional fields of a [`VariantCreate`].
     pub struct VariantCreateExtra {
-        /// Its own pictures. Without any, it shows its parent's.
+        /// The variant's own pictures. A variant without pictures shows those of its parent product.
         #[since(VariantImages)]
         pub images: Vec<ProductImage>,
     }
@@ -186,7 +187,7 @@ pub struct ProductSetStatus {
     pub id: ProductId,
     /// The version the editor saw.
     pub if_version: u64,
-    /// Whether it is discontinued from now on.
+    /// Whether the product is discontinued from now on.
     pub discontinued: bool,
 }
 

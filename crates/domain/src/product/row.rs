@@ -32,31 +32,31 @@ pub struct Product {
     pub discontinued: bool,
     /// Whether customers may join a waitlist when it is sold out.
     pub waitlist: bool,
-    /// When its waitlist is next due to be served.
+    /// When the product's waitlist is next due to be served.
     pub due_at: Option<Millis>,
     /// Version and stamps.
     pub row: RowStamp,
-    /// Its optional fields.
+    /// The product's optional fields.
     pub extra: ProductExtra,
 }
 
 optional_fields! {
     /// The optional fields of a product, from level 2 on.
     pub struct ProductExtra {
-        /// Buyers cannot return it.
+        /// Whether the product is excluded from returns.
         pub is_final_sale: bool,
         /// For a pre-order product: the first day on which its orders may be marked as shipped
         /// automatically.
         pub ships_from: Option<Date>,
         /// Its stock keeping unit, unique among all products.
         pub sku: Option<String>,
-        /// Only staff see it and its sales.
+        /// Whether the product and its sales are visible only to staff.
         pub is_draft: bool,
         /// Whether the product can be bought only in sales, and not from its general stock.
         pub is_sale_only: bool,
         /// Its pictures, in order.
         pub images: Vec<ProductImage>,
-        /// Its tax rate, in place of the shop's.
+        /// The product's own tax rate, which overrides the shop's.
         pub tax_basis_points: Option<u16>,
         /// For a parent: its variants, oldest first unless staff have sorted them.
         pub variants: Vec<ProductId>,
@@ -64,7 +64,8 @@ optional_fields! {
         pub parent: Option<ProductId>,
         /// For a variant: its options, such as size and colour.
         pub options: Options,
-        /// For a variant: its price does not follow the parent's.
+        /// For a variant: whether it has its own price, instead of following the price of its parent
+        /// product.
         pub has_own_price: bool,
         /// For a variant: whether it was discontinued separately, and so stays discontinued when its
         /// parent is offered again.
@@ -72,7 +73,8 @@ optional_fields! {
         /// The time from which buyers can no longer cancel a paid order.
         #[since(CancellationTerms)]
         pub cancel_until: Option<Millis>,
-        /// For a variant: `images` are its own, and do not follow the parent's.
+        /// For a variant: whether `images` holds the variant's own pictures, instead of following those
+        /// of its parent product.
         #[since(VariantImages)]
         pub has_own_images: bool,
     }
@@ -86,7 +88,7 @@ pub type Options = BTreeMap<String, String>;
 pub struct ProductImage {
     /// The picture.
     pub id: ImageId,
-    /// What it shows, for people who cannot see it.
+    /// A description of the picture, for people who cannot see it.
     pub alt: Option<String>,
 }
 

@@ -71,7 +71,7 @@ impl Rule for ProductSetStatus {
     }
 }
 
-/// Creates a product, its pool and its initial stock.
+/// Creates a product and its stock record, with the initial stock.
 fn create(draft: &mut Draft<'_>, command: &ProductCreate) -> Result<Done, Refusal> {
     let errors = command.check();
     let extra = &command.extra;

@@ -10,7 +10,7 @@ use crate::stock::row::Pool;
 /// A product variant with its price and stock, as it is listed under its parent product or sale.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Variant {
-    /// Its product.
+    /// The variant's own product id.
     pub product: ProductId,
     /// Its options, such as size and colour.
     pub options: Options,
@@ -18,9 +18,9 @@ pub struct Variant {
     pub sku: Option<String>,
     /// Price of one unit of `pool`.
     pub price: Money,
-    /// Whether it takes no orders.
+    /// Whether the variant is discontinued, and so cannot be ordered.
     pub discontinued: bool,
-    /// Its general stock, or its units in the sale.
+    /// The variant's general stock or, if it is listed under a sale, its stock in that sale.
     pub pool: Pool,
 }
 

@@ -51,7 +51,7 @@ pub struct Finding {
     pub difference: Difference,
     /// The provider's id for the capture; 1..=200 characters.
     pub provider_ref: String,
-    /// The payment that it was for.
+    /// The payment that the captured money was for.
     pub payment: PaymentId,
     /// The net amount at the provider: captured less refunded. `None` if the provider has no record
     /// of it.

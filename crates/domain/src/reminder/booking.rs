@@ -24,11 +24,11 @@ const PER_BUYER_MAX: usize = 500;
 /// Whether a reminder is mailed for the sale's current opening time, and if not, why.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum MailStatus {
-    /// It will be mailed.
+    /// The reminder will be mailed.
     Scheduled,
-    /// It has been queued or sent.
+    /// The reminder's mail has been queued or sent.
     Sent,
-    /// It was booked in the last hour before the opening.
+    /// The reminder is not mailed, because it was booked in the last hour before the sale opens.
     TooLate,
     /// The buyer has had three mails about this sale.
     LimitReached,

@@ -18,7 +18,8 @@ pub struct ReminderBook {
 /// `DELETE /v1/sales/{id}/reminder`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ReminderCancel {
-    /// The sale, or the sale of any of its variants.
+    /// The id of the sale whose reminder is canceled. The id of any variant's sale within it is accepted
+    /// too.
     pub sale: SaleId,
 }
 

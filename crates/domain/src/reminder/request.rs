@@ -31,7 +31,7 @@ pub struct NextDropRequest {
 pub struct NextDropList {
     /// The product.
     pub product: ProductId,
-    /// The number of its requests.
+    /// The number of buyers' requests to be told of the product's next sale.
     pub requests: u32,
     /// The public sales that the waiting buyers have yet to be told of, oldest first, each with the log
     /// index at which it became public. Only buyers who asked before that index are told of the sale.
@@ -39,7 +39,8 @@ pub struct NextDropList {
 }
 
 indexes! {
-    /// The requests for a product, by the log entry that made them.
+    /// Buyers' requests to be told of a product's next sale, by product and by the log entry that
+    /// created each request.
     RequestsByProduct(1140, "requests_by_product", IndexKind::Stored):
         (ProductId, Revision, UserId);
     /// Products that have a new public sale, and buyers who are still waiting to be told of it.

@@ -55,7 +55,7 @@ pub struct ReminderList {
     pub next_mail: Revision,
     /// The number of reminders whose mail was due, but had not been queued by `mail_until`.
     pub missed: u32,
-    /// Whether all its reminders have been deleted.
+    /// Whether all reminders of the sale have been deleted.
     pub is_finished: bool,
 }
 

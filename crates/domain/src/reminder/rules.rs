@@ -1,4 +1,5 @@
-//! Booking and canceling a reminder, and keeping the sessions that booked it open.
+//! Booking and canceling a reminder of a sale, and extending the login sessions that booked it so that
+//! they are still open when the sale starts.
 
 use std::sync::Arc;
 
@@ -136,7 +137,7 @@ pub(crate) fn forget(draft: &mut Draft<'_>, customer: UserId) {
     }
 }
 
-/// Deletes a reminder, and takes it out of the counts of its sale.
+/// Deletes a reminder, and updates the sale's counts of booked and pending reminders.
 fn remove(draft: &mut Draft<'_>, reminder: &SaleReminder) {
     draft.delete::<SaleReminder>(reminder.key());
     if let Some((booked, list)) = reminder.booked.zip(draft.get::<ReminderList>(reminder.sale)) {

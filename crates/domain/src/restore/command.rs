@@ -73,7 +73,7 @@ pub struct UnknownPaymentRefund {
     pub provider: Provider,
     /// The provider's id for the payment.
     pub provider_ref: String,
-    /// The mail to the buyer, if the provider knows their address.
+    /// The mail to the buyer, if the payment provider knows the buyer's e-mail address.
     pub letter: Option<(EffectId, Sealed)>,
 }
 
@@ -102,7 +102,8 @@ pub struct ReopeningReport {
 pub enum ReopeningStep {
     /// An attempt to reopen the shop begins, and takes the lease that keeps other attempts from running.
     Begin,
-    /// The attempt is still running, and renews its lease.
+    /// The attempt to reopen the shop is still running, and renews the lease that keeps other attempts
+    /// from running.
     Renew,
     /// The attempt to reopen the shop has taken over the backup bucket, which fences off the old hosts.
     /// It has also compared the shop's data with the bucket's.

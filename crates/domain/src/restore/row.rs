@@ -1,4 +1,5 @@
-//! The rows of a closed shop, and the record of its latest restore.
+//! The rows that record the shop's latest restore from backup, why the shop is closed, and the progress
+//! of reopening it.
 
 use serde::{Deserialize, Serialize};
 use sha2::{Digest as _, Sha256};
@@ -117,7 +118,7 @@ impl Row for StaleData {
 /// also acts as a lease: only the attempt whose id it holds may continue.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Reopening {
-    /// A random number that identifies one run of the reopening.
+    /// A random number that identifies one attempt to reopen the shop after a restore.
     pub attempt: u64,
     /// The stage that the reopening attempt has reached.
     pub stage: ReopeningStage,
@@ -174,7 +175,8 @@ pub struct LostPayment {
     pub provider: Provider,
     /// The provider's id for the payment.
     pub provider_ref: String,
-    /// The mail that the buyer gets afterwards, if the provider knows their address.
+    /// The mail that the buyer gets after the refund, if the payment provider knows the buyer's e-mail
+    /// address.
     pub letter: Option<(EffectId, Sealed)>,
 }
 

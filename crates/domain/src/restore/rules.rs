@@ -1,4 +1,5 @@
-//! Putting the shop on hold, and releasing it. Its commands are idempotent.
+//! The commands that put the shop on hold around a restore from backup, and that end the hold. They are
+//! idempotent.
 
 use super::command::{
     CredentialsDrop, EffectsHold, EffectsRelease, RestoreDeclare, RestorePointSet, RestoreSource,

@@ -63,7 +63,8 @@ impl TaxLine {
         })
     }
 
-    /// Adds this line to the line of its group, or appends it.
+    /// Adds this tax line's amounts to the element of `lines` that has the same `group`, or appends the
+    /// line if there is none.
     pub fn add_to(self, lines: &mut Vec<Self>) {
         match lines.iter_mut().find(|it| it.group == self.group) {
             Some(sum) => {

@@ -11,11 +11,11 @@ use crate::payment::row::Provider;
 /// One movement of money. It never changes, and stays when its order is archived.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Transaction {
-    /// The log entry that recorded it.
+    /// The log entry that recorded the transaction.
     pub stamp: Stamp,
     /// Its position among the transactions of the same log entry.
     pub position: u16,
-    /// When the money came, or its refund was granted.
+    /// When the money was received or, for a refund, when the refund was granted.
     pub at: Millis,
     /// The kind of transaction, such as a payment or a refund.
     pub kind: TransactionKind,
@@ -24,19 +24,19 @@ pub struct Transaction {
     /// The order's number: the revision of the log entry that placed it, and its position among that
     /// entry's orders.
     pub number: Option<(Revision, u16)>,
-    /// Minor units; negative if they leave the shop.
+    /// The amount in minor units, negative if the money leaves the shop.
     pub amount: i64,
     /// The tax that the amount includes, with the same sign.
     pub tax: i64,
     /// The currency of `amount` and `tax`.
     pub currency: Currency,
-    /// The country whose tax it is.
+    /// The country whose tax applies to the transaction.
     pub tax_country: Option<CountryCode>,
     /// The provider that moved the money; `None` for a bank transfer.
     pub provider: Option<Provider>,
-    /// Whether its order was paid through the sandbox.
+    /// Whether the transaction's order was paid through the sandbox.
     pub is_test: bool,
-    /// The refund that it is about.
+    /// The refund that the transaction belongs to, if any.
     pub refund: Option<RefundId>,
 }
 

@@ -14,7 +14,7 @@ pub const ADMIT_PER_SECOND: RangeInclusive<u32> = 1..=100_000;
 /// setting needs feature level 2.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Admission {
-    /// The draw among those who enter before the opening.
+    /// The plan for a draw, which puts the buyers who enter before the sale opens in a random order.
     pub draw: Option<Box<DrawPlan>>,
     /// The most waitlist entries that become orders in one second, over all variants.
     pub per_second: Option<u32>,

@@ -42,9 +42,9 @@ pub struct SaleCreate {
     pub allow_past: bool,
     /// For a parent product, in place of `units`: the units of each variant. From level 2 on.
     pub variants: Vec<(ProductId, u64)>,
-    /// How it admits buyers.
+    /// How the sale admits buyers.
     pub admission: Admission,
-    /// Its optional fields.
+    /// The new sale's optional fields.
     #[serde(skip)]
     pub extra: SaleCreateExtra,
 }
@@ -52,7 +52,7 @@ pub struct SaleCreate {
 optional_fields! {
     /// The optional fields of a [`SaleCreate`].
     pub struct SaleCreateExtra {
-        /// The first day of shipping for its orders, in place of the product's.
+        /// The first day of shipping for the sale's orders, which overrides that of the product.
         #[since(NextDrop)]
         pub ships_from: Option<Date>,
         /// Whether only staff see the sale until it is published.
@@ -61,7 +61,7 @@ optional_fields! {
         /// Whether to add new units if the product's available stock is too low for the sale.
         #[since(NextDrop)]
         pub restocks: bool,
-        /// Its own pick-up instructions, 1..=1,000 characters.
+        /// The sale's own pick-up instructions, 1..=1,000 characters.
         #[since(KeptPickUps)]
         pub pickup_instructions: Option<String>,
         /// The variants that have a price of their own.
@@ -79,7 +79,7 @@ pub struct SaleUpdate {
     pub if_version: u64,
     /// New title.
     pub title: Option<String>,
-    /// New price: before the opening, or while it is paused.
+    /// The new price. It can be changed only before the sale opens, or while the sale is paused.
     pub price: Option<Money>,
     /// New opening; only before opening.
     pub opens_at: Option<Millis>,
@@ -93,9 +93,9 @@ pub struct SaleUpdate {
     pub disclosure: Option<Disclosure>,
     /// Whether customers may join a waitlist.
     pub waitlist: Option<bool>,
-    /// How it admits buyers. From level 2 on.
+    /// Changes to how the sale admits buyers. From feature level 2 on.
     pub admission: AdmissionChanges,
-    /// Its optional fields.
+    /// The command's optional fields.
     #[serde(skip)]
     pub extra: SaleUpdateExtra,
 }
@@ -136,7 +136,7 @@ pub struct SaleAllot {
     pub allotment: Allotment,
     /// Units, 1..=10^9.
     pub quantity: u64,
-    /// What staff wrote about it.
+    /// The note that staff wrote about this allotment of units to the sale.
     pub note: Option<String>,
 }
 
@@ -172,7 +172,7 @@ pub struct SaleClose {
 pub struct SaleVariantAdd {
     /// The sale to add the variant to. It must not be a variant's sale.
     pub id: SaleId,
-    /// A variant of its product.
+    /// The variant to add, which must be a variant of the sale's product.
     pub product: ProductId,
     /// Units to allot, 0..=10^9.
     pub units: u64,

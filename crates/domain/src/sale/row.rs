@@ -29,7 +29,7 @@ pub enum Disclosure {
 pub enum Phase {
     /// Over: closed by staff or by time.
     Closed,
-    /// Its product is discontinued.
+    /// The sale's product is discontinued.
     Discontinued,
     /// Stopped by staff for now.
     Paused,
@@ -77,7 +77,7 @@ pub struct Sale {
     pub due_at: Option<Millis>,
     /// Version and stamps.
     pub row: RowStamp,
-    /// Its optional fields.
+    /// The sale's optional fields.
     pub extra: SaleExtra,
 }
 
@@ -89,19 +89,20 @@ optional_fields! {
         /// For the sale of a single variant: the parent sale, from which it copies its opening and
         /// closing times, paused state and purchase limit.
         pub parent: Option<SaleId>,
-        /// How it admits buyers.
+        /// How the sale admits buyers.
         pub admission: Admission,
-        /// Until it opens, its price follows its product's. From level 3 on.
+        /// Whether the sale's price follows the product's price until the sale opens. From feature level
+        /// 3 on.
         pub follows_product: bool,
         /// The sale's earlier opening times, oldest first. An opening time is listed only if it was
         /// postponed after somebody had entered the sale's draw.
         pub earlier_openings: Vec<Millis>,
-        /// When staff called it off.
+        /// When staff canceled the sale.
         pub called_off_at: Option<Millis>,
         /// The first day of shipping for its orders, which overrides the product's. This field and the
         /// ones after it need at least feature level 6.
         pub ships_from: Option<Date>,
-        /// Whether only staff see it.
+        /// Whether the sale is visible only to staff.
         pub is_draft: bool,
         /// For a draft sale: the number of units to take from the product's general stock when the sale
         /// is published. Until then, buyers can still order those units outside the sale.
@@ -121,21 +122,21 @@ optional_fields! {
 /// Something about a sale that its seller has probably not intended.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Warning {
-    /// The winners of its draw have less than an hour to pay.
+    /// The winners of the sale's draw have less than an hour to pay.
     DrawPayTime,
     /// Buyers are offered a bank transfer, but have less than a day to pay.
     TransferTime,
-    /// Anybody can buy other units of its product from general stock.
+    /// Anybody can buy the same product outside the sale, from the product's general stock.
     GeneralStock,
-    /// Another public sale of its product offers units at the same time.
+    /// Another public sale of the same product offers units at the same time.
     OtherSale,
-    /// One of its variants has no units.
+    /// One of the sale's variants has no units.
     VariantWithoutUnits,
-    /// It has no units at all.
+    /// The sale has no units at all.
     NoUnits,
-    /// Its draw took place when it was created, so nobody could enter.
+    /// The sale's draw took place as soon as the sale was created, so nobody could enter.
     DrawWithoutEntries,
-    /// Its own first day of shipping was already past when it was created.
+    /// The first day of shipping that is set on the sale was already past when the sale was created.
     ShipsFromPast,
     /// The sale has no first day of shipping, although its product's previous sale is a pre-order that
     /// has not begun to ship. This warning is given only when the sale is created, from feature level 7

@@ -55,7 +55,8 @@ pub(crate) fn add(mut sum: Pool, pool: &Pool) -> Pool {
     sum
 }
 
-/// Returns a sale's variants with their stock, including this draft's writes.
+/// Returns a sale's variants with their stock, including the changes that the current command has made
+/// so far.
 pub(super) fn current(draft: &mut Draft<'_>, parent: &Sale) -> Vec<Variant> {
     let variants = rows(draft, parent).into_iter().map(|sale| {
         let pool = *pool_of(draft, PoolId::Sale(sale.id));

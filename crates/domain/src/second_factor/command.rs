@@ -72,7 +72,7 @@ pub struct SecondFactorReset {
 pub struct SecondFactorRestore {
     /// The user whose second factor is restored.
     pub user: UserId,
-    /// Its latest credentials; `None` if it was removed.
+    /// The latest credentials of the user's second factor, or `None` if the second factor was removed.
     pub credentials: Option<Credentials>,
 }
 

@@ -24,9 +24,9 @@ pub struct Credentials {
 pub enum CheckedCode {
     /// A code of the app.
     App {
-        /// The log entry that stored the secret which it was checked against.
+        /// The log entry that stored the authenticator secret against which the code was checked.
         secret: Revision,
-        /// Its time step: periods of 30 seconds since 1970.
+        /// The code's time step: the number of 30-second periods since 1970.
         step: u64,
     },
     /// The recovery code with this MAC.

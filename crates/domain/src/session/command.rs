@@ -60,7 +60,7 @@ pub struct SessionIssue {
     pub id: SessionId,
     /// For which customer.
     pub user: UserId,
-    /// How long it lasts.
+    /// How long the new session lasts.
     pub life_ms: i64,
 }
 

@@ -49,20 +49,20 @@ pub struct Session {
     pub id: SessionId,
     /// The user who owns the session.
     pub user: UserId,
-    /// How it was opened.
+    /// How the session was opened.
     pub kind: SessionKind,
     /// The user's `token_epoch` when the session was opened. The session ends when that epoch is
     /// incremented.
     pub epoch: u32,
-    /// The number of the key that its refresh tokens are made with.
+    /// The number of the key that is used to create the session's refresh tokens.
     pub refresh_key: u32,
     /// How many times the session was renewed. The refresh token contains this number.
     pub generation: u32,
     /// When it was renewed last.
     pub rotated_at: Millis,
-    /// When it ends unless it is renewed.
+    /// When the session ends unless it is renewed.
     pub idle_until: Millis,
-    /// When it ends even if it is renewed.
+    /// When the session ends at the latest, even if it is renewed.
     pub expires_at: Millis,
     /// Version and stamps.
     pub row: RowStamp,

@@ -45,7 +45,7 @@ optional_fields! {
         pub url: Option<String>,
         /// The shop's name on pages and in mails.
         pub name: Option<String>,
-        /// An IANA time zone name. No rule reads it.
+        /// The shop's time zone, as an IANA name. It has no effect on how commands are processed.
         pub time_zone: Option<String>,
         /// The currency of prices that are typed without one.
         pub currency: Option<Currency>,
@@ -59,7 +59,8 @@ optional_fields! {
         pub seller: Seller,
         /// Its legal pages.
         pub pages: Pages,
-        /// Where it delivers, and for how much. Without rules, delivery is free everywhere.
+        /// Where the shop delivers, and the shipping fees. If the list is empty, delivery is free
+        /// everywhere.
         pub shipping: Vec<ShippingRule>,
         /// The tax rate of products without their own.
         pub tax_basis_points: Option<u16>,
@@ -81,7 +82,7 @@ optional_fields! {
         /// command.
         #[since(Storefront)]
         pub languages: Vec<String>,
-        /// How its pages look.
+        /// The appearance of the shop's web pages.
         #[since(Storefront)]
         pub look: Box<Look>,
         /// How long a parcel takes, in the shop's own words.

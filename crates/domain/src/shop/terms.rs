@@ -36,7 +36,7 @@ impl Row for Terms {
 pub struct FormerPromises {
     /// The log entry that replaced these texts.
     pub until: Revision,
-    /// Whether the shop had terms. Their text is in [`Terms`].
+    /// Whether the shop had terms of sale. The text of the terms is stored in [`Terms`].
     pub has_terms: bool,
     /// The returns policy.
     pub returns: Option<String>,

@@ -14,7 +14,8 @@ pub struct NameChange {
     pub kind: ChangeKind,
     /// The domain name, in lower-case ASCII.
     pub name: String,
-    /// For `Use`: the `url` that the shop's profile gets if it has none.
+    /// Only for `ChangeKind::Use`: the value to store as `url` in the shop's profile, if the profile has
+    /// no URL yet.
     pub default_url: Option<String>,
 }
 
@@ -48,7 +49,7 @@ pub enum NameReport {
     Fault(Option<NameFault>),
 }
 
-/// A step of an order for one name's certificate.
+/// A step in ordering a TLS certificate for one domain name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum OrderStep {
     /// The certificate order waits, because these IP addresses do not answer ACME challenges.

@@ -25,7 +25,7 @@ pub struct ShopNames {
     pub changes: Vec<RecordedChange>,
 }
 
-/// One name, with its certificate and the state of its renewal.
+/// One of the shop's domain names, with its TLS certificate and the state of the certificate's renewal.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct ListedName {
     /// The domain name, in lower-case ASCII.

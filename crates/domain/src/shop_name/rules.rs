@@ -1,4 +1,4 @@
-//! Changing the list of names, and recording what nodes report about it.
+//! Changing the shop's list of domain names, and recording what nodes report about those names.
 
 use super::command::{NameChange, NameReport};
 use super::row::{ChangeKind, ListedName, NAMES_MAX, ReachedAddress, RecordedChange, ShopNames};

@@ -12,7 +12,8 @@ use crate::user::row::Account;
 /// A code, as it is sent or typed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SignInCode {
-    /// The hash of the mailbox that it goes to.
+    /// The hash of the e-mail address that the code is sent to. It is the same for all spellings of the
+    /// address.
     pub mailbox: Digest,
     /// The MAC of the code and the address.
     pub mac: [u8; 32],
@@ -39,7 +40,7 @@ pub struct SignInRequest {
     pub effect: EffectId,
     /// The mail with the code, encrypted and bound to the id in `effect`.
     pub letter: Sealed,
-    /// Its optional fields.
+    /// The command's optional fields.
     #[serde(skip)]
     pub extra: SignInExtra,
 }
@@ -71,7 +72,7 @@ pub struct SignIn {
     pub account: Account,
     /// The version of the shop's terms that a new account records.
     pub terms_version: Option<u64>,
-    /// Its optional fields.
+    /// The command's optional fields.
     #[serde(skip)]
     pub extra: SignInExtra,
 }

@@ -27,7 +27,7 @@ pub struct StockAdjust {
     pub adjustment: Adjustment,
     /// Units, 1..=10^9.
     pub quantity: u64,
-    /// What staff wrote about it; 1..=200 characters.
+    /// The note that staff wrote about the stock adjustment; 1..=200 characters.
     pub note: Option<String>,
 }
 

@@ -16,9 +16,9 @@ use crate::sale::row::Sale;
 /// The context of a stock movement, in addition to its reason.
 #[derive(Clone, Default)]
 pub(crate) struct Cause {
-    /// The order that caused it.
+    /// The order that caused the stock movement.
     pub(crate) order: Option<OrderId>,
-    /// What staff wrote about it.
+    /// The note that staff wrote about the stock movement.
     pub(crate) note: Option<String>,
     /// Whose units move, for the report of a draw.
     pub(crate) party: Party,

@@ -81,7 +81,7 @@ pub struct Pool {
     pub id: PoolId,
     /// How many of its units are available, held, sold and scrapped.
     pub balances: Balances,
-    /// Entries on its waitlist.
+    /// The number of entries on the waitlist for this stock.
     pub waiting: u32,
     /// Version and stamps.
     pub row: RowStamp,

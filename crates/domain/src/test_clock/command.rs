@@ -7,7 +7,7 @@ use crate::kernel::version::Versioned;
 /// `POST /v1/admin/test-clock/advances`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClockAdvance {
-    /// How far forward; it never goes back.
+    /// How far to move the test clock forward. The clock never goes back.
     pub by_ms: i64,
 }
 

@@ -11,7 +11,7 @@ use crate::rule::Rule;
 
 /// How many wrong passwords are allowed before throttling starts.
 const FREE_FAILURES: u32 = 5;
-/// The first wait; each further failure doubles it.
+/// The initial wait before another login may be attempted. Each further failed login doubles the wait.
 const FIRST_WAIT_MS: i64 = 1_000;
 /// The longest wait.
 const LONGEST_WAIT_MS: i64 = 15 * 60 * 1000;

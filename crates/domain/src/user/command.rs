@@ -19,7 +19,7 @@ use crate::kernel::version::Versioned;
 pub struct NewCustomer {
     /// The user's id.
     pub id: UserId,
-    /// Their data key, under which the command's personal data is sealed.
+    /// The customer's data key, which encrypts the personal data in the command.
     pub data_key: Sealed,
     /// The user's identity at the shop's own token issuer.
     pub external: Option<Sealed>,
@@ -30,7 +30,7 @@ pub struct NewCustomer {
 pub struct UserSignUp {
     /// Fresh id.
     pub id: UserId,
-    /// Their data key.
+    /// The key that encrypts the new user's personal data.
     pub data_key: Sealed,
     /// The new account.
     pub account: Account,
@@ -38,9 +38,10 @@ pub struct UserSignUp {
     pub proof: [u8; 32],
     /// A first address.
     pub address: Option<AddressAdd>,
-    /// The version of the shop's terms that they accept. From level 2 on.
+    /// The version of the shop's terms that the user accepts. From feature level 2 on.
     pub terms_version: Option<u64>,
-    /// The hash of their mailbox. From level 2 on.
+    /// A hash of the user's e-mail address that is the same for all spellings of the address. From
+    /// feature level 2 on.
     pub mailbox: Option<Digest>,
 }
 
@@ -49,11 +50,12 @@ pub struct UserSignUp {
 pub struct AdminBootstrap {
     /// Fresh id.
     pub id: UserId,
-    /// Their data key.
+    /// The key that encrypts the admin's personal data.
     pub data_key: Sealed,
     /// The new account.
     pub account: Account,
-    /// The hash of their mailbox. From level 2 on.
+    /// A hash of the admin's e-mail address that is the same for all spellings of the address. From
+    /// feature level 2 on.
     pub mailbox: Option<Digest>,
 }
 
@@ -64,7 +66,7 @@ pub struct UserUpdate {
     pub if_version: u64,
     /// The user's name and phone number, sealed together. Both are replaced.
     pub profile: Sealed,
-    /// Its optional fields.
+    /// The command's optional fields.
     #[serde(skip)]
     pub extra: UserUpdateExtra,
 }
@@ -83,7 +85,7 @@ optional_fields! {
 pub struct PasswordChange {
     /// The version of the password that was verified.
     pub password_version: u32,
-    /// The hash of the new one.
+    /// The hash of the new password.
     pub password: Sealed,
     /// The session that stays open; all others are closed.
     pub session: Option<SessionId>,
@@ -130,7 +132,7 @@ pub struct EmailChangeConfirm {
     pub email_key: u32,
     /// The new address.
     pub email: Sealed,
-    /// The hash of its mailbox.
+    /// A hash of the new e-mail address that is the same for all spellings of the address.
     pub mailbox: Digest,
     /// Fresh id of the mail.
     pub effect: EffectId,

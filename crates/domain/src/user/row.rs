@@ -68,16 +68,16 @@ pub struct User {
     pub external: Option<Sealed>,
     /// Version and stamps.
     pub row: RowStamp,
-    /// Its optional fields, from level 2 on.
+    /// The user's optional fields, from feature level 2 on.
     pub extra: UserExtra,
 }
 
 optional_fields! {
     /// The optional fields of a user.
     pub struct UserExtra {
-        /// The version of the shop's terms that they accepted at sign-up.
+        /// The version of the shop's terms that the user accepted at sign-up.
         pub terms_version: Option<u64>,
-        /// Their second factor, or its setup.
+        /// The user's second authentication factor, which may still be in the process of being set up.
         pub second_factor: Option<Box<SecondFactor>>,
         /// A hash of the user's e-mail address that is the same for all spellings of that address.
         pub mailbox: Option<Digest>,

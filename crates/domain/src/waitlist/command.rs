@@ -48,7 +48,7 @@ pub struct WaitlistLower {
 pub struct WaitlistRemove {
     /// Which entry.
     pub id: WaitlistEntryId,
-    /// What its owner is told, 1..=200 characters.
+    /// The reason given to the customer whose waitlist entry is removed, 1..=200 characters.
     pub reason: BuyerText,
 }
 

@@ -42,12 +42,12 @@ use crate::sweep;
 use crate::user::row::User;
 use crate::view::View as _;
 
-/// The most entries served in one log entry.
+/// The most waitlist entries that are served while applying one log entry.
 const SERVED_MAX: usize = 64;
 /// The most positions of a draw's shuffled list that one log entry examines while turning entrants into
 /// orders.
 const PLACES_MAX: u32 = 128;
-/// The most open sales checked when their product is offered again.
+/// The most open sales of a product whose waitlists are checked when the product goes back on offer.
 const SALES_MAX: usize = 1_000;
 
 /// Turns waitlist entries into orders, as far as stock allows, for every product or sale that the

@@ -17,11 +17,11 @@ use crate::stock::row::PoolId;
 pub enum EntryStatus {
     /// On the waitlist.
     Waiting,
-    /// It became an order.
+    /// The waitlist entry became an order.
     Promoted,
     /// The customer gave the place up.
     Left,
-    /// The shop ended it: [`EntryEnd`] says why.
+    /// The shop ended the waitlist entry. [`EntryEnd`] says why.
     Closed,
     /// On the waitlist, but not served while its customer has another unpaid order of the sale.
     /// From level 3 on.
@@ -40,7 +40,7 @@ impl EntryStatus {
     }
 }
 
-/// Why an entry ended without an order of its own.
+/// Why a waitlist entry ended without becoming an order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum EntryEnd {
     /// The customer left.
@@ -59,7 +59,7 @@ pub enum EntryEnd {
     LimitReached,
     /// The order could not be made for another reason, such as a missing address.
     NotOrderable,
-    /// Staff removed it: see [`EntryRemoval`]. From level 3 on.
+    /// Staff removed the waitlist entry: see [`EntryRemoval`]. From feature level 3 on.
     RemovedByShop,
 }
 
@@ -80,12 +80,12 @@ impl EntryEnd {
     }
 }
 
-/// One waitlist entry. The log entry that created it decides who was first.
+/// One waitlist entry. The Raft log entry that created it determines its position on the waitlist.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WaitlistEntry {
     /// `wle_...`
     pub id: WaitlistEntryId,
-    /// What it waits for.
+    /// The product or sale that the entry waits for.
     pub pool: PoolId,
     /// The customer who owns the entry.
     pub customer: UserId,
@@ -97,7 +97,7 @@ pub struct WaitlistEntry {
     pub country: Option<CountryCode>,
     /// Its status.
     pub status: EntryStatus,
-    /// The order that it became.
+    /// The order that the waitlist entry became, if any.
     pub order: Option<OrderId>,
     /// Why the entry ended without becoming an order.
     pub reason: Option<EntryEnd>,
@@ -108,7 +108,7 @@ pub struct WaitlistEntry {
     /// The entry's data for the sale's random draw. Only entries that joined before the sale opened have
     /// it.
     pub lot: Option<Lot>,
-    /// The access code that it uses while it waits.
+    /// The presale access code that the entry uses while it is on the waitlist.
     pub access_code: Option<Digest>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -206,7 +206,7 @@ impl Row for WaitlistEntry {
 pub struct EntryRemoval {
     /// The entry.
     pub entry: WaitlistEntryId,
-    /// What its owner is told.
+    /// The reason given to the customer whose waitlist entry was removed.
     pub reason: BuyerText,
 }
 

@@ -1,4 +1,4 @@
-//! Joining a waitlist, asking for less, leaving it, and being removed from it.
+//! Joining a waitlist, lowering the requested quantity, leaving the waitlist, and being removed from it.
 
 use std::iter::once;
 use std::sync::Arc;

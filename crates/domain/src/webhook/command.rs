@@ -96,7 +96,7 @@ pub enum RoundEnd {
     Fine,
     /// The last attempt failed.
     Failed {
-        /// How long to wait before the next one.
+        /// How long to wait before the next delivery attempt.
         wait_ms: i64,
     },
     /// The server says that the endpoint is gone for good (410).

@@ -22,11 +22,12 @@ pub struct Webhook {
     pub url: String,
     /// The names of the events that are sent; empty for all.
     pub events: Vec<String>,
-    /// Who disabled it; `None` while events are sent.
+    /// Who disabled the webhook, or `None` while it is enabled.
     pub disabled: Option<DisabledBy>,
     /// The secret that signs each delivery, sealed for this webhook.
     pub secret: Sealed,
-    /// The previous secret, and the instant until which it also signs.
+    /// The previous secret, and the time until which deliveries are signed with it as well as with the
+    /// current secret.
     pub old_secret: Option<(Sealed, Millis)>,
     /// Version and stamps.
     pub row: RowStamp,
@@ -113,11 +114,11 @@ pub struct Delivery {
     pub place: EventPosition,
     /// When the attempt began, in log time.
     pub at: Millis,
-    /// How long it took.
+    /// How long the delivery attempt took.
     pub took_ms: u32,
     /// The HTTP status, if there was a response.
     pub status: Option<u16>,
-    /// Why it failed; `None` for a success.
+    /// Why the delivery attempt failed, or `None` if it succeeded.
     pub code: Option<String>,
 }
 

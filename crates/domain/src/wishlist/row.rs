@@ -13,7 +13,7 @@ use crate::stock::row::{Pool, PoolId};
 /// One item row.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WishlistItem {
-    /// Whose list it is on.
+    /// The customer whose wishlist contains the item.
     pub customer: UserId,
     /// The pool of the sale or product.
     pub target: PoolId,

@@ -5,7 +5,7 @@
 
 /// The tag that points to the GPS directory.
 const GPS_DIRECTORY: usize = 0x8825;
-/// The tags of latitude and longitude, of the camera and of its subject.
+/// The Exif tags for the latitude and longitude of the camera, and for those of the photo's subject.
 const COORDINATES: [usize; 4] = [2, 4, 20, 22];
 /// The limit on entries in an Exif directory. Like the other size limits here, it is far above what real
 /// files need, and keeps the work linear.

@@ -74,7 +74,7 @@ const SHARED_SYMBOLS: &[(&str, &str)] = &[
 pub(super) struct Sign {
     /// The symbol, unless there is only a code.
     pub(super) symbol: Option<&'static str>,
-    /// The currencies that it can stand for; never empty.
+    /// The codes of the currencies that the marker can stand for. Never empty.
     codes: Vec<&'static str>,
     is_shared: bool,
 }

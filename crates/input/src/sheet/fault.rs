@@ -11,7 +11,7 @@ use crate::text::TextError;
 pub struct Fault {
     /// The line, counted from 1. A fault of the whole file has line 1.
     pub line: usize,
-    /// The name of the column, if it is about one.
+    /// The name of the column, if the error concerns a particular column.
     pub column: Option<&'static str>,
     /// What is wrong.
     pub cause: Cause,

@@ -7,9 +7,9 @@ use super::layout::{Column, Holds, key};
 /// The line that names the columns.
 #[derive(Default, Debug)]
 pub struct Header {
-    /// Its line number in the file, counted from 1.
+    /// The header's line number in the file, counted from 1.
     pub number: usize,
-    /// How many cells it has, with the empty ones.
+    /// The number of cells in the header, including empty ones.
     pub(super) width: usize,
     /// The titles, by column position.
     pub(super) titles: BTreeMap<usize, String>,

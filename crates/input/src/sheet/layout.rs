@@ -20,7 +20,7 @@ pub const THEN: &str = "";
 pub struct Layout {
     /// Columns that the file must have.
     pub required: &'static [Column],
-    /// Columns that it may have.
+    /// Columns that the file may have.
     pub optional: &'static [Column],
     /// Column titles that are recognised, but whose columns are not read.
     pub ignored: &'static [&'static str],

@@ -9,7 +9,7 @@ use super::row::{Cell, Kind};
 /// ends are LF.
 #[derive(Debug)]
 pub struct Line {
-    /// The row that a spreadsheet shows it in, counted from 1.
+    /// The line's row number as a spreadsheet program shows it, counted from 1.
     pub number: usize,
     header: Arc<Header>,
     /// The texts of all cells, concatenated. A separate string for each would take several times the

@@ -11,22 +11,22 @@ pub(super) struct Row<'a> {
     pub(super) number: usize,
     /// The cells that have content, from left to right.
     pub(super) cells: Vec<Cell<'a>>,
-    /// How many cells it has, with the empty ones.
+    /// The number of cells in the row, including empty ones.
     pub(super) width: usize,
-    /// The size of its cells.
+    /// The total size of the text in the row's cells, in bytes.
     pub(super) bytes: usize,
-    /// Why it could not be split into cells.
+    /// Why the row could not be split into cells.
     pub(super) broken: Option<Fault>,
 }
 
 #[derive(Clone)]
 pub(super) struct Cell<'a> {
-    /// Its column, counted from 0.
+    /// The cell's column, counted from 0.
     pub(super) place: usize,
     /// The cell's text, untrimmed.
     pub(super) text: Cow<'a, str>,
     pub(super) kind: Kind,
-    /// It is merged with the cell above.
+    /// Whether the cell is merged with the cell above it.
     pub(super) is_repeated: bool,
 }
 

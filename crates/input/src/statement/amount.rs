@@ -24,7 +24,7 @@ pub(super) fn read(
     Ok(if is_negative { Money { amount: -money.amount, ..money } } else { money })
 }
 
-/// Returns the amount without its sign, and whether that was negative.
+/// Returns the amount without its sign, and whether the amount was negative.
 fn split_sign(text: &str) -> (String, bool) {
     if let Some((amount, word)) = text.rsplit_once(' ')
         && let Some(is_incoming) = is_incoming(word)

@@ -31,7 +31,7 @@ pub enum DateOrder {
 }
 
 impl DateOrder {
-    /// Each order with its name in requests.
+    /// Each ordering of day, month and year, with the name that selects it in a request.
     pub const ALL: [(&'static str, Self); 3] =
         [("dmy", Self::DayFirst), ("mdy", Self::MonthFirst), ("ymd", Self::YearFirst)];
 }

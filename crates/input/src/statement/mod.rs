@@ -50,7 +50,7 @@ pub struct Debit {
     pub line: usize,
     /// In minor units, without a sign.
     pub amount: i64,
-    /// Its payee and its text.
+    /// The payee and the description of the debit, joined into one line.
     pub text: String,
 }
 
@@ -59,13 +59,13 @@ pub struct Debit {
 pub struct Credit {
     /// The row of a table, or the position among the transactions of a CAMT file. Both count from 1.
     pub line: usize,
-    /// The day on which it was booked.
+    /// The day on which the bank booked the credit.
     pub day: Date,
     /// More than 0.
     pub money: Money,
     /// Who sent the money. Korean banks have no other text field, so buyers write the order number here.
     pub payer: String,
-    /// What the payer and the bank wrote about it.
+    /// What the payer and the bank wrote about the transfer.
     pub text: String,
 }
 
@@ -74,7 +74,7 @@ pub struct Credit {
 pub enum Skip {
     /// Money has left the account.
     Outgoing,
-    /// The bank has not booked it, or has withdrawn it.
+    /// The bank has not booked the transaction, or has withdrawn it.
     Pending,
     /// The line has no date or no amount, like a balance or a total.
     NoTransaction,

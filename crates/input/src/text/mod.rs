@@ -73,7 +73,7 @@ impl fmt::Display for Encoding {
 /// Why bytes cannot be read as text. The error messages never quote the file's content.
 #[derive(Clone, Copy, Debug, PartialEq, Eq, thiserror::Error)]
 pub enum TextError {
-    /// It has zero bytes or other control codes that no text has.
+    /// The file contains zero bytes or other control codes that do not occur in text.
     #[error(
         "this is not a text file: line {line} has binary data; save it as UTF-8 text \
          (in Excel: CSV UTF-8)"
@@ -82,7 +82,7 @@ pub enum TextError {
         /// Counted from 1.
         line: usize,
     },
-    /// Its encoding is known, but some bytes are not valid in it.
+    /// The file's encoding is known, but some bytes are not valid in that encoding.
     #[error(
         "line {line} is not valid {encoding}, the encoding of the rest of the file: retype the \
          damaged characters, and save the file as UTF-8 (in Excel: CSV UTF-8)"

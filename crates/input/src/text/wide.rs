@@ -4,7 +4,8 @@ use zeroize::Zeroizing;
 
 use super::{Encoding, line_at};
 
-/// UTF-32 comes first, because its little-endian mark begins with that of UTF-16.
+/// UTF-32 is listed first, because its little-endian byte order mark begins with the same bytes as that
+/// of UTF-16.
 pub(super) const FORMS: [(Encoding, Form); 4] = [
     (Encoding::Utf32Le, Form { width: 4, is_big_endian: false }),
     (Encoding::Utf32Be, Form { width: 4, is_big_endian: true }),

@@ -13,13 +13,13 @@ use firstcome_terminal::client::Client;
 pub(crate) struct Order {
     pub(crate) customer: String,
     pub(crate) status: String,
-    /// Units that it holds or has bought.
+    /// The number of units that the order has reserved or bought.
     pub(crate) units: u64,
-    /// What it costs, in minor units.
+    /// The order's total, in minor units.
     pub(crate) total: i64,
     /// The amount of each capture that is not being refunded.
     pub(crate) captures: Vec<i64>,
-    /// Whether an attempt to pay for it counts as declined.
+    /// Whether an attempt to pay for the order counts as declined.
     pub(crate) was_declined: bool,
 }
 

@@ -24,7 +24,7 @@ use crate::user::User;
 
 /// How many accounts are created at the same time: enough for the nodes to form large batches.
 const CONNECTIONS: usize = 128;
-/// Timeout of one account, with retries.
+/// The timeout for creating one account, including retries.
 const ACCOUNT_LIMIT: Duration = Duration::from_secs(30);
 
 /// Creates `count` accounts through all nodes, and returns them in random order.

@@ -19,7 +19,7 @@ use crate::user::{User, new_key};
 /// How many products are created at the same time: half the number of concurrent staff requests that a
 /// node accepts.
 const CONNECTIONS: usize = 16;
-/// Timeout of one product, with retries.
+/// The timeout for creating one product, including retries.
 const PRODUCT_LIMIT: Duration = Duration::from_secs(30);
 /// Close to the limit of 5000 characters.
 const DESCRIPTION_CHARS: usize = 4800;

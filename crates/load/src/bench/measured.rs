@@ -56,7 +56,8 @@ impl Measured {
         self.first_seconds.truncate(usize::try_from(lasted.as_secs()).unwrap_or(usize::MAX));
     }
 
-    /// Responses and their 99th percentile in milliseconds, for each of the first seconds.
+    /// Returns, for each of the first seconds, the number of responses and their 99th percentile latency
+    /// in milliseconds.
     pub(super) fn first_seconds(&self) -> impl Iterator<Item = (u64, f64)> {
         self.first_seconds.iter().map(|it| (it.len(), milliseconds(it.value_at_quantile(0.99))))
     }

@@ -40,7 +40,7 @@ pub enum Abuse {
     Scan,
     /// Sends reads that require a log index far in the future, so that the node has to wait for it.
     Wait,
-    /// Asks for long lists, and reads none of them.
+    /// Requests long lists, but never reads the responses.
     Mute,
     /// Sends a request body slowly, one byte at a time.
     SlowBody,

@@ -30,13 +30,13 @@ const ACCOUNTS_LIMITED: [&str; 6] = [
     "--set=limits.admin_account=off",
 ];
 
-/// The nodes under load: a cluster of its own, or a running one.
+/// The nodes under load: either a cluster that the benchmark started, or one that was already running.
 pub(super) struct Target {
     /// `host:port` of each node.
     pub(super) addresses: Vec<String>,
     /// Sign tokens that the nodes accept.
     pub(super) keys: Arc<Keys>,
-    /// The cluster that was started for the benchmark; stopped with it.
+    /// The cluster that the benchmark started, if any. It is stopped when the benchmark ends.
     pub(super) own: Option<LocalCluster>,
 }
 

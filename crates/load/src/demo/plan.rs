@@ -14,7 +14,7 @@ pub(super) const ADMIN_LIMIT: Duration = Duration::from_secs(10);
 /// What a buyer does with an order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Intent {
-    /// Pays for it.
+    /// The buyer pays for the order.
     Pay,
     /// Keeps trying a card that is declined, until the order fails.
     BeDeclined,

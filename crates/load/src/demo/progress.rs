@@ -104,7 +104,7 @@ impl Display {
     }
 }
 
-/// Shows the sale until it is over.
+/// Displays the sale's progress until the sale is over.
 pub(super) async fn show(
     sale: Rc<Sale>,
     units: u64,

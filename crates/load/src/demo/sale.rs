@@ -72,7 +72,7 @@ pub(super) struct Tally {
     pub(super) abandoned: u64,
     /// Buyers that got in line.
     pub(super) waited: u64,
-    /// Orders that buyers got because they were in line.
+    /// The number of orders that buyers got through the waitlist.
     pub(super) promoted: u64,
     /// Buyers that sent the same request twice at once.
     pub(super) clicked_twice: u64,

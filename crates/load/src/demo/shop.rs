@@ -67,7 +67,7 @@ pub(super) async fn print_codes(cluster: &LocalCluster) {
         cluster.names().iter().map(|name| cluster.path().join(name).join("mail")).collect();
     let mut seen = HashSet::new();
     loop {
-        // A node has no such folder until it has sent a mail.
+        // A node has no mail folder until it has sent its first mail.
         let files = folders.iter().flat_map(std::fs::read_dir).flatten().flatten();
         for file in files.filter(|it| it.path().extension() == Some("eml".as_ref())) {
             if seen.insert(file.file_name())

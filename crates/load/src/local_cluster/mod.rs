@@ -58,9 +58,10 @@ struct NodeProcess {
     /// More arguments for `serve`.
     extra: Vec<String>,
     child: Option<Child>,
-    /// Whether it has joined the cluster later, instead of forming it.
+    /// Whether the node joined the running cluster later, instead of being one of the nodes that formed
+    /// it.
     is_added: bool,
-    /// Whether it has exited because it is no longer a member.
+    /// Whether the node's process has exited because the node is no longer a cluster member.
     is_removed: bool,
 }
 
@@ -393,7 +394,7 @@ impl LocalCluster {
     /// clean shutdown.
     fn stop_cleanly(&mut self) {
         for child in self.nodes.iter().filter_map(|node| node.child.as_ref()) {
-            // An error means that it has already exited.
+            // Ignore an error, which means that the process has already exited.
             kill_process(Pid::from_child(child), Signal::TERM).ok();
         }
         let deadline = Instant::now() + STOP_LIMIT;
@@ -484,7 +485,7 @@ impl Drop for LocalCluster {
                 while matches!(child.try_wait(), Ok(None)) && Instant::now() < deadline {
                     std::thread::sleep(POLL_PAUSE);
                 }
-                // An error means that it has already exited.
+                // Ignore an error, which means that the process has already exited.
                 drop(child.kill());
                 drop(child.wait());
                 node.remove_pid_file();

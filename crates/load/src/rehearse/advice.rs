@@ -25,7 +25,7 @@ pub(super) struct Finding {
     pub(super) cause: Cause,
     pub(super) explanation: String,
     pub(super) advice: String,
-    /// The setting of the nodes to change, if one helps.
+    /// The node setting that the operator should change, if changing one would help.
     pub(super) setting: Option<String>,
 }
 

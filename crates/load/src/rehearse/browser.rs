@@ -20,7 +20,7 @@ use crate::nodes::{CONNECTIONS_MAX, Nodes};
 /// TLS.
 const HEADERS: &str = "Host: localhost\r\nAccept-Language: en\r\nAccept-Encoding: zstd\r\n\
                        Sec-Fetch-Site: same-origin\r\n";
-/// The pause before a retry, unless the page names one.
+/// The pause before a retry, unless the error page specifies a delay.
 const RETRY_SECONDS: u32 = 1;
 /// Error codes that mean that the provider, not a node, causes the wait.
 const PROVIDER_CODES: [&str; 2] = ["provider_unavailable", "outcome_unknown"];
@@ -37,7 +37,8 @@ pub(super) struct Site {
     winners: RefCell<Log>,
 }
 
-/// What the browsers did while they waited, or after they had lost.
+/// Counts of the event streams, polls and repeated clicks of simulated buyers who were waiting or had
+/// failed to get a unit.
 #[derive(Clone, Copy, Default, Serialize)]
 pub(super) struct Counts {
     pub(super) streams: usize,

@@ -29,7 +29,7 @@ pub(super) struct ByPages {
     /// What the browser shows.
     page: Page,
     tab: Option<Tab>,
-    /// The form of the sale's page, as it was before the opening.
+    /// The purchase form from the sale's page, as it was loaded before the sale opened.
     buy_form: Option<Form>,
 }
 

@@ -17,7 +17,7 @@ const STYLE: &str = include_str!("chart.css");
 const LEFT: f64 = 110.0;
 const WIDTH: f64 = 770.0;
 const HEIGHT: f64 = 52.0;
-/// From the top of one plot to the top of the next.
+/// The vertical distance from the top of one plot to the top of the next.
 const ROW: f64 = 64.0;
 /// Room above the first plot, and below the last.
 const MARGIN: f64 = 22.0;

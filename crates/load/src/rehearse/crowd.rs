@@ -23,7 +23,8 @@ pub(super) struct Crowd {
     pub(super) confirming: Barrier,
     /// The buyers who were told that they have a unit.
     pub(super) winners: RefCell<Vec<Winner>>,
-    /// The number of buyers who have neither lost nor finished their last stage.
+    /// The number of simulated buyers who are still active: they have neither failed to get a unit nor
+    /// finished the last stage of their purchase.
     pub(super) unfinished: Cell<usize>,
 }
 

@@ -26,7 +26,7 @@ pub(super) struct Counts {
     pub(super) calls: usize,
     /// The calls that were refused because of a rate limit.
     pub(super) rate_limited: usize,
-    /// The most that were accepted within one second.
+    /// The highest number of calls that were accepted within one second.
     pub(super) per_second_max: usize,
 }
 

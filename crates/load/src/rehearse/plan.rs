@@ -104,7 +104,7 @@ impl Preset {
         }
     }
 
-    /// Its name in the API and in settings.
+    /// Returns the payment provider's name, as used in the API and in settings.
     pub(super) const fn key(self) -> &'static str {
         match self {
             Self::Stripe => "stripe",

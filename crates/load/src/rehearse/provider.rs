@@ -35,7 +35,7 @@ const PAUSE: Duration = Duration::from_millis(50);
 #[derive(Clone, Default)]
 pub(super) struct ProviderRecords {
     pub(super) charges: Vec<Charge>,
-    /// Orders whose payment it refused.
+    /// The orders whose payment the provider declined.
     pub(super) declined: Vec<String>,
     /// Calls that no correct client makes, by what was wrong.
     pub(super) invalid_calls: BTreeMap<String, usize>,

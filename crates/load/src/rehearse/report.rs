@@ -25,7 +25,8 @@ pub(super) struct Report {
     evidence: Evidence,
     provider: Traffic,
     mail: Traffic,
-    /// Seconds to the last payment, if there was one.
+    /// The seconds from the sale's opening to the last payment, or `None` if nobody paid. If all winners
+    /// confirm their payments at the same moment, the time is measured from that moment.
     paying: Option<f64>,
     codes: Option<CodeWait>,
     /// The bottleneck comes first.
@@ -117,7 +118,7 @@ impl Report {
         self.stages().iter().map(row).collect()
     }
 
-    /// Sums of the whole run, each with its label.
+    /// Returns the totals of the whole rehearsal, as pairs of a label and a formatted value.
     pub(super) fn totals(&self) -> Vec<(&'static str, String)> {
         let plan = &self.plan;
         let books = &self.evidence.books;

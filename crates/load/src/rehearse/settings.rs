@@ -129,7 +129,7 @@ impl NodeSettings {
     }
 }
 
-/// Why a setting cannot be changed in a rehearsal, if it cannot.
+/// Returns why the setting `key` cannot be changed in a rehearsal, or `None` if it can be changed.
 fn refusal(key: &str) -> Option<&'static str> {
     let is_outside = key.starts_with("payments.") || key.starts_with("mail.");
     if is_outside && !TUNABLE.iter().any(|ending| key.ends_with(ending)) {

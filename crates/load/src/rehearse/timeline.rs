@@ -22,13 +22,13 @@ pub(super) enum Stage {
     Login,
     /// Exchanging a sign-in code for an account and a session.
     SignIn,
-    /// Loading the page of the sale, with its files.
+    /// Loading the sale's page, including its assets.
     Page,
     /// Entering the draw.
     Entry,
     /// From ordering until the buyer has a unit, or knows that there is none for them.
     Order,
-    /// Choosing the provider, until its payment form could be shown.
+    /// From choosing a payment provider until the provider's payment form can be shown.
     Checkout,
     /// From confirming the payment to `paid`.
     Payment,
@@ -84,7 +84,7 @@ pub(super) struct Timeline {
 struct Record {
     entered: Vec<f64>,
     done: Vec<f64>,
-    /// How long each buyer stayed, whether or not they got through.
+    /// How long each buyer spent in this stage, whether or not they completed it.
     waits: Vec<f64>,
     failures: BTreeMap<String, usize>,
     retries: BTreeMap<String, usize>,

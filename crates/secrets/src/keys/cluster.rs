@@ -19,7 +19,7 @@ pub struct LoadedKeyring {
     pub own: ClusterKeys,
 }
 
-/// The keys of one purpose. There are several while one is being replaced.
+/// The cluster's keys for one purpose. The set holds more than one key during a key rotation.
 pub struct KeySet<K> {
     /// The key that is used for new values, with its number.
     pub active: (u32, K),

@@ -21,7 +21,7 @@ pub enum KeyError {
     ReadableByOthers {
         /// Which file.
         path: PathBuf,
-        /// Its permission bits.
+        /// The file's permission bits.
         mode: u32,
     },
     /// The file does not hold exactly one secret.

@@ -29,7 +29,7 @@ pub use self::mac::{Mac, feed, mac};
 pub use self::master::{MasterKey, random_key};
 pub(crate) use self::signing::{TOKEN_ALGORITHM, TOKEN_TYPE, TokenKey};
 
-/// The keys of one version.
+/// The keys that belong to one version of the master key.
 pub struct Version {
     /// Number in the key file.
     pub number: u32,

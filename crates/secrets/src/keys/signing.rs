@@ -15,7 +15,7 @@ pub(crate) const TOKEN_ALGORITHM: Algorithm = Algorithm::HS256;
 
 /// A key for access tokens.
 pub struct TokenKey {
-    /// The header of every token that it signs, as base64url.
+    /// The JWT header of every token that this key signs, encoded as base64url.
     pub header: String,
     /// `kid` in that header.
     pub id: String,

@@ -23,7 +23,7 @@ pub enum AccountField {
     Password,
     /// The token issuer and subject of a user from the seller's own login system.
     External,
-    /// The secret of their authenticator app.
+    /// The secret of the user's authenticator app.
     SecondFactor,
     /// The name with which the user signed a withdrawal from a purchase.
     Signature,
@@ -42,7 +42,8 @@ impl AccountField {
     }
 }
 
-/// A user's own key. Dropping it makes everything sealed under it unreadable.
+/// The encryption key for one user's data. Deleting the stored key makes everything that was encrypted
+/// with it unreadable.
 pub struct DataKey {
     pub(super) owner: String,
     pub(super) key: [u8; 32],

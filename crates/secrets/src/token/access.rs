@@ -36,7 +36,7 @@ const TOKEN_BYTES_MAX: usize = 4096;
 pub enum TokenError {
     /// Not signed by this cluster, or changed.
     Invalid,
-    /// It has expired.
+    /// The token has expired.
     Expired,
     /// The token is not one of this cluster's, and the configured external issuers do not accept it
     /// either. Holds the reason.
@@ -93,7 +93,7 @@ pub enum Bearer {
     Tool {
         /// The user.
         id: UserId,
-        /// Their role.
+        /// The role in which the tool acts for the user.
         role: Role,
     },
     /// A user from the seller's own login system, an external token issuer.

@@ -109,7 +109,7 @@ impl<'t> RefreshToken<'t> {
         Some(Self { session, generation: number, tag })
     }
 
-    /// The id of the session, with its `ses_`.
+    /// Returns the session's id, including its `ses_` prefix.
     pub fn session(&self) -> String {
         format!("{SESSION_PREFIX}{}", self.session)
     }

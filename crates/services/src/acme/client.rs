@@ -34,7 +34,7 @@ const SHORT_WAITS_MAX: u32 = 3;
 pub(super) struct OrderError {
     pub(super) problem: String,
     pub(super) cause: FailureCause,
-    /// The authority does not know the account, or has closed it.
+    /// Whether the certificate authority does not know our ACME account, or has closed it.
     pub(super) drops_account: bool,
 }
 

@@ -27,7 +27,7 @@ use firstcome_storage::query::ReadView;
 
 pub use self::revocations::{Revocations, Revoked};
 
-/// How many rows are looked at in one step.
+/// The maximum number of sessions, API keys, sales or products that are read in one step.
 const STEP_ROWS: usize = 256;
 
 /// Returns the command that makes `name` the primary DNS name of a restored shop. Returns `None` if
@@ -62,7 +62,7 @@ pub struct AfterRestore {
     products: Next,
 }
 
-/// The point at which the restored data branches off from its earlier history.
+/// The restore point: where the restored data branches off from the history of the original cluster.
 #[derive(Clone, Copy, Debug)]
 pub struct Origin {
     /// The incarnation that the data came from. Each restore or recovery starts a new incarnation of the

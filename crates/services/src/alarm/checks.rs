@@ -54,11 +54,11 @@ const NAME_PAGE: &str = "/manual/runbook/https";
 
 pub(super) struct Check {
     pub(super) name: &'static str,
-    /// When the alarm is raised, as a sentence without its full stop.
+    /// The condition that raises the alarm, written as a sentence without the final full stop.
     #[cfg_attr(not(test), expect(dead_code, reason = "a test writes it into the manual"))]
     pub(super) cause: &'static str,
     pub(super) test: Test,
-    /// What to do, as a sentence without its full stop.
+    /// What the operator should do about the alarm, written as a sentence without the final full stop.
     pub(super) remedy: &'static str,
     pub(super) page: &'static str,
     /// How long the alarm must last before it is mailed. If an ordinary restart or upgrade raises this

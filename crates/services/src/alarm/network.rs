@@ -92,7 +92,7 @@ pub(super) fn member_behind(cluster: &ClusterStatus, member: &Member) -> Option<
     let committed = leader.and_then(|it| it.vitals.as_ref()).map_or(0, |it| it.committed);
     let missing = member.vitals.as_ref().map_or(0, |own| committed.saturating_sub(own.applied));
     let lag = member.lag.unwrap_or(0).max(missing);
-    // A node that is being repaired has an alarm of its own.
+    // Do not report a node that is being repaired as not ready, because a separate alarm covers repairs.
     if cluster.is_left_out(member) && !member.conditions.contains_key(REPAIRING) {
         return Some(format!("it is not ready, and {lag} entries behind"));
     }

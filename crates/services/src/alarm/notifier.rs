@@ -26,7 +26,7 @@ const QUIET_MS: i64 = 30 * 60_000;
 /// An alarm's name, and the node that it is about.
 type Subject = (String, Option<String>);
 
-/// What one leader has seen since it took over.
+/// What the current leader has observed about alarms since it became the leader.
 #[derive(Default)]
 struct History {
     /// When each alarm that is raised now was first seen.

@@ -27,7 +27,8 @@ fn is_change(command: &Command) -> bool {
         | Action::SessionRotate(_)
         | Action::SessionClose(_)
         | Action::LoginFail(_) => false,
-        // A restored shop repeats its own housekeeping, such as running timers.
+        // Commands that a node issued by itself, such as running timers, count only if they may change
+        // orders. A restored shop redoes such housekeeping anyway.
         _ if command.actor == Actor::Node => may_change_orders(&command.action),
         _ => true,
     }

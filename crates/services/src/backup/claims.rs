@@ -42,9 +42,11 @@ pub struct Claims {
 /// bucket.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum ClaimState {
-    /// This incarnation has the greatest claim, so it is the current one.
+    /// This incarnation of the cluster has the highest-ranking claim file in the backup bucket, so it is
+    /// the current one. Each restore or recovery starts a new incarnation.
     Current,
-    /// This incarnation is the newest, but has not written its claim file yet.
+    /// This incarnation of the cluster is the newest, but has not yet written the claim file that marks
+    /// it as the backup bucket's owner.
     Unclaimed,
     /// Another incarnation has taken over the bucket.
     Superseded,

@@ -88,7 +88,7 @@ pub enum BackupError {
     /// This node does not have the keys yet that verify the signed file names in the bucket.
     #[error("the cluster's keys are not loaded yet")]
     KeysMissing,
-    /// This node cannot read its rows, or has no quorum.
+    /// This node cannot read its stored state, or has no quorum.
     #[error(transparent)]
     Node(#[from] Failure),
     /// A local file cannot be read or written.

@@ -21,7 +21,8 @@ use tokio::time::{Instant, timeout};
 /// bucket, and checked that no other copy of the shop has taken over. The time is extended by twice the
 /// duration of that upload and check. In a busy shop, the next upload finishes before it runs out.
 const FRESH_TIME: Duration = Duration::from_secs(2);
-/// How often a waiting call checks whether its node still leads.
+/// How often a call that is waiting for the log's upload to the backup bucket checks whether this node
+/// is still the leader.
 const RECHECK_TIME: Duration = Duration::from_millis(500);
 
 /// Returns whether the shop currently uploads its log to a backup bucket. A restored shop starts to do

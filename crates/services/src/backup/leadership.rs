@@ -42,7 +42,7 @@ pub(super) struct Tenure {
 
 /// Why a leader must close the shop.
 enum Closing {
-    /// The bucket already conflicted with this node's data when its leadership began.
+    /// The backup bucket already conflicted with this node's data when the node became the leader.
     Outdated(Conflict),
     /// The bucket came into conflict with this node's data during its leadership, so another process is
     /// writing to the bucket.

@@ -45,7 +45,8 @@ pub(super) struct BucketListing {
     /// Whether the bucket has backups from a cluster that was restored or recovered after this node's.
     /// This is used only if the bucket has no claim file yet that says which cluster is the current one.
     has_later_backups: bool,
-    /// The backup with the highest revision among those of the node's incarnation.
+    /// The backup with the highest revision among those of this node's cluster incarnation. Each restore
+    /// or recovery starts a new incarnation.
     pub(super) backup: Option<ListedBackup>,
     log: Vec<FileName>,
 }

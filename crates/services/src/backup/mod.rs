@@ -78,7 +78,7 @@ pub(crate) const BACKUP_FAILED: &str = "backup_failed";
 /// The condition of a node whose latest backup was discarded, because it was not intact.
 pub(crate) const BACKUP_DAMAGED: &str = "backup_damaged";
 
-/// The bytes of a backup. Reading them blocks.
+/// An iterator over the bytes of a backup, in chunks. Reading the next chunk blocks the thread.
 type Chunks = Box<dyn Iterator<Item = io::Result<Vec<u8>>> + Send>;
 
 /// Where backups go, and how many there are.

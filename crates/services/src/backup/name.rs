@@ -15,7 +15,7 @@ pub struct BackupId {
     /// The incarnation of the cluster that the backup belongs to. Each restore or recovery starts a new
     /// one.
     pub incarnation: u32,
-    /// The log time at which it was made.
+    /// The time at which the backup was made, according to the Raft log's clock.
     pub time: Millis,
 }
 

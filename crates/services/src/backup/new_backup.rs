@@ -1,4 +1,4 @@
-//! A backup of a node on its way to a destination.
+//! A new backup of a node that has yet to be written to a backup destination.
 
 use std::{io, iter};
 

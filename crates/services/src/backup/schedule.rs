@@ -25,7 +25,7 @@ const FIRST_LIST_TIME: Duration = Duration::from_secs(10);
 /// without a new backup.
 const WANTED_RETRY_TIME: Duration = Duration::from_secs(20);
 
-/// How the backups of one destination are doing.
+/// The status of the scheduled backups to one destination.
 #[derive(Clone, Debug)]
 pub(super) struct Progress {
     /// The log time of the newest backup.

@@ -57,11 +57,12 @@ impl Contents {
 /// A backup, as its name describes it.
 #[derive(Clone, Debug)]
 pub struct ListedBackup {
-    /// Its whole name.
+    /// The backup's full object name in the bucket.
     pub name: String,
-    /// The last revision that it has.
+    /// The last revision (log index) that the backup contains.
     pub revision: u64,
-    /// Its incarnation and its time.
+    /// The backup's time, and the cluster incarnation that it belongs to. Each restore or recovery
+    /// starts a new incarnation.
     pub id: BackupId,
     /// The backup's name without the folder and the revision, which is the file name that it would have
     /// in a backup directory.

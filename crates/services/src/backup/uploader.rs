@@ -47,9 +47,10 @@ pub(super) struct Uploader<'a> {
     pub(super) term: u64,
 }
 
-/// A leader's upload progress since it took over as the bucket's log writer.
+/// A leader's progress in uploading the Raft log to the backup bucket, since it took over the uploads.
 struct Position {
-    /// Its fencing token; `None` if the shop uses none.
+    /// The fencing token with which this leader uploads the log, or `None` if the shop does not use
+    /// fencing tokens.
     writer: Option<Writer>,
     /// The revision up to which the log does not need to be uploaded. The next upload starts after it.
     uploaded: u64,

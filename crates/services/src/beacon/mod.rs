@@ -36,7 +36,8 @@ const LOG_PERIOD: Duration = Duration::from_mins(1);
 const PAUSE_MIN: Duration = Duration::from_millis(200);
 const PAUSE_MAX: Duration = Duration::from_secs(5);
 
-/// The fetch of one round, shared by the sales that wait for it.
+/// The download of one round of the randomness beacon, shared by all sales that are waiting for that
+/// round.
 type Fetch = OnceCell<Vec<u8>>;
 /// Identifies a beacon round by the beacon's public key and the round's number.
 type RoundKey = (Vec<u8>, u64);
@@ -44,7 +45,8 @@ type RoundKey = (Vec<u8>, u64);
 /// Fetches the rounds of a chain.
 pub struct Beacon {
     options: BeaconOptions,
-    /// Loaded lazily, because most shops never need it.
+    /// The TLS connector for requests to the randomness beacon. It is loaded lazily, because most shops
+    /// never need it.
     tls: LazyLock<Option<TlsConnector>>,
     fetches: Mutex<BTreeMap<RoundKey, Weak<Fetch>>>,
 }
@@ -56,7 +58,8 @@ impl std::fmt::Debug for Beacon {
 }
 
 impl Beacon {
-    /// A client of these relays. It contacts none until a round is wanted.
+    /// Creates a client for the randomness beacon's servers (relays) in `options`. No server is
+    /// contacted until a beacon round is requested.
     pub fn new(options: BeaconOptions) -> Self {
         Self { options, tls: LazyLock::new(outbound::tls), fetches: Mutex::default() }
     }

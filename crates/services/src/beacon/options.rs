@@ -31,7 +31,7 @@ pub struct BeaconOptions {
     pub relays: Relays,
     /// The hash by which the relays identify the beacon.
     pub chain_hash: ChainHash,
-    /// The key that signs its rounds.
+    /// The public key that verifies the signatures of the beacon's rounds.
     pub public_key: ChainKey,
     /// When round 1 came, in seconds since 1970.
     pub genesis_time: u64,

@@ -37,7 +37,8 @@ struct Round {
     signature: String,
 }
 
-/// Fetches the signature at `url`, and verifies it as that of `round`.
+/// Fetches a signature from the randomness beacon at `url`, and verifies that it is the beacon's
+/// signature for `round`.
 pub(super) async fn fetch(
     url: &WebUrl,
     tls: Option<&TlsConnector>,

@@ -24,7 +24,7 @@ use sha2::{Digest as _, Sha256};
 use tokio_rustls::rustls;
 use yasna::tags::TAG_UTCTIME;
 
-/// The files of one port, in PEM.
+/// The paths of the PEM files that configure TLS for one port.
 #[derive(Clone, Debug)]
 pub struct TlsFiles {
     /// The authorities that sign the other end's certificates. If unset, clients need no
@@ -32,7 +32,7 @@ pub struct TlsFiles {
     pub ca: Option<PathBuf>,
     /// The node's certificate, followed by the intermediate certificates.
     pub cert: PathBuf,
-    /// Its private key. Only the process may have access to it.
+    /// The certificate's private key file. Only this process may have access to the file.
     pub key: PathBuf,
 }
 

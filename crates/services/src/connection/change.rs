@@ -33,12 +33,13 @@ const OWN_ACCOUNT_FOR_COPY: &str = "this is a copy for a rehearsal. If these are
 pub enum ChangeError {
     /// A field is invalid.
     Invalid(Invalid),
-    /// The service did not pass its test.
+    /// The test of the external service with the new settings failed.
     Failed(TestFailure),
     /// The new provider key cannot find the shop's newest payment, so it seems to belong to another
     /// account.
     OtherAccount(PaymentId),
-    /// Payments still need the provider. Holds their count and the newest one.
+    /// Open payments still depend on the payment provider. Holds the number of these payments and the id
+    /// of the newest.
     PaymentsOpen(usize, PaymentId),
     /// The rows cannot be read.
     Node(Failure),
@@ -264,7 +265,8 @@ fn changed_keys(
 /// Returns the SMTP relay's settings with the fields of `change` applied. If the host changes, all old
 /// settings except the sender's address are discarded first. An empty user name clears the old password.
 fn changed_login(mut login: RelayLogin, change: &ConnectionChange) -> RelayLogin {
-    // Another relay must not get the password of the old one.
+    // Discard the old login if the host changes, so that the old SMTP server's password is never sent to
+    // a different server.
     if change.host.as_ref().is_some_and(|host| host.trim() != login.host) {
         login = RelayLogin { from: login.from, ..RelayLogin::default() };
     }

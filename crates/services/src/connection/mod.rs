@@ -34,7 +34,8 @@ use crate::payment::{self, Providers};
 /// The minimum time between two checks for changed connections.
 const PERIOD: Duration = Duration::from_millis(50);
 
-/// The connections of one node.
+/// Applies the cluster's stored settings for external services (payment providers, mail and backups) on
+/// one node.
 pub struct Connections {
     node: Node,
     keyring: KeyLoader,

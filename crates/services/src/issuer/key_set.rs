@@ -133,7 +133,7 @@ impl IssuerKeys {
         }
     }
 
-    /// How many keys it has.
+    /// Returns the number of keys in the issuer's key set.
     pub const fn key_count(&self) -> usize {
         self.keys.len()
     }

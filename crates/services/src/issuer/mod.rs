@@ -55,7 +55,7 @@ pub enum IssuerError {
         #[source]
         source: std::io::Error,
     },
-    /// The secret cannot be read, or others can read it as well.
+    /// The file with the shared secret cannot be read, or other users can read it too.
     #[error(transparent)]
     Secret(#[from] KeyError),
     /// The file holds no usable keys.

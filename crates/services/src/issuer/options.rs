@@ -10,14 +10,14 @@ use crate::outbound::{WebUrl, is_public};
 /// The settings of an external token issuer: the seller's own login system.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct IssuerOptions {
-    /// The `iss` of its tokens.
+    /// The `iss` claim of the issuer's tokens.
     pub issuer: String,
-    /// Which of its tokens are meant for this cluster.
+    /// The audience check, which decides which of the issuer's tokens are meant for this cluster.
     pub audience: Audience,
     /// The algorithms that the issuer signs tokens with. If its key is a shared secret, this must be
     /// HS256 alone. Otherwise it must not include HS256.
     pub algorithms: Vec<IssuerAlgorithm>,
-    /// Where its keys are.
+    /// Where to load the issuer's keys from.
     pub keys: KeySource,
     /// The claim that names the user, usually `sub`.
     pub subject_claim: String,
@@ -47,7 +47,7 @@ pub enum KeySource {
     JwksUrl {
         /// The URL of the key set.
         url: JwksUrl,
-        /// Whether its host may be in a private network.
+        /// Whether the URL's host may be in a private network.
         private: bool,
     },
     /// A file with a shared secret in base64.
@@ -68,7 +68,7 @@ pub enum IssuerAlgorithm {
 }
 
 impl IssuerAlgorithm {
-    /// All of them.
+    /// All supported signature algorithms.
     pub const ALL: [Self; 4] = [Self::Rs256, Self::Es256, Self::EdDsa, Self::Hs256];
 
     /// The `alg` of a token.

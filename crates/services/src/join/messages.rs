@@ -19,7 +19,7 @@ pub struct JoinRequest {
     pub secret: String,
     /// The host's IP address, or `None` to use the source address of this connection.
     pub address: Option<IpAddr>,
-    /// Its port for the other hosts.
+    /// The joining host's peer port, to which the other hosts connect.
     pub peer_port: u16,
     /// The text with which the host answers the member's test connections, on its peer port and on the
     /// `listening` ports.
@@ -35,7 +35,7 @@ pub struct JoinRequest {
 pub struct JoinResponse<S> {
     /// The name of the new node.
     pub name: String,
-    /// Its address.
+    /// The new node's IP address.
     pub address: IpAddr,
     /// Name, REST address and peer address of each other member.
     pub members: Vec<[String; 3]>,

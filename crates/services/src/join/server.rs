@@ -27,7 +27,8 @@ const WAITING_MAX: usize = 16;
 const DIAL_TIME: Duration = Duration::from_secs(3);
 const NEW_TOKEN: &str = "get a new one with `sudo firstcome cluster invite` on a host of the shop";
 
-/// Reads the settings that a new host gets, or says why it cannot.
+/// A callback that returns the settings to give to a joining host, or a message that says why they
+/// cannot be read.
 pub type SettingsSource = Box<dyn Fn(Level) -> Result<Value, String> + Send + Sync>;
 
 /// Admits joining hosts, and gives each the master key and the settings.

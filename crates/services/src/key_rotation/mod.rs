@@ -30,7 +30,7 @@ type Cursor = (u32, UserId);
 
 const START: Cursor = (0, UserId::new(0));
 
-/// Replaces keys while its node leads.
+/// The worker that rotates keys. It is active only while this node is the leader.
 pub struct KeyRotation {
     node: Node,
     keyring: KeyLoader,

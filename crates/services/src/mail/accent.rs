@@ -2,7 +2,7 @@
 
 use std::fmt;
 
-/// Red, green and blue. It is displayed as CSS writes it.
+/// The shop's accent colour, as red, green and blue values. `Display` formats it as a CSS colour.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Accent(pub(super) [u8; 3]);
 

@@ -21,7 +21,7 @@ pub(super) enum Block {
     Text(String),
     /// A large headline for good news, shown above the greeting in the shop's colour.
     Banner(String),
-    /// A file. It is not part of the text.
+    /// A file to attach to the mail. It does not appear in the mail's text.
     Attachment(File),
     /// A text whose line breaks matter.
     Lines(String),

@@ -17,7 +17,7 @@ const UNCONFIRMED: &str = "smtp_unconfirmed";
 pub enum Cause {
     /// The failure concerns only this mail, and others may still get through.
     Mail,
-    /// The server, or the network path to it.
+    /// The fault lies with the mail server, or with the network path to it.
     Server,
     /// A setting, or an account at the server.
     Setup,

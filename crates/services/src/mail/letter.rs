@@ -24,7 +24,7 @@ pub struct Letter {
     pub template: Template,
 }
 
-/// What a letter is about, with the values that it shows.
+/// The kind of mail to send, with the values to insert into its text.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 #[expect(missing_docs, reason = "the fields are the variables of the texts")]
@@ -43,7 +43,7 @@ pub enum Template {
     EmailChangeCode { code: String },
     /// The account no longer has this address.
     EmailChanged,
-    /// An old refresh token was used, and its session was closed.
+    /// An old refresh token was used again, so the session that it belongs to was closed.
     SessionReuse,
     /// The second factor was set up or removed, or got new recovery codes.
     SecondFactorChanged,

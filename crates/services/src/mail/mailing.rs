@@ -271,7 +271,8 @@ impl Writer<'_> {
             Detail::Parcel => text!(l, "mailing-changed-parcel"),
             Detail::Returnable | Detail::CancelUntil => text!(l, "mailing-changed-returns"),
             Detail::ShipsFrom => self.new_day(offer),
-            // These details have their own notices.
+            // Changes to the shipping rules, or to whether the product is on offer, are announced by
+            // separate notices.
             Detail::Shipping | Detail::Offer => return None,
         })
     }

@@ -77,7 +77,7 @@ pub use self::wait::CodeWait;
 pub use self::worker::MailWorker;
 use crate::outbound::breaker::{Attempt, Breaker, BreakerState, BreakerView, Verdict};
 
-/// The circuit breaker's first pause after it has stopped all mail.
+/// How long the circuit breaker blocks all mail when it first opens.
 const PAUSE_MIN: Duration = Duration::from_secs(2);
 /// The longest time for which the circuit breaker blocks mail before it lets one trial mail through.
 /// Even with jitter and a trial that times out, this allows an attempt every 30 s.

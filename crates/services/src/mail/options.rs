@@ -24,9 +24,9 @@ pub(super) const TOKEN: &str = "{token}";
 pub struct MailOptions {
     /// The transport.
     pub transport: MailTransport,
-    /// Who it is from.
+    /// The sender of the shop's mail.
     pub from: Sender,
-    /// What its texts call the shop, unless the shop's profile has a name.
+    /// The shop name to use in mails, unless the shop's profile sets a name.
     pub shop_name: ShopName,
     /// Where a password is reset, unless the shop's profile has a URL.
     pub reset_url: ResetUrl,
@@ -79,7 +79,7 @@ pub struct SmtpOptions {
     pub password_file: String,
     /// The timeout for connecting and logging in, and again for sending the envelope.
     pub timeout: Duration,
-    /// Longest time to send the content and get the reply to it.
+    /// The timeout for sending a mail's content and receiving the SMTP server's reply.
     pub data_timeout: Duration,
 }
 

@@ -17,7 +17,8 @@ use super::smtp::SmtpTransport;
 /// the header's name.
 const WORD_BYTES_MAX: usize = 39;
 
-/// A mail transport with its settings, from `cluster.toml` or from the cluster's connection.
+/// A mail transport with its settings, which come either from `cluster.toml` or from the mail settings
+/// stored in the cluster.
 pub(crate) struct Route {
     pub(super) options: MailOptions,
     pub(super) transport: Transport,

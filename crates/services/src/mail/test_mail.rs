@@ -13,9 +13,9 @@ const REPLY_CHARS_MAX: usize = 500;
 /// The result of sending a test mail. It does not implement `Debug`, because the server's reply may
 /// contain the recipient's e-mail address.
 pub struct TestReport {
-    /// Why it was not sent; `None` if it was accepted.
+    /// The error code that says why the test mail was not sent, or `None` if the mail was accepted.
     pub code: Option<&'static str>,
-    /// What the server replied, or what kept this node from asking it.
+    /// The mail server's reply, or the error that prevented this node from contacting the server.
     pub reply: Option<String>,
 }
 

@@ -32,7 +32,7 @@ struct Estimate {
     seconds: u64,
 }
 
-/// The urgent mails at one instant.
+/// A snapshot of the queue of urgent mails: its length, and how long the oldest mail has waited.
 #[derive(Clone, Copy)]
 struct Queue {
     all: u64,

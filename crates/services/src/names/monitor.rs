@@ -32,7 +32,7 @@ const FAULT_PERIOD_MS: i64 = 2_000;
 /// How long `doctor` waits for its probe of the DNS names, which may be queued behind another probe. It
 /// is short enough that `doctor` itself does not time out.
 const CHECK_TIME: Duration = Duration::from_secs(8);
-/// How long `doctor` waits for its findings to be stored.
+/// How long the `doctor` command waits for the results of its DNS name probe to be stored.
 const REPORT_TIME: Duration = Duration::from_secs(1);
 /// A probe that began this recently is reused for further requests, so that a flood of requests causes
 /// only a few probes.

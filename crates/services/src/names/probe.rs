@@ -16,7 +16,7 @@ use http_body_util::{BodyExt as _, Limited};
 use super::lookup;
 use crate::outbound::{ConnectError, Connection, WebUrl, unverified};
 
-/// The path of a challenge, up to its token.
+/// The URL path prefix of an ACME HTTP challenge. The challenge's token follows it.
 pub const CHALLENGE_PATH: &str = "/.well-known/acme-challenge/";
 
 const ANSWER_TIME: Duration = Duration::from_secs(3);

@@ -31,7 +31,7 @@ pub struct SiteOptions {
     pub url: Option<String>,
     /// The host of that URL.
     pub url_host: Option<String>,
-    /// Its port, which the URLs of all names share.
+    /// The port of `url`. The URLs of all the shop's DNS names use this same port.
     pub url_port: Option<u16>,
     /// Where this node listens.
     pub ports: Option<BrowserPorts>,

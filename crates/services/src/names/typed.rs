@@ -1,4 +1,4 @@
-//! A name as an operator types or pastes it.
+//! Parses a DNS name that an operator has typed or pasted.
 
 use std::net::IpAddr;
 

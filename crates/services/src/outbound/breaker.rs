@@ -47,11 +47,11 @@ pub struct BreakerView {
 /// What an attempt says about the service.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Verdict {
-    /// It works.
+    /// The attempt showed that the service works.
     Works,
-    /// It did not work this time.
+    /// The service failed on this attempt.
     Failed,
-    /// It cannot work until an operator intervenes, so a second attempt is pointless.
+    /// The service cannot work until an operator intervenes, so a second attempt is pointless.
     Misconfigured,
     /// The attempt was abandoned, so it says nothing about the service.
     Unknown,
@@ -63,7 +63,7 @@ struct Permit {
     round: u64,
 }
 
-/// The breaker of one service.
+/// The circuit breaker for one external service.
 #[derive(Debug)]
 pub struct Breaker {
     phase: Phase,

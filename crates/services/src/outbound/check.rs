@@ -9,7 +9,7 @@ pub struct Invalid {
     pub pointer: &'static str,
     /// `required` or `invalid`.
     pub code: &'static str,
-    /// What is wrong with it.
+    /// What is wrong with the field's value.
     pub what: String,
 }
 

@@ -45,7 +45,7 @@ pub struct WebUrl {
     authority: String,
     /// The URL's path, including its query.
     path: String,
-    /// Whether it is `https`.
+    /// Whether the URL's scheme is `https`.
     pub is_encrypted: bool,
 }
 
@@ -92,7 +92,7 @@ impl WebUrl {
         }
     }
 
-    /// Whether it is `SCHEME://HOST[:PORT]` and nothing more.
+    /// Returns whether the URL is just `SCHEME://HOST[:PORT]`, with no path or query.
     pub(crate) fn is_root(&self) -> bool {
         self.text.ends_with(&self.authority)
     }

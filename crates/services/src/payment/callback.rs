@@ -24,7 +24,7 @@ pub struct Callback {
 /// Why a provider's callback could not be processed. The provider should send it again.
 #[derive(PartialEq, Eq, Debug)]
 pub enum CallbackError {
-    /// It is signed, but has no shape that we know.
+    /// The callback has a valid signature, but its body is not in any format that we know.
     Unreadable,
     /// The callback gives only the id of an object, and that object could not be fetched from the
     /// provider.

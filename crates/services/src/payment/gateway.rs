@@ -33,7 +33,7 @@ pub(super) type Response<'a, T> = BoxFuture<'a, Result<T, CallError>>;
 
 pub(super) type CallbackResponse<'a> = BoxFuture<'a, Result<Option<Callback>, CallbackError>>;
 
-/// A payment provider, as one shop uses it.
+/// The shop's interface to one payment provider.
 pub(super) trait Gateway: Send + Sync {
     /// Returns why the provider would refuse this total, according to its documentation. `None`,
     /// the default, means that no reason is known.
@@ -272,9 +272,9 @@ pub(super) enum Progress {
     Captured(Charge),
     /// The provider says that the money was not taken, and will not be.
     Declined { code: String, is_final: bool },
-    /// The buyer has done their part, and the money is not taken yet.
+    /// The buyer has authorised the payment, but the money has not been captured yet.
     Authorized,
-    /// The provider is still processing it, or its answer is inconclusive.
+    /// The provider is still processing the payment, or the provider's answer is inconclusive.
     Processing,
     /// The provider knows nothing of the attempt.
     Absent,
@@ -329,9 +329,9 @@ pub(super) struct ListedCharge {
     pub(super) claims: Vec<Claim>,
     /// The buyer's e-mail address, if the provider has it.
     pub(super) email: Option<String>,
-    /// The number of its order, if the provider has that.
+    /// The number of the order that the charge pays for, if the provider has stored it.
     pub(super) order_number: Option<String>,
-    /// The id of the cluster that created it, if the provider has that.
+    /// The id of the cluster that created the charge, if the provider has stored it.
     pub(super) shop: Option<String>,
 }
 
@@ -340,7 +340,7 @@ pub(super) type ChargeList = BTreeMap<String, ListedCharge>;
 
 /// A charge in full.
 pub(super) struct ChargeRecord {
-    /// All its disputes, oldest first.
+    /// All disputes of the charge, oldest first.
     pub(super) cases: Vec<DisputeCase>,
     pub(super) currency: Currency,
     pub(super) charge: Charge,
@@ -356,9 +356,9 @@ pub(super) struct CallError {
 
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Failure {
-    /// The request did not get there: it can be repeated.
+    /// The request did not reach the provider, so it is safe to repeat.
     NotSent,
-    /// Nobody knows whether the provider acted on it.
+    /// It is unknown whether the provider acted on the request.
     Unknown,
     /// The provider wants to be asked later.
     Busy(Option<Duration>),

@@ -22,40 +22,40 @@ pub struct PaymentOptions {
     pub external: ExternalOptions,
 }
 
-/// Toss Payments. Buyers can pay with it once there is a secret key.
+/// The settings for Toss Payments. Buyers can pay with Toss once a secret key is configured.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TossOptions {
     /// Holds the secret key.
     pub secret_file: String,
     /// The public key for the browser.
     pub client_key: String,
-    /// Where its API is.
+    /// The URL of the Toss Payments API.
     pub url: ProviderUrl,
-    /// How fast it is called.
+    /// The limits on how fast the shop calls the Toss Payments API.
     pub limits: ProviderLimits,
 }
 
-/// Stripe. Buyers can pay with it once there is a secret key.
+/// The settings for Stripe. Buyers can pay with Stripe once a secret key is configured.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StripeOptions {
     /// Holds the secret key.
     pub secret_file: String,
     /// The publishable key for the browser.
     pub client_key: String,
-    /// Holds the secrets that callbacks are signed with, one per line.
+    /// The file with the secrets that Stripe signs its webhook calls with, one per line.
     pub webhook_secret_file: String,
     /// Which ways to pay buyers are offered.
     pub methods: StripeMethods,
-    /// Where its API is.
+    /// The URL of the Stripe API.
     pub url: ProviderUrl,
-    /// How fast it is called.
+    /// The limits on how fast the shop calls the Stripe API.
     pub limits: ProviderLimits,
 }
 
 /// Which ways to pay Stripe offers to buyers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum StripeMethods {
-    /// Cards, also in wallets such as Apple Pay.
+    /// Card payments, including cards in wallets such as Apple Pay.
     Card,
     /// Every payment method of the seller's Stripe account that supports authorising the money first and
     /// capturing it later.
@@ -87,13 +87,13 @@ impl fmt::Display for StripeMethods {
 /// The other shop: `payments.external.*`. Buyers can pay there once there is a secret.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ExternalOptions {
-    /// Which driver talks to it.
+    /// The kind of external shop, which selects the driver that communicates with it.
     pub kind: ExternalKind,
     /// The shop's own address, or that of the bridge.
     pub url: String,
     /// Holds `USER:APPLICATION PASSWORD`, or the bridge's `whsec_` secret.
     pub secret_file: String,
-    /// How fast it is called.
+    /// The limits on how fast the external shop is called.
     pub limits: ProviderLimits,
     /// A copy of the setting `webhooks.private_networks`.
     pub private_networks: Vec<IpNet>,
@@ -266,7 +266,7 @@ pub enum PaymentSetupError {
     Contradiction {
         /// The setting.
         key: &'static str,
-        /// What is wrong with it.
+        /// What is wrong with the setting.
         what: String,
     },
     /// The file with a secret cannot be used.

@@ -48,7 +48,8 @@ const DAYS_BACK: u32 = 7;
 /// later pass.
 const WANTED_MAX: usize = 100;
 
-/// Reconciles orders with the providers' transaction lists while its node leads.
+/// The worker that reconciles orders with the payment providers' transaction lists. It is active only
+/// while this node is the leader.
 pub struct Reconciler {
     node: Node,
     keyring: KeyLoader,
@@ -61,7 +62,7 @@ impl std::fmt::Debug for Reconciler {
     }
 }
 
-/// What came of comparing one charge.
+/// The result of comparing one charge at the payment provider with its order.
 #[derive(Default)]
 struct Comparison {
     difference: Option<Difference>,

@@ -33,7 +33,8 @@ pub(crate) struct Claimant {
 /// original, paid order.
 #[derive(Default)]
 pub(crate) struct ReenteredOrders {
-    /// The orders by each word in the references of their transfers.
+    /// An index from each word in the reference of a bank transfer to the orders that have such a
+    /// transfer.
     by_word: BTreeMap<String, BTreeMap<OrderId, Claimant>>,
     /// The ids of the orders that have not ended, by order number. Orders that have a payment at a
     /// provider are left out.

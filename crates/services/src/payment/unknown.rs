@@ -28,7 +28,7 @@ pub struct UnknownPayment {
     pub order: OrderId,
     /// The provider's id for the payment.
     pub provider_ref: String,
-    /// The number of the lost order, if the provider has it.
+    /// The number of the payment's lost order, if the payment provider has stored it.
     pub order_number: Option<String>,
     /// What has been neither refunded nor charged back.
     pub kept: Money,
@@ -45,7 +45,7 @@ impl UnknownPayment {
     }
 }
 
-/// Returns the second at which an order was placed, which its id tells.
+/// Returns when an order was placed, to the second, from the timestamp in the order's UUID.
 pub(super) fn placed_at(order: OrderId) -> Option<Millis> {
     let (seconds, _) = Uuid::from_u128(order.get()).get_timestamp()?.to_unix();
     Some(Millis::new(i64::try_from(seconds).ok()? * 1_000))

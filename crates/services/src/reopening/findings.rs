@@ -98,7 +98,8 @@ pub struct Findings {
     /// The payments without an order that are only authorised, not captured. They do not keep the shop
     /// closed.
     pub authorized_payments: Vec<UnknownPayment>,
-    /// How the orders that staff have entered again differ from their payments.
+    /// Descriptions of the mismatches between payments whose orders were lost in the restore and the
+    /// orders that staff have re-entered.
     mismatches: Vec<String>,
     /// The provider references of the payments whose refunds were recorded by an earlier attempt to
     /// reopen the shop.

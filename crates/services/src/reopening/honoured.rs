@@ -23,7 +23,8 @@ pub(super) enum PaymentMatch {
     Mismatched(String),
 }
 
-/// The lost payments, and the orders that may have taken their place.
+/// Matches payments whose orders were lost in a restore against the orders that staff may have
+/// re-entered to replace them.
 pub(super) struct Comparison<'a> {
     pub(super) payments: &'a [UnknownPayment],
     pub(super) orders: &'a ReenteredOrders,

@@ -19,7 +19,8 @@ pub(super) const EXPIRY_TIME: Duration = Duration::from_secs(5);
 /// How often a new attempt to reopen checks whether the previous attempt has ended.
 const WAIT_PERIOD: Duration = Duration::from_millis(100);
 
-/// The lease of one attempt.
+/// The lease held by one attempt to reopen the shop after a restore. It keeps other attempts from
+/// running at the same time.
 pub(super) struct Lease<'a> {
     node: &'a Node,
     /// The id of the attempt, or `None` if the feature level is too old to store a reopening's progress.

@@ -61,7 +61,7 @@ pub struct Choices {
     pub is_forced: bool,
     /// Whether to give back the payments that have no order.
     pub refunds_unknown: bool,
-    /// If given, only the payments with these references are given back.
+    /// If set, only the payments with these provider references are refunded.
     pub provider_refs: Option<Vec<String>>,
     /// Whether to resume the sales and offer the products that the restore stopped.
     pub resumes: bool,
@@ -84,7 +84,7 @@ pub struct Prepared {
     pub was_open: bool,
     /// The sales that were resumed.
     pub resumed: Vec<SaleId>,
-    /// The sales that stay paused, with their draws held.
+    /// The sales that stay paused, and whose draws are held back for now.
     pub held: Vec<SaleId>,
     /// The products and variants that are on offer again.
     pub offered: Vec<ProductId>,
@@ -105,7 +105,8 @@ impl Prepared {
 /// Why the shop stays closed.
 #[derive(Debug)]
 pub enum ReopenError {
-    /// These obstacles can be overridden only by forcing the reopening.
+    /// The listed obstacles keep the shop closed. They can be overridden only by forcing the shop to
+    /// reopen.
     Obstacles(Vec<Obstacle>),
     /// The attempt to reopen the shop has lost its lease, for example because its node stalled for a
     /// long time.

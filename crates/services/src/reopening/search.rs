@@ -200,7 +200,7 @@ impl LostChangeSearch<'_> {
 /// What some files of the log hold.
 #[derive(Default)]
 struct Contents {
-    /// The commands by their revisions.
+    /// The logged commands, keyed by revision (log index).
     commands: BTreeMap<u64, (Stamp, Action)>,
     /// The files with entries that could not be read from any file.
     unread: Vec<FileName>,

@@ -109,7 +109,7 @@ pub struct Attempt {
     pub took: Duration,
     /// The status of the response, if there was one.
     pub status: Option<StatusCode>,
-    /// Why it failed; `None` for a success.
+    /// The error code that says why the delivery failed, or `None` if it succeeded.
     pub code: Option<&'static str>,
     /// The delay in the server's `Retry-After` header.
     pub retry_after: Option<Duration>,

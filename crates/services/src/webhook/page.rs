@@ -31,7 +31,7 @@ pub(super) struct Item {
 /// The next events that a webhook subscribes to.
 pub(super) struct Page {
     pub(super) items: Vec<Item>,
-    /// The webhook's position after they are delivered.
+    /// The webhook's position in the event stream once this page's events have been delivered.
     pub(super) then: EventPosition,
     /// There are no more events.
     pub(super) is_last: bool,

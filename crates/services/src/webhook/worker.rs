@@ -45,7 +45,7 @@ const POSITION_MS_MAX: i64 = 10 * 60 * 1000;
 /// growing after this many failures, at 8 seconds.
 const REPORT_FAILURES_MAX: u32 = 3;
 
-/// Delivers events to webhooks while its node leads.
+/// The worker that delivers events to webhooks. It is active only while this node is the leader.
 pub struct WebhookWorker {
     node: Node,
     keyring: KeyLoader,

@@ -47,7 +47,7 @@ pub struct Intent {
     created: i64,
     has_charge: bool,
     is_declined: bool,
-    /// The positions of its refunds in [`Stripe::refunds`].
+    /// The indexes of this `PaymentIntent`'s refunds in [`Stripe::refunds`].
     refunds: Vec<usize>,
 }
 

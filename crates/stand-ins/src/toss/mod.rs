@@ -35,7 +35,7 @@ pub struct Payment {
     pub is_virtual_account: bool,
     /// Whether a partial refund is possible. It is not for escrow and some debit cards.
     pub is_partial_cancelable: bool,
-    /// Its cancellations as the API shows them, oldest first.
+    /// The payment's cancellations as the Toss API returns them, oldest first.
     pub cancels: Vec<Value>,
     /// When the payment was last canceled through the API, wholly or in part, in seconds since 1970.
     canceled_at: Option<i64>,

@@ -1,4 +1,4 @@
-//! Lists, one page at a time.
+//! Pagination for API requests that return lists.
 
 use firstcome_api_types::list::List;
 

@@ -26,7 +26,7 @@ pub enum Format {
     Text,
     /// The response as JSON.
     Json,
-    /// Ids alone, one a line, for the next command of a script.
+    /// Only the ids, one per line, for piping into another command.
     Ids,
 }
 

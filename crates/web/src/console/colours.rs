@@ -42,7 +42,7 @@ impl Colour<'_> {
     }
 }
 
-/// New pictures, each list with the id of its product or variant.
+/// Pairs of a product or variant id and the new list of pictures for that product or variant.
 pub(super) type Changes = Vec<(String, Vec<NewProductImage>)>;
 
 /// Returns the name of the variant option to treat as the colour: the option that determines which
@@ -71,7 +71,8 @@ fn colours(product: &ProductBody) -> Vec<Colour<'_>> {
     colours
 }
 
-/// Returns whether the product has colours, and the visitor can give them pictures.
+/// Returns whether the product has colour variants, and the visitor may assign pictures to those
+/// colours.
 pub(super) fn is_offered(v: &Visit, product: &ProductBody) -> bool {
     v.shop.level.has(Feature::VariantImages)
         && v.may(op::update_product::OPERATION)

@@ -48,7 +48,7 @@ pub(super) async fn page(v: &Visit, id: &str, is_form: bool) -> Result<Page, Pag
     let order = load(v, id).await?;
     let from = v.optional_form_value("from").or_else(|| v.query_param("from"));
     let Some(line) = order.lines.iter().find(|line| Some(id_of(line)) == from.as_deref()) else {
-        // The line is gone, because it was already exchanged in another tab.
+        // The order no longer has this item, because it was already exchanged in another browser tab.
         return Ok(Page::Redirect(path_of(&order)));
     };
     let parent = v.send(op::get_product(&line.product_id)).await?.parent_id;

@@ -202,7 +202,7 @@ async fn if_allowed<T: DeserializeOwned>(
     }
 }
 
-/// A refused form as it was typed, with each error beside its input.
+/// Renders a rejected form again with the submitted values, and shows each error beside its input.
 fn redisplay(v: &Visit, title: &str, problem: &Problem, form: impl FnOnce() -> Markup) -> Page {
     v.mark(problem);
     refused(v, title, problem, &form())

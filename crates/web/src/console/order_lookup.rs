@@ -1,4 +1,4 @@
-//! Reads an order for staff, and names its page.
+//! Loads an order for the staff console, and builds the path of the order's page.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;

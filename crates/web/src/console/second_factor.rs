@@ -101,7 +101,8 @@ async fn reset(v: &Visit) -> Result<Page, PageError> {
 
 async fn overview(v: &Visit, problem: Option<&Problem>) -> Result<Page, PageError> {
     let factor = v.send(op::get_second_factor().linearizable()).await?;
-    // Former staff can still remove their second factor.
+    // Skip the staff check for a user who has or needs a second factor, so that former staff can still
+    // remove theirs.
     if !factor.enabled && !factor.required {
         require_staff(v).await?;
     }

@@ -22,7 +22,7 @@ pub(super) struct Counters {
     requests: u64,
     /// The number of purchase requests that the node answered without creating an order.
     refusals: u64,
-    /// The orders of the whole cluster, as this node applied them.
+    /// The number of orders placed in the whole cluster, counted as this node applied them from the log.
     orders: u64,
     expiries: u64,
 }

@@ -33,7 +33,7 @@ const WITH_HOUSE_NUMBER: &str =
 /// What may be wrong with an address.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum Doubt {
-    /// No postcode of its country has this form.
+    /// The postcode does not match any postcode format of the address's country.
     Postcode,
     HouseNumber,
 }

@@ -42,7 +42,8 @@ const STRIPE_POLICY: &str = "default-src 'none'; \
     form-action 'self'; style-src 'self' 'unsafe-inline'; \
     img-src 'self' data: https:; base-uri 'none'; frame-ancestors 'none'";
 
-/// The field with the URL that the provider returned to, including its query.
+/// The name of the form field that holds the URL to which the payment provider redirected the buyer,
+/// including the query string.
 const RETURNED_TO: &str = "returned_to";
 
 /// Renders the ways to pay for an order: a button per provider, and the bank transfer option. If there

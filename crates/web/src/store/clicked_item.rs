@@ -1,4 +1,4 @@
-//! What a visitor has clicked on, as the login page shows it.
+//! Describes, for the login page, the sale or product that a visitor clicked before being sent there.
 
 use firstcome_api_types::variant::full_name;
 use firstcome_i18n::text;

@@ -15,7 +15,7 @@ use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
 
-/// The most that one request of the API lists.
+/// The maximum number of items that one API list request returns.
 const PAGE_SIZE: u32 = 100;
 /// The sitemap has the newest products, from this many requests.
 const PRODUCT_PAGES_MAX: usize = 10;

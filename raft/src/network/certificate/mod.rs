@@ -24,7 +24,8 @@ use webpki::EndEntityCert;
 use super::algorithms::crypto_provider;
 use super::incompatible::Incompatibility;
 
-/// What a node shows to its peers, and which authorities it trusts.
+/// The TLS certificate that a node presents to its peers, and the certificate authorities that the node
+/// trusts.
 #[derive(Debug)]
 pub struct NodeCertificate {
     /// The node that the certificate is for. This lock is also held while `configs` is replaced.
@@ -42,7 +43,7 @@ struct Holder {
 }
 
 impl NodeCertificate {
-    /// The name that all certificates of nodes have. It is never looked up.
+    /// The DNS name that every node certificate contains. It is never resolved through DNS.
     pub const DOMAIN: &str = "node.firstcome.internal";
 
     /// The DNS names that the certificate of this node needs.
@@ -105,7 +106,8 @@ impl NodeCertificate {
     }
 }
 
-/// The id in a certificate; `None` unless it is for exactly one node.
+/// Returns the node id that a certificate names, or `None` unless the certificate is for exactly one
+/// node.
 pub(super) fn node_id(certificate: &CertificateDer<'_>) -> Option<u64> {
     let certificate = EndEntityCert::try_from(certificate).ok()?;
     certificate.valid_dns_names().find(|name| *name == NodeCertificate::DOMAIN)?;

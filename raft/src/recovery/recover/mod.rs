@@ -35,23 +35,23 @@ const READ_BYTES_MAX: usize = 4 << 20;
 pub struct Survivor {
     /// The identity of the node and its cluster.
     pub identity: Identity,
-    /// The term of its last entry.
+    /// The term of the node's last log entry.
     pub term: u64,
     /// The id of the leader that wrote the node's last log entry.
     pub leader: u64,
     /// The revision of the node's last log entry.
     pub last: u64,
-    /// The last revision that it knows a majority had.
+    /// The last revision that the node knows to be committed, that is, stored by a majority.
     pub committed: u64,
-    /// The revision of its last checkpoint.
+    /// The revision of the node's last checkpoint.
     pub applied: u64,
-    /// Log time of its last entry, in ms since 1970.
+    /// The time in the node's last log entry, in ms since 1970.
     pub log_time_ms: i64,
-    /// The members that it knew last, by id.
+    /// The cluster's members as last known to the node, by id.
     pub members: BTreeMap<u64, Peer>,
     /// The ids of the voters. During a joint change there are two sets, the old and the new.
     pub voters: Vec<BTreeSet<u64>>,
-    /// What it has found wrong with its data, if anything.
+    /// The damage that the node has found in its own data, if any.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub damage: Option<DamageKind>,
 }
@@ -172,7 +172,7 @@ impl Survivor {
 /// Why none of the surviving nodes should be recovered as a single-node cluster.
 #[derive(PartialEq, Eq, Debug, thiserror::Error)]
 pub enum Unrecoverable {
-    /// Nothing was replicated to them.
+    /// No data was ever replicated to any of the surviving nodes.
     #[error("no survivor has any data: restore a backup")]
     NoData,
     /// These two nodes are from different clusters or incarnations, so their logs cannot be compared.

@@ -53,7 +53,7 @@ impl BlockHashes {
         self.learn(written);
     }
 
-    /// Records the hashes of those blocks that are still unknown.
+    /// Records the hashes in `found`, but only for blocks whose hash is not known yet.
     pub(super) fn learn(&mut self, found: &[Hashed]) {
         for (block, hash) in found {
             if let Some(slot @ &mut UNKNOWN) = self.hashes.get_mut(*block) {

@@ -20,7 +20,7 @@ use parking_lot::Mutex;
 use self::file::WatchedFile;
 use super::{Disk, DiskFile, DiskLock, Inode};
 
-/// A file, and what is wrong with it.
+/// A file's path, and a description of what is wrong with the file.
 pub(crate) type Fault = (PathBuf, String);
 
 /// Wraps the disk of a data directory, and watches the logs and databases that are open for writing.

@@ -29,7 +29,8 @@ pub(crate) struct Chunk {
     last: Key,
     /// The mask of the byte positions that are stored for each key. Never empty.
     kept: Columns,
-    /// For each key in order, its bytes at the positions in `kept`.
+    /// The stored bytes of all keys, in key order. For each key, only the bytes at the positions in the
+    /// mask `kept` are stored.
     bytes: Vec<u8>,
 }
 

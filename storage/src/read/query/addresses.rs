@@ -40,7 +40,8 @@ impl RowReader<'_> {
 }
 
 impl ReadView {
-    /// A customer's default address; from memory if they are signed in.
+    /// Returns a customer's default address. If the customer is signed in, the address comes from the
+    /// in-memory cache.
     pub fn default_address(&self, customer: UserId) -> Option<Arc<Address>> {
         let rows = self.rows();
         let cached =

@@ -23,7 +23,7 @@ pub struct Page<T, K> {
     pub next: Option<K>,
 }
 
-/// Fills a page until it is full or enough rows were looked at.
+/// Collects one page of query results, until the page is full or the limit on scanned rows is reached.
 pub(super) struct PageBuilder<T, K> {
     items: Vec<T>,
     limit: usize,

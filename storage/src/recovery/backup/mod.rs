@@ -43,17 +43,17 @@ pub(crate) const ZSTD_LEVEL: i32 = 3;
 pub struct BackupHeader {
     /// The version of the file format.
     pub format: u32,
-    /// The release that wrote it.
+    /// The release that wrote the backup.
     pub release: String,
-    /// The cluster it is of.
+    /// The UUID of the cluster that was backed up.
     pub cluster_uuid: String,
     /// The cluster's incarnation, a number that changes with each restore or recovery.
     pub incarnation: u32,
-    /// The node that wrote it.
+    /// The node that wrote the backup.
     pub node: String,
     /// An id that no member of the cluster ever had.
     pub next_node_id: u64,
-    /// Everything up to this log entry is in it.
+    /// The index of the last log entry that the backup includes.
     pub revision: u64,
     /// Log time of that entry, in ms since 1970.
     pub log_time_ms: i64,
@@ -75,9 +75,9 @@ pub struct BackupHeader {
 /// A version of the master key.
 #[derive(Clone, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub struct KeyVersion {
-    /// Its number in the key file.
+    /// The version's number in the master key file.
     pub version: u32,
-    /// Its check value, as `keys status` shows it.
+    /// The check value of this key version, as `keys status` shows it.
     pub check: String,
 }
 

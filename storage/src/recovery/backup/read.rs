@@ -43,7 +43,7 @@ impl Backup {
         let unreadable = || Error::corrupt(path, "its head cannot be read");
         let head_json = String::from_utf8(input.part(HEAD_BYTES_MAX)?).map_err(|_| unreadable())?;
         let head: serde_json::Value = serde_json::from_str(&head_json).map_err(|_| unreadable())?;
-        // The format comes first: another one may have other fields.
+        // Read the format version first, because other versions may have different header fields.
         let format = head.get("format").and_then(serde_json::Value::as_u64);
         if format != Some(1) && input.array()? != xxh3_64(head_json.as_bytes()).to_le_bytes() {
             return Err(Error::corrupt(path, "the checksum of its head does not match"));
@@ -95,7 +95,7 @@ impl Backup {
         Ok(applied)
     }
 
-    /// Compares an encrypted backup with its checksum, without decrypting it.
+    /// Verifies the checksum of an encrypted backup, without decrypting the backup.
     pub fn check_sealed(mut self) -> Result<(), Error> {
         while !self.stored_part()?.is_empty() {}
         if self.input.array()? == self.checksum.digest().to_le_bytes() {

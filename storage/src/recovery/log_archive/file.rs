@@ -32,9 +32,9 @@ const ENCRYPTED: u8 = 2;
 /// `LAST` are the indexes of its first and last log entries. Names sort by `FIRST`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FileName {
-    /// The revisions of its entries.
+    /// The range of revisions (log indexes) of the entries in the file.
     pub revisions: RangeInclusive<u64>,
-    /// None of its entries is later than this.
+    /// An upper bound on the times of the log entries in the file.
     pub time: Millis,
     /// The fencing token of the leader that uploaded the file. Only files in a bucket have one, from
     /// feature level 7 on.
@@ -42,7 +42,7 @@ pub struct FileName {
 }
 
 impl FileName {
-    /// Parses a name. Returns `None` unless it is that of an archive file.
+    /// Parses a file name. Returns `None` if it is not the name of a log archive file.
     pub fn parse(name: &str) -> Option<Self> {
         let (first, rest) = name.strip_suffix(".log")?.split_once('-')?;
         let (last, rest) = rest.split_once('-')?;

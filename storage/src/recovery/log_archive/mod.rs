@@ -90,7 +90,8 @@ impl ArchiveWriter {
     }
 }
 
-/// What all nodes have archived of one incarnation of a cluster.
+/// The log entries that all nodes together have archived for one incarnation of a cluster. Each restore
+/// or recovery starts a new incarnation.
 #[derive(Clone)]
 pub struct Archive {
     history: String,

@@ -1,4 +1,5 @@
-//! The batches of `live-indexes`, and the records in them.
+//! The format of the batches and records in the file `live-indexes`, which persists the in-memory
+//! indexes.
 
 use std::io;
 use std::sync::{Arc, LazyLock};
@@ -83,7 +84,8 @@ impl Cursor {
     pub(super) const END: Self = Self(u8::MAX, None);
 }
 
-/// Records to be written to a file, preceded by room for their length.
+/// A buffer of records to be written to the index file. Its first 8 bytes are reserved for the length of
+/// the records.
 pub(super) struct Batch(Vec<u8>);
 
 impl Default for Batch {

@@ -67,7 +67,7 @@ impl Entry {
         self.result.warnings = applying.map(|(warning, _)| warning.to_owned()).collect();
     }
 
-    /// Returns the order, unless it is left out.
+    /// Returns this entry's order, or `None` if the order is excluded from the batch.
     pub(super) fn included(&self) -> Option<&Arc<Order>> {
         if self.result.left_out.is_some() { None } else { self.order.as_ref() }
     }

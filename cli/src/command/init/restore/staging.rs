@@ -18,7 +18,7 @@ const DIR: &str = ".restoring";
 /// and any parent directories that were created for it and are empty.
 pub(super) struct Staging {
     dir: PathBuf,
-    /// The directories above it that did not exist before, the innermost first.
+    /// The parent directories that had to be created for `dir`, innermost first.
     created: Vec<PathBuf>,
     /// A file lock that prevents a concurrent restore.
     _lock: File,

@@ -320,7 +320,8 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         ..
     } = old;
     let rest = Settings {
-        // Ignore changes to these settings that only favour buyers.
+        // Clamp these settings to their old values, so that a change in the buyers' favour does not
+        // count as a difference.
         confirm_grace_ms: new.confirm_grace_ms.min(old.confirm_grace_ms),
         pay_attempts: new.pay_attempts.min(old.pay_attempts),
         outage_grace_min_ms: new.outage_grace_min_ms.max(old.outage_grace_min_ms),

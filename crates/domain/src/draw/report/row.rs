@@ -23,7 +23,8 @@ pub struct DrawReport {
     pub product: ProductId,
     /// The state of the sale.
     pub state: ReportState,
-    /// The log entry that last changed this report or one of its places.
+    /// The index of the log entry that last changed this report, or the result for any position in the
+    /// drawn order.
     pub revision: Revision,
     /// The sale's terms when the list of entrants was frozen.
     pub terms: DrawTerms,
@@ -69,7 +70,7 @@ pub struct TermsChange {
     pub at: Millis,
     /// Which term.
     pub what: Term,
-    /// The terms after it.
+    /// The terms after the change.
     pub terms: DrawTerms,
 }
 
@@ -118,9 +119,9 @@ impl Units {
 pub enum PlaceStatus {
     /// The entrant has an unpaid order.
     Holding,
-    /// Its order was paid.
+    /// The entrant's order was paid.
     Paid,
-    /// Its order expired, or its payment failed.
+    /// The entrant's order expired, or its payment failed.
     Unpaid,
     /// The entrant left the draw, or canceled their order.
     Left,
@@ -180,7 +181,7 @@ pub struct DrawPlace {
     /// The units ordered or, without an order, the units asked for. It is 0 if the waitlist entry was
     /// deleted below feature level 3.
     pub quantity: u32,
-    /// What became of it.
+    /// What became of the entrant at this position in the drawn order.
     pub fate: PlaceStatus,
     /// Whether staff have blocked this place's entrant or order. If the place then ends without a
     /// purchase, it counts as removed by the shop.
@@ -196,7 +197,7 @@ pub struct EarlyStatus {
     pub sale: SaleId,
     /// The index of the entry's leaf in the draw's Merkle tree.
     pub index: u32,
-    /// The quantity that its entry asked for.
+    /// The quantity that the entrant's waitlist entry asked for.
     pub quantity: u32,
     /// The status that the entrant gets when their turn comes: `Left` or `RemovedByShop`, or `Waiting`
     /// if staff have only [blocked](DrawPlace::is_blocked_by_staff) them.

@@ -24,7 +24,7 @@ const VISITS_AT_ONCE: usize = 16;
 /// A buyer who has the sale's page open.
 struct Visitor {
     delay: Duration,
-    /// Makes the buyer click. It carries the time of the opening.
+    /// Tells the simulated buyer to click. The message carries the time at which the sale opens.
     signal: oneshot::Sender<Instant>,
     /// The buyer's task. It returns the browser, so that the connection stays open after the task ends.
     task: JoinHandle<Browser>,

@@ -6,7 +6,7 @@ use std::net::SocketAddr;
 
 use serde::{Deserialize, Serialize};
 
-/// What a crowd process does next. It answers each step with a [`Tally`].
+/// What a process of simulated buyers does next. The process answers each step with a [`Tally`].
 #[derive(Serialize, Deserialize)]
 pub(super) enum Step {
     /// Loads the sale's page in each buyer's browser.

@@ -18,7 +18,7 @@ use crate::latency;
 /// The CPU time, memory and traffic that the waiting, connected buyers cause on all nodes together
 /// before the opening.
 pub(super) struct Waiting {
-    /// How many of them have an event stream. The others poll.
+    /// How many of the waiting buyers have an event stream open. The others poll.
     pub(super) streams: u64,
     pub(super) traffic: BTreeMap<String, u64>,
     pub(super) took: Duration,

@@ -4,7 +4,8 @@ use std::io;
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
-/// Busy threads on the nodes' core. They end when this is dropped.
+/// Spinning threads that compete with the nodes for their CPU core. The threads end when this value is
+/// dropped.
 pub(super) struct Starvation {
     is_over: Arc<AtomicBool>,
 }
@@ -64,7 +65,7 @@ mod affinity {
         Ok((0..CpuSet::MAX_CPU).filter(|core| allowed.is_set(*core)).collect())
     }
 
-    /// Sets the cores of a thread; 0 stands for this one.
+    /// Sets the CPU cores that a thread may run on. A `thread` of 0 means the calling thread.
     pub(super) fn set(thread: i32, cores: &[usize]) -> io::Result<()> {
         let mut allowed = CpuSet::new();
         for core in cores {

@@ -35,7 +35,7 @@ type Failure = Box<dyn std::error::Error + Send + Sync>;
 pub(super) struct Patience {
     /// How long one attempt may take.
     attempt_time: Duration,
-    /// The longest pause before the first retry. It doubles with each further one.
+    /// The maximum pause before the first retry. This maximum doubles with each further retry.
     first_pause: Duration,
     /// No attempt begins later than this after the first.
     retry_time: Duration,

@@ -19,7 +19,7 @@ const TEST_TIME: Duration = Duration::from_secs(30);
 #[derive(Clone, Default, Serialize, Deserialize)]
 #[serde(default)]
 pub struct BucketLogin {
-    /// `https://HOST/BUCKET`, or with `/FOLDER` after it.
+    /// The bucket's URL: `https://HOST/BUCKET` or `https://HOST/BUCKET/FOLDER`.
     pub url: String,
     /// The bucket's region. If empty, the default of `backup.s3.region` is used.
     pub region: String,

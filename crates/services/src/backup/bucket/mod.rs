@@ -54,7 +54,7 @@ impl Default for BucketOptions {
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Listing<'a> {
     All,
-    /// Only the names that sort after this one.
+    /// Lists only the object names that sort after the given name.
     After(&'a str),
     /// Lists like a directory: the names that have no further slash after the prefix, and the
     /// subfolders, each with a trailing slash.

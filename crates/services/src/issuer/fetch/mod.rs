@@ -61,7 +61,7 @@ impl HttpsClient {
         outbound::tls().map(|tls| Self { tls }).ok_or(IssuerError::NoAuthorities)
     }
 
-    /// A client that trusts these authorities.
+    /// Creates a client that trusts the given certificate authorities.
     #[cfg(test)]
     pub(super) fn trusting(
         authorities: impl IntoIterator<Item = CertificateDer<'static>>,

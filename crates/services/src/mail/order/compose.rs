@@ -379,7 +379,8 @@ fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     if !order.needs_shipping() || order.status.is_terminal() {
         return None;
     }
-    // Only staff enter tracking details, so these prove that the order was shipped.
+    // A tracking number or a carrier proves that the order was shipped, because only staff can enter
+    // them.
     let has_tracking = order.tracking_no.is_some() || order.extra.carrier.is_some();
     if order
         .extra
@@ -465,7 +466,8 @@ fn expired(w: &mut Writer<'_>, order: &Order) -> Subject {
         "mail-order-reservation-expired"
     } else if order.total == 0 || (order.lacks_address() && order.payment.captured() >= order.total)
     {
-        // The order was free or fully paid, so only its address was missing.
+        // The order was free or fully paid, so it can only have expired because its shipping address was
+        // missing.
         "mail-order-expired-free"
     } else {
         "mail-order-expired"

@@ -34,7 +34,7 @@ use super::{Email, Storefront};
 pub(super) enum Topic {
     /// The order was created by a promotion from the waitlist.
     Promoted,
-    /// It entered this status.
+    /// The order entered the given status.
     Entered(Status),
     /// The order changed in some other way, which the notice names.
     Changed(OrderNotice),
@@ -99,7 +99,7 @@ pub(super) struct OrderFacts {
     /// The number, or else the id, of the expired order that this order replaces.
     replaces: Option<String>,
     return_window_ms: i64,
-    /// The products of its lines, for their pictures.
+    /// The ordered products, whose pictures the mail shows.
     products: Vec<Arc<Product>>,
     /// The legal texts and the delivery time that applied when the order became binding.
     agreed: Agreed,

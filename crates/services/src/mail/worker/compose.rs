@@ -31,7 +31,7 @@ pub(super) enum ComposeError {
     /// This node lacks the version of the master key that is needed to decrypt the mail's data. A later
     /// leader may have it.
     KeyMissing,
-    /// This node cannot read its rows now.
+    /// This node cannot read its stored state at the moment.
     ReadFailed,
 }
 

@@ -57,7 +57,7 @@ const SHORT_WAIT_MAX_MS: i64 = 30_000;
 /// The timeout for recording a send result, from proposing it until this node has applied it.
 const REPORT_TIME: Duration = Duration::from_mins(1);
 
-/// Sends mail while its node leads.
+/// The worker that sends mail. It is active only while this node is the leader.
 pub struct MailWorker {
     node: Node,
     keyring: KeyLoader,
@@ -110,7 +110,8 @@ impl MailWorker {
     async fn close_idle(&self) {
         loop {
             sleep(IDLE_PERIOD).await;
-            // The server may count a former leader's connections against the next one's limit.
+            // If this node may no longer send mail, close its idle connections at once. Otherwise the
+            // SMTP server may count them against the connection limit that the next leader needs.
             let time = if self.node.runs_effects() { Mailer::IDLE_TIME } else { Duration::ZERO };
             self.mailer.close_idle(time).await;
         }

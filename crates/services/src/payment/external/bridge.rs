@@ -185,7 +185,8 @@ impl Bridge {
         add_order(&mut open, &sale.cart, &sale.buyer);
         open["pay_by"] = rfc3339::format(Millis::new(now_ms()).plus(TEST_ORDER_MS)).into();
         let opened = self.send(permit, &open).await;
-        // The order may exist although its response was lost.
+        // Close the test order even if the request to open it failed, because the order may have been
+        // created and only the response lost.
         let closed = self.send(permit, &close).await;
         let reply = opened?;
         if reply.status == StatusCode::UNPROCESSABLE_ENTITY {

@@ -178,7 +178,7 @@ pub(in crate::payment) struct LinkRequest<'a> {
     /// A request to close the external order leaves it open if the buyer's payment attempt is in one of
     /// these states.
     pub(in crate::payment) stays_open_for: Vec<LinkAttempt>,
-    /// The buyer's details. They are empty unless the call creates the link.
+    /// The buyer's details. They are empty unless this request creates the order in the external shop.
     pub(in crate::payment) buyer: Buyer,
 }
 

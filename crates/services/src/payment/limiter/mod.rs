@@ -38,7 +38,7 @@ const GIVE_WAY: Duration = Duration::from_millis(20);
 const UNSENT_MAX: usize = 128;
 const SECOND: Duration = Duration::from_secs(1);
 
-/// The limits of one provider, and what is in flight.
+/// Enforces the limits on calls to one payment provider, and tracks the calls in flight.
 pub(super) struct Limiter {
     limits: ProviderLimits,
     /// How long the provider may take to answer a request.
@@ -51,7 +51,8 @@ pub(super) struct Limiter {
     endpoints: Mutex<BTreeMap<&'static str, Arc<Pacer>>>,
 }
 
-/// Permission for one call. Its requests are made one after the other.
+/// A permit for one call to a payment provider. A call may make several requests, but only one at a
+/// time.
 pub(super) struct Permit<'l> {
     limiter: &'l Limiter,
     kind: CallKind,
@@ -60,7 +61,7 @@ pub(super) struct Permit<'l> {
     explanation: Mutex<Option<String>>,
 }
 
-/// Whether a buyer is waiting at the checkout for such a call.
+/// Returns whether a buyer at the checkout is waiting for calls of this kind.
 const fn is_urgent(kind: CallKind) -> bool {
     matches!(kind, CallKind::Confirm | CallKind::Create)
 }
@@ -192,7 +193,7 @@ impl Drop for Permit<'_> {
     }
 }
 
-/// Lets requests through one at a time, at a pace.
+/// A rate limiter that lets requests through one at a time, with a delay between them.
 struct Pacer {
     pace: Mutex<Pace>,
     /// A fair mutex that serves as the FIFO queue for requests that a buyer is waiting for. Background

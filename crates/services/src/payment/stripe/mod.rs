@@ -136,7 +136,8 @@ impl Gateway for Stripe {
     }
 
     fn lacks_webhook_secret(&self) -> bool {
-        // Only replaced secrets expire. Current ones have the expiry `Millis::MAX`.
+        // A webhook secret gets an expiry time only when it is replaced, so a current secret is one
+        // whose expiry is `Millis::MAX`.
         self.webhook_secrets.iter().all(|(until, _)| *until < Millis::MAX)
     }
 

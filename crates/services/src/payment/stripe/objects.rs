@@ -29,7 +29,7 @@ pub(super) struct Intent {
     metadata: Metadata,
     pub(super) client_secret: Option<String>,
     pub(super) receipt_email: Option<String>,
-    /// The ways to pay that its buyer is offered.
+    /// The payment methods that are offered to the buyer.
     pub(super) payment_method_types: Option<Vec<String>>,
     latest_charge: Option<Expandable<Charge>>,
     pub(super) last_payment_error: Option<ApiError>,
@@ -163,7 +163,8 @@ impl Refund {
         let status = match self.status.as_deref() {
             Some("succeeded") => RefundStatus::Succeeded,
             Some("failed" | "canceled") => RefundStatus::Failed,
-            // This includes `requires_action`, where the buyer must first give their bank details.
+            // All other statuses count as pending. That includes `requires_action`, where the buyer must
+            // first give their bank details.
             _ => RefundStatus::Pending,
         };
         let code = match status {

@@ -103,7 +103,8 @@ impl ProviderCall<'_> {
             Call::Refund { capture } => self.refund(capture).await,
         };
         if let Some(breaker) = self.breaker.take() {
-            // The sandbox only simulates its failures, so they must not open the breaker.
+            // The sandbox provider's failures are only simulated, so they must not open the circuit
+            // breaker.
             let is_played = self.provider == Provider::Sandbox;
             breaker.end(if is_played { Verdict::Works } else { verdict(&result) });
         }

@@ -51,7 +51,7 @@ pub(crate) const REFUNDS_WAITING: &str = "refunds_waiting";
 /// The calls in flight, by kind and provider.
 type InFlight = BTreeMap<(CallKind, u8), BTreeSet<EffectId>>;
 
-/// Calls payment providers while its node leads.
+/// The worker that calls payment providers. It is active only while this node is the leader.
 pub struct PaymentWorker {
     node: Node,
     keyring: KeyLoader,

@@ -83,7 +83,7 @@ const fn is_not_tls(error: &rustls::Error) -> bool {
     matches!(error, rustls::Error::InvalidMessage(_))
 }
 
-/// The error of TLS that is behind an error, if there is one.
+/// Returns the TLS error in the source chain of `error`, if there is one.
 fn tls_error<'e>(error: &'e (dyn std::error::Error + 'static)) -> Option<&'e rustls::Error> {
     if let Some(found) = error.downcast_ref() {
         return Some(found);

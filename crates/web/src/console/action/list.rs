@@ -1,4 +1,4 @@
-//! Every button that sends one request: its label, its note and its fields.
+//! Defines the label, note and form fields of every console button that sends a single API request.
 
 use firstcome_api_types::op;
 use firstcome_api_types::operation::Operation;

@@ -37,7 +37,7 @@ const BATCH_MAX: usize = 5_000;
 
 #[derive(Clone)]
 pub(super) struct Batch {
-    /// The action and its options, without any orders.
+    /// The API request with the batch's action and options, but without the list of orders.
     pub(super) request: NewOrderBatch,
     /// The orders that are still to do.
     pub(super) orders: Vec<SeenOrder>,
@@ -122,7 +122,7 @@ impl Batch {
         Ok(results)
     }
 
-    /// Returns the same batch for those of its orders whose results satisfy `is_kept`.
+    /// Returns a copy of this batch with only the orders whose results satisfy `is_kept`.
     pub(super) fn narrowed(
         &self,
         results: &[BatchResult],

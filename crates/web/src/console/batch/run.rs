@@ -25,7 +25,7 @@ const STEP_TIME: Duration = Duration::from_secs(1);
 /// How long one step of a batch works without JavaScript. It is longer, because staff must press a
 /// button for each step, but stays below the one-minute timeout of proxies.
 const UNSCRIPTED_STEP_TIME: Duration = Duration::from_secs(30);
-/// The field that a browser sends only if it runs no scripts.
+/// The name of the form field that a browser submits only if JavaScript is disabled.
 const UNSCRIPTED: &str = "unscripted";
 
 /// Shows what the batch would do, with the button that starts it.

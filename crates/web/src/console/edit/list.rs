@@ -79,7 +79,8 @@ pub(super) const SYSTEM_SETTINGS: &[Field] = &[
     Field("ledger_retention_seconds", NumberOr("off")),
 ];
 
-/// The operation that changes the object at a path, and its editable fields.
+/// Returns the API operation that updates the object at the path `object`, and the object's editable
+/// fields.
 pub(in crate::console) fn fields(object: &[&str]) -> Option<(&'static Operation, Vec<Field>)> {
     Some(match object {
         ["products", _] => (op::update_product::OPERATION, [&PRODUCT, &VARIANT[..1]].concat()),

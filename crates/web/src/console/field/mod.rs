@@ -34,7 +34,7 @@ pub(super) struct Field(pub(super) &'static str, pub(super) Kind);
 #[derive(Clone, Copy)]
 pub(super) enum Kind {
     Text,
-    /// A text. If it is empty, the default that this function returns applies.
+    /// A text field. If it is left empty, the given function supplies the default value.
     TextOr(fn(&Visit) -> &str),
     Paragraphs,
     Password,

@@ -45,7 +45,7 @@ pub(super) enum Units {
     Plain(u64),
     /// The units of variants that have to be created.
     New(Vec<Cell>),
-    /// The existing variants, and the variants to add to them.
+    /// The product's existing variants in the sale, and the new variants that have to be created.
     Stocked(Vec<NewSaleVariant>, Vec<Cell>),
 }
 

@@ -51,7 +51,8 @@ pub(super) fn in_stock(v: &Visit, available: u64) -> String {
     }
 }
 
-/// The variants that a sale can have, with their positions in the product.
+/// Returns the product's variants that are not discontinued, each with its index in the product's list
+/// of variants.
 fn offered(product: &ProductBody) -> Vec<(usize, &ProductVariantBody)> {
     product
         .variants

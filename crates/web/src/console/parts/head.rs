@@ -26,7 +26,7 @@ impl<'t> Head<'t> {
         Self { title, facts: html! {}, main: html! {}, menu: html! {}, live: None }
     }
 
-    /// Renders the page with this head above its body.
+    /// Renders a console page with this header above `body`.
     pub(in crate::console) fn page(&self, v: &Visit, body: &Markup) -> Page {
         let whole = html! {
             header.head {

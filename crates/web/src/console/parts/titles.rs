@@ -12,7 +12,7 @@ use crate::words::word;
 /// A page makes at most this many requests for titles.
 const REQUESTS_MAX: usize = 5;
 
-/// The titles of the objects on one page.
+/// The titles of the objects that one console page refers to by id.
 pub(in crate::console) struct Titles(BTreeMap<String, Title>);
 
 impl Titles {

@@ -53,7 +53,7 @@ pub(super) fn is_free(v: &Visit, order: &OrderBody) -> bool {
     order.total.amount == 0 && (!order.address_required || v.shop.details.shipping.is_empty())
 }
 
-/// How long an unpaid order holds its units.
+/// Renders how long an unpaid order's units stay reserved, as a deadline or a countdown.
 pub(in crate::store) fn time_to_pay(v: &Visit, order: &OrderBody) -> Markup {
     let Some(pay_by) = &order.pay_by else { return html! {} };
     let fixed = text!(v, "order-held-until", time = SLOT);

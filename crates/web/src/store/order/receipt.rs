@@ -29,7 +29,7 @@ pub(super) fn exists(order: &OrderBody) -> bool {
     }
 }
 
-/// The receipt; for an order without one, the order's page.
+/// Renders an order's receipt, or redirects to the order's page if the order has no receipt.
 pub(in crate::store) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let mut order = load(v, id).await?;
     if !exists(&order) {

@@ -141,7 +141,8 @@ pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Says who canceled an order, unless its buyer did so here.
+/// Returns a message that says whether staff or the seller's external shop canceled the order. Returns
+/// `None` in all other cases, such as a cancellation by the buyer in this shop.
 pub(in crate::store) fn why_canceled(v: &Visit, order: &OrderBody) -> Option<String> {
     let was_closed_there = order.payment.external.as_ref().is_some_and(|it| it.closed_elsewhere);
     (order.status == OrderStatus::Canceled && order.reason == Some(OrderEnd::ByStaff)).then(|| {

@@ -20,7 +20,7 @@ pub(super) struct Buyer {
     pub(super) country: Option<String>,
     /// The country of the default address, if the shop does not deliver there.
     pub(super) unserved: Option<String>,
-    /// Whether they have booked a reminder for this sale.
+    /// Whether the buyer has booked a reminder for this sale.
     pub(super) has_reminder: bool,
 }
 

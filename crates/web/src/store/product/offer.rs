@@ -36,7 +36,7 @@ pub(in crate::store) struct Offer<'a> {
     ms_until_opening: i64,
     /// Whether the sale opens in more than an hour, so that a reminder would still be mailed.
     pub(super) can_remind: bool,
-    /// The sales whose free units are reserved for their waitlist.
+    /// The sales whose available units are reserved for the customers on their waitlists.
     queued: Vec<String>,
     own_price: &'a MoneyBody,
     chosen: Option<usize>,
@@ -323,7 +323,7 @@ impl Variant<'_> {
     }
 }
 
-/// Whether a sale is of this product, or of one of its variants.
+/// Returns whether `sale` sells `product` or one of its variants.
 pub(in crate::store) fn is_sale_of(sale: &SaleBody, product: &ProductBody) -> bool {
     sale.product_id == product.id || product.variants.iter().any(|it| it.id == sale.product_id)
 }

@@ -1,4 +1,5 @@
-//! An entry that has ended: its order, or why it got none.
+//! Renders a waitlist entry that has ended: either the order that it became, or the reason why the buyer
+//! got no order.
 
 use firstcome_api_types::op;
 use firstcome_api_types::waitlist::WaitlistEntryBody;

@@ -225,7 +225,8 @@ impl WooCommerce {
         let marker = format!("{ORIGIN}{}", sale.cart.number);
         let made = match self.create(permit, &marker, (&sale.cart, &sale.buyer)).await {
             Ok(made) => made,
-            // The order may exist although its response was lost.
+            // Search for the test order after an error, because the order may have been created and only
+            // the response lost.
             Err(error) => self.find_marked(permit, &marker).await?.ok_or(error)?,
         };
         if made.created_via != marker {

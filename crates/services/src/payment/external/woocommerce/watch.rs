@@ -150,7 +150,8 @@ enum Comparison {
     /// This WooCommerce order is a duplicate, created by a request that timed out but still succeeded.
     /// The buyer pays at a different WooCommerce order, and no stock is reserved for this one.
     Duplicate,
-    /// The WooCommerce order differs from our records. Holds the action that updates them.
+    /// The WooCommerce order differs from our records. Holds the action that brings our records up to
+    /// date.
     Differs(Box<Action>),
 }
 
