@@ -138,7 +138,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_password_file_yields_the_trimmed_password_and_an_untrimmed_one_for_compatibility() {
+    fn a_password_file_is_read_without_bom_or_trailing_newlines_with_the_raw_text_as_a_fallback() {
         for (file, password, verbatim) in [
             (&b" a b \r\n"[..], " a b ", None),
             (b"ab\r", "ab", Some("ab\r")),

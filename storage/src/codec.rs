@@ -281,7 +281,7 @@ mod tests {
     }
 
     #[test]
-    fn version_0_is_reported_as_malformed_and_an_unknown_version_as_newer() {
+    fn decoding_reports_format_version_0_as_malformed_and_an_unknown_version_as_too_new() {
         let row = encode_at(&Settings::default(), Level::FIRST);
         let tick = Command::by_node(Action::Tick(Tick));
         let command = encode_command(&tick, Level::FIRST).to_vec();

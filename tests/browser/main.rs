@@ -21,7 +21,7 @@ fn buyers_and_staff_complete_a_sale_although_the_leader_dies() {
 }
 
 #[test]
-fn a_pre_order_waits_60_days_and_is_shipped_and_refunded_in_part() {
+fn a_paid_pre_order_can_be_shipped_after_60_days_and_then_partly_refunded() {
     run("preorder");
 }
 
@@ -53,7 +53,7 @@ fn buyers_pages_show_the_changes_that_staff_make_to_a_sale() {
 }
 
 #[test]
-fn a_buyer_on_a_phone_pays_by_transfer_and_withdraws() {
+fn a_buyer_on_a_phone_pays_by_bank_transfer_and_withdraws_from_the_contract() {
     run("withdrawal");
 }
 
@@ -73,27 +73,27 @@ fn a_batch_of_five_thousand_orders_shows_its_progress_and_finishes_after_the_lea
 }
 
 #[test]
-fn a_buyer_on_a_phone_pays_in_the_other_shop() {
+fn a_buyer_on_a_phone_orders_here_and_pays_at_the_checkout_of_an_external_shop() {
     run("other-shop");
 }
 
 #[test]
-fn a_buyer_returns_from_a_payment_redirect_in_time_late_in_another_browser_or_never() {
+fn checkout_handles_a_timely_late_cross_browser_or_missing_return_from_a_payment_redirect() {
     run("wallet");
 }
 
 #[test]
-fn a_branded_shop_is_in_german_from_draw_entry_to_withdrawal() {
+fn a_german_only_shop_shows_german_pages_from_entering_a_draw_to_withdrawing_from_the_order() {
     run("brand");
 }
 
 #[test]
-fn a_drop_in_three_colours_is_created_with_one_form_and_bought() {
+fn staff_create_a_sale_with_three_colour_variants_in_one_form_and_a_buyer_orders_from_it() {
     run("whole-drop");
 }
 
 #[test]
-fn pages_and_mails_of_earlier_orders_stay_correct_through_three_weeks_of_changes() {
+fn pages_and_mails_about_earlier_orders_stay_correct_after_later_sales_and_product_changes() {
     run("three-weeks");
 }
 

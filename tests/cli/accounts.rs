@@ -114,7 +114,7 @@ fn eight_concurrent_refreshes_across_three_nodes_get_the_same_new_token() {
 }
 
 #[test]
-fn every_node_refuses_a_closed_session() {
+fn after_a_logout_every_node_refuses_the_sessions_access_token() {
     let cluster = Cluster::start(&[]);
     let tokens = logged_in(&cluster, "out@example.com");
     let token = text(&tokens, "access_token");
@@ -339,7 +339,7 @@ fn concurrent_commands_that_must_refresh_the_same_session_all_succeed() {
 }
 
 #[test]
-fn the_e_mail_address_is_changed_with_a_code() {
+fn a_user_changes_their_e_mail_address_by_confirming_a_code_sent_to_the_new_address() {
     let here = tempfile::tempdir().expect("a directory");
     let (_node, address) = development_node(here.path());
     let ann = Terminal::new(here.path(), &address);

@@ -86,7 +86,7 @@ fn a_presale_requires_an_access_code_and_accepts_those_that_the_cli_generated() 
 }
 
 #[test]
-fn a_buyer_books_shows_and_cancels_a_reminder() {
+fn a_buyer_can_request_view_and_cancel_a_reminder_for_a_sale_opening() {
     let shop = Shop::start();
     let sale = shop.field(&format!("{} --opens-at +10d", create(&shop)), "id");
     let remind = format!("sale remind {sale} {}", buyer(1));

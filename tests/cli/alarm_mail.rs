@@ -113,7 +113,7 @@ fn doctor_reports_clock_skew_when_two_voters_disagree_about_the_time() {
 
 /// Story: a node with the right key exited when the first peer that it met had the wrong key.
 #[test]
-fn at_the_first_start_only_the_node_with_the_wrong_key_exits() {
+fn when_a_cluster_first_forms_only_the_node_with_the_wrong_master_key_exits() {
     let mut cluster = Cluster::stopped([OWN; 3], &[]);
     ok(cluster.directory(), "keys init other.key");
     cluster.nodes[2].key_file = "other.key".to_owned();

@@ -121,7 +121,7 @@ fn revision(point: &Value) -> u64 {
 }
 
 #[test]
-fn a_restore_reaches_exactly_the_point_that_was_asked_for_or_says_why_not() {
+fn a_point_in_time_restore_stops_at_the_requested_revision_or_time_or_fails_with_the_reason() {
     let shop = Shop::start(&[]);
     let points = [shop.write(), shop.write(), shop.write()];
     let file = shop.archived(&points[2]);

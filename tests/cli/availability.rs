@@ -50,7 +50,7 @@ fn streams(cluster: &Cluster, at: usize, sale: &str) -> [Stream; 3] {
 }
 
 #[test]
-fn streams_outlast_an_election_and_end_when_the_majority_is_lost() {
+fn event_streams_stay_open_during_a_leader_election_and_close_when_the_quorum_is_lost() {
     let mut cluster = Cluster::start(&[]);
     let sale = cluster.sale(1000, LONG_AGO);
     let leader = cluster.leader();

@@ -137,7 +137,7 @@ fn a_damaged_backup_is_refused_and_leaves_nothing_behind() {
 }
 
 #[test]
-fn followers_make_backups_by_themselves_and_keep_the_newest() {
+fn followers_make_scheduled_backups_and_delete_those_beyond_the_retention_count() {
     let set = ["--set=backup.dir=saved", "--set=backup.every=1s", "--set=backup.keep=2"];
     let cluster = Cluster::start(&[0, 1, 2].map(|at| (at, &set[..])));
     cluster.sale(10, "2026-01-01T00:00:00Z");

@@ -92,7 +92,7 @@ fn a_new_cluster_does_not_prune_a_previous_clusters_backups_in_the_same_director
 }
 
 #[test]
-fn a_backup_is_overdue_from_when_it_was_due_until_it_is_made() {
+fn the_backup_overdue_time_grows_while_backups_fail_and_resets_when_one_succeeds() {
     let here = tempfile::tempdir().expect("a directory");
     // The backup cannot be written while this is in the way.
     let obstacle = here.path().join("saved/dev.part");

@@ -148,7 +148,7 @@ fn a_draw_waits_for_its_beacon_round_despite_faulty_relays_and_a_leader_change()
 }
 
 #[test]
-fn a_round_comes_over_https_only_from_a_relay_whose_certificate_is_trusted() {
+fn beacon_randomness_is_fetched_over_https_only_from_servers_with_a_trusted_certificate() {
     let here = tempfile::tempdir().unwrap();
     let beacon = Beacon::new();
     let here = here.path();

@@ -49,7 +49,7 @@ fn the_bench_report_covers_only_the_seconds_in_which_load_was_sent() {
 }
 
 #[test]
-fn bench_exits_with_advice_if_buyers_run_out_in_the_warmup_or_readers_have_no_path() {
+fn bench_exits_with_advice_if_buyers_run_out_in_the_warmup_or_the_read_path_flag_is_missing() {
     for (flags, advice) in
         [("--warmup 60", "raise --real-buyers"), ("--readers 1", "one --read-path")]
     {
@@ -82,7 +82,7 @@ fn the_sale_opening_benchmark_succeeds_with_25_variants() {
 }
 
 #[test]
-fn an_opening_that_cannot_work_is_refused_before_any_node_starts() {
+fn the_sale_opening_benchmark_rejects_invalid_flags_before_starting_any_node() {
     for (flags, message) in [
         ("--buyers 5 --connected 6", "must not be more than --buyers"),
         ("--units 5 --variants 2", "a multiple of --variants"),
@@ -96,7 +96,7 @@ fn an_opening_that_cannot_work_is_refused_before_any_node_starts() {
 }
 
 #[test]
-fn an_opening_with_an_unknown_setting_exits_with_78() {
+fn the_sale_opening_benchmark_exits_with_78_on_an_unknown_setting() {
     let output = opening("--nodes 1 --set foo.bar=1");
     assert_eq!(code(&output), 78, "{}", stderr(&output));
 }

@@ -34,7 +34,7 @@ fn shows(printed: &str, words: &str) {
 }
 
 #[test]
-fn a_drop_with_sizes_is_sold_with_shipping_and_tax() {
+fn an_order_from_a_sale_with_size_variants_shows_the_right_shipping_cost_and_tax() {
     let shop = Shop::start();
     let create = "product create --name Runner --price 129.90 --sale-only --draft";
     shows(&shop.exits(64, create), "firstcome shop set currency=EUR");

@@ -129,7 +129,7 @@ fn key_files_are_readable_by_their_owner_only_and_never_overwritten() {
 }
 
 #[test]
-fn a_version_is_added_to_a_key_file_and_tokens_are_signed_with_the_oldest() {
+fn keys_add_appends_a_key_version_and_the_token_command_still_defaults_to_the_oldest() {
     let here = tempfile::tempdir().expect("a directory");
     assert_eq!(code(&run(here.path(), &["keys", "init", "k"])), 0);
     let file = here.path().join("k");

@@ -73,7 +73,7 @@ fn the_first_founding_node_rejoins_as_a_voter_with_a_new_id_after_losing_its_vol
 }
 
 #[test]
-fn without_the_repair_setting_an_empty_node_waits_until_its_member_is_removed() {
+fn with_auto_repair_off_a_node_that_lost_its_volume_rejoins_only_after_cluster_remove() {
     let (mut cluster, _) = shop();
     cluster.nodes[2].extra.push("--set=storage.repair=false".to_owned());
     cluster.lose_volume(2);
@@ -97,7 +97,7 @@ fn a_removed_node_exits_at_every_start_and_rejoins_only_after_its_volume_is_dele
 }
 
 #[test]
-fn a_repaired_learner_stays_a_learner_unless_only_two_voters_are_left() {
+fn a_learner_that_lost_its_volume_rejoins_as_a_learner_or_as_a_voter_if_only_two_voters_remain() {
     let (mut cluster, _) = shop();
     let (_fourth, api) = cluster.start_unlisted("n4", &["--set=autopilot.promote_after=0s"]);
     until("n4 is ready", || Request::get("/readyz").send(&api).ok().filter(|it| it.status == 200));
@@ -155,7 +155,7 @@ fn a_container_delays_its_shutdown_until_a_repairing_node_is_a_voter_again() {
 }
 
 #[test]
-fn an_empty_node_starts_once_a_backup_is_restored_into_it_and_the_others_join() {
+fn after_all_volumes_are_lost_restoring_a_backup_into_one_waiting_node_brings_the_cluster_back() {
     let (mut cluster, sale) = shop();
     cluster.insist("backup save shop.backup");
     cluster.kill(&[0, 1, 2]);
@@ -204,7 +204,7 @@ fn restore(cluster: &Cluster, flags: &str) {
 }
 
 #[test]
-fn empty_founders_join_a_running_cluster_that_was_restored_on_another_node() {
+fn configured_nodes_without_data_join_a_running_cluster_that_was_restored_on_another_node() {
     let (mut cluster, sale) = shop();
     cluster.insist("backup save shop.backup");
     cluster.kill(&[0, 1, 2]);

@@ -156,7 +156,7 @@ fn staff_find_an_order_correct_its_transfers_and_record_its_withdrawal() {
 }
 
 #[test]
-fn a_transfer_to_an_order_that_was_reinstated_prints_how_to_move_it_to_the_new_order() {
+fn recording_a_bank_transfer_for_a_replaced_order_prints_how_to_move_it_to_the_new_order() {
     let shop = Shop::start();
     let lamp = shop.field("product create --name Lamp --price 10EUR --stock 4", "id");
     let old = shop.field(&format!("order create --product {lamp} --address {HOME}"), "number");

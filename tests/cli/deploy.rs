@@ -120,7 +120,7 @@ fn the_systemd_unit_allows_the_setpriority_system_call_for_password_hashing() {
 }
 
 #[test]
-fn the_two_manifests_differ_only_in_their_settings_and_the_ingress() {
+fn the_default_and_production_kubernetes_manifests_differ_only_in_settings_and_ingress() {
     let after_settings = |folder: &str| {
         let yaml =
             std::fs::read_to_string(deploy().join(folder).join("firstcome.yaml")).expect("it");

@@ -106,7 +106,7 @@ fn the_example_draw_in_the_docs_verifies_and_produces_the_documented_ranking() {
 }
 
 #[test]
-fn the_order_output_flag_overwrites_its_previous_output_but_never_an_input_file() {
+fn verify_draw_overwrites_an_earlier_ranking_output_file_but_never_one_of_its_input_files() {
     let example = Example::new();
     for file in ["receipt.json", "frozen.json", "draw.json", "leaves.txt"] {
         assert!(example.exits(64, &format!(". --order {file}")).contains("evidence"));

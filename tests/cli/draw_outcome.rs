@@ -132,7 +132,7 @@ fn removed_units_a_second_draw_and_a_price_increase_appear_in_the_draw_report() 
 }
 
 #[test]
-fn verify_reports_a_sale_closed_before_its_draw_and_strict_mode_needs_an_outcome() {
+fn verify_draw_exits_with_75_if_the_sale_closed_before_its_draw_or_strict_mode_finds_no_report() {
     let shop = DrawShop::start();
     let sale = shop.sale("local");
     shop.enter(&sale, 1);
@@ -151,7 +151,7 @@ fn verify_reports_a_sale_closed_before_its_draw_and_strict_mode_needs_an_outcome
 }
 
 #[test]
-fn a_saved_outcome_verifies_without_the_shop_until_anything_in_it_is_changed() {
+fn a_saved_draw_report_verifies_offline_and_fails_verification_once_it_is_edited() {
     let shop = DrawShop::start();
     let drop = Drop::new(&shop, false);
     let home = shop.home();
@@ -188,7 +188,7 @@ fn a_saved_outcome_verifies_without_the_shop_until_anything_in_it_is_changed() {
 }
 
 #[test]
-fn verify_draw_lists_interventions_and_rejects_an_outcome_that_was_rolled_back() {
+fn verify_draw_lists_staff_interventions_and_rejects_a_report_older_than_one_saved_earlier() {
     let shop = DrawShop::start();
     let drop = Drop::new(&shop, false);
     let home = shop.home();
@@ -212,7 +212,7 @@ fn verify_draw_lists_interventions_and_rejects_an_outcome_that_was_rolled_back()
 
 #[test]
 #[ignore = "needs PREVIOUS_BINARY, which `.ci/run --all` builds"]
-fn the_previous_release_can_verify_an_outcome_that_lists_staff_interventions() {
+fn the_previous_release_can_verify_a_draw_report_that_lists_staff_interventions() {
     let shop = DrawShop::start();
     let drop = Drop::new(&shop, true);
     drop.shows(1, "by a pause");

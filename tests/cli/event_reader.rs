@@ -290,7 +290,7 @@ fn after_a_restore_an_event_cursor_gets_410_only_if_it_is_newer_than_the_backup(
 }
 
 #[test]
-fn an_event_position_lost_by_restoring_the_same_backup_again_gets_410() {
+fn an_event_cursor_gets_410_if_a_second_restore_of_the_same_backup_discarded_its_event() {
     let mut world = World::start();
     for _ in 0..2 {
         world.shop.ends(0, "backup save shop.backup");

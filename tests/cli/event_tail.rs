@@ -36,7 +36,7 @@ fn tail(nodes: &[&StandIn], timeout: &str) -> Output {
 }
 
 #[test]
-fn tail_continues_from_its_position_on_the_next_node_until_that_position_expires() {
+fn tail_resumes_from_its_cursor_on_another_node_after_errors_and_exits_if_the_cursor_expired() {
     let first = node(vec![page_with_event(7), BROKEN, problem(429, "rate_limited")]);
     let second =
         node(vec![problem(503, "no_quorum"), page_with_event(8), problem(410, "cursor_expired")]);

@@ -170,7 +170,7 @@ fn three_nodes_start_with_one_command_from_any_directory_and_accept_the_setup_li
 }
 
 #[test]
-fn secrets_are_copied_privately_and_never_printed() {
+fn init_copies_secrets_to_owner_only_files_and_never_prints_them() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     std::fs::write(here.join("sk"), "\u{feff}sk_live_4711\n").expect("a file");

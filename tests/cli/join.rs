@@ -288,7 +288,7 @@ fn init_with_a_taken_port_or_a_wrong_setting_writes_nothing() {
 }
 
 #[test]
-fn a_restored_copy_contacts_no_external_service_unless_it_keeps_the_connections() {
+fn a_restored_shop_contacts_external_services_only_if_restored_with_connections_keep() {
     let mut shop = Shop::start();
     let (relay, relay_calls) = server();
     let here = shop.here.path().to_owned();

@@ -61,7 +61,7 @@ impl Drop for StopAtEnd<'_> {
 }
 
 #[test]
-fn a_node_with_another_key_stops_with_78() {
+fn a_node_restarted_with_the_wrong_master_key_exits_with_78() {
     let mut cluster = Cluster::start(&[]);
     let made = run(cluster.directory(), &["keys", "init", "other.key"]);
     assert_eq!(code(&made), 0, "{}", stderr(&made));

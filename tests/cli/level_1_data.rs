@@ -305,7 +305,7 @@ fn old_data_stays_at_level_1_until_the_upgrade_is_finalized_and_its_orders_still
 }
 
 #[test]
-fn the_old_backup_is_restored_at_level_1_and_can_be_upgraded() {
+fn a_level_1_backup_is_restored_at_level_1_and_can_then_be_upgraded() {
     let mut shop = Shop::unpack(1);
     std::fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
     assert!(
@@ -328,7 +328,7 @@ fn the_old_backup_is_restored_at_level_1_and_can_be_upgraded() {
 }
 
 #[test]
-fn a_restore_at_level_1_discontinues_every_product() {
+fn after_restoring_a_level_1_backup_a_product_is_discontinued_and_cannot_be_ordered() {
     let mut shop = Shop::unpack(1);
     let node = shop.start();
     let lamp =

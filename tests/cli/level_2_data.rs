@@ -160,7 +160,7 @@ fn newer_features_are_unavailable_until_the_upgrade_is_finalized() {
 }
 
 #[test]
-fn finalizing_mails_nobody_and_changes_no_setting_or_price() {
+fn finalizing_the_upgrade_sends_no_mail_and_changes_no_setting_or_price() {
     let mut shop = Shop::unpack(2);
     let _node = shop.start();
     let pending = shop.facts["pending_mails"].as_array().expect("ids");
@@ -193,7 +193,7 @@ fn finalizing_mails_nobody_and_changes_no_setting_or_price() {
 }
 
 #[test]
-fn the_old_draw_can_be_postponed_and_still_verifies_against_its_old_receipts() {
+fn a_draw_created_at_level_2_can_be_postponed_after_the_upgrade_and_its_receipts_still_verify() {
     let mut shop = Shop::unpack(2);
     let node = shop.start();
     shop.run("upgrade finalize");

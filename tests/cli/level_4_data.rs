@@ -107,7 +107,7 @@ fn restoring_the_level_4_backup_with_connections_drop_removes_all_external_servi
 }
 
 #[test]
-fn the_old_certificate_is_served_without_a_new_acme_order() {
+fn the_tls_certificate_stored_at_level_4_is_served_without_requesting_a_new_one() {
     Shop::unpack(4).serves_its_certificate();
 }
 

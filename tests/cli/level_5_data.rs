@@ -145,12 +145,12 @@ pub(crate) fn restores_its_host_settings(level: u64) {
 }
 
 #[test]
-fn a_new_host_gets_its_settings_from_the_old_backup() {
+fn init_from_a_level_5_backup_restores_the_hosts_config_settings() {
     restores_its_host_settings(5);
 }
 
 #[test]
-fn the_old_certificate_is_served_without_a_new_acme_order() {
+fn the_tls_certificate_stored_at_level_5_is_served_without_requesting_a_new_one() {
     Shop::unpack(5).serves_its_certificate();
 }
 
@@ -307,7 +307,7 @@ pub(crate) fn send_old_mails(shop: &Shop) -> Relay {
 }
 
 #[test]
-fn old_queued_mails_and_reminders_are_sent() {
+fn mails_and_reminders_queued_at_level_5_are_sent_after_the_upgrade() {
     let (shop, node) = upgraded(5);
     let relay = send_old_mails(&shop);
     let others = shop.old_mails_about(&relay, &Value::Null);

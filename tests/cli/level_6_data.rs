@@ -108,12 +108,12 @@ fn a_shop_restored_from_the_level_6_bucket_reopens_and_takes_ownership_of_the_bu
 }
 
 #[test]
-fn a_new_host_gets_its_settings_from_the_old_backup() {
+fn init_from_a_level_6_backup_restores_the_hosts_config_settings() {
     restores_its_host_settings(6);
 }
 
 #[test]
-fn the_old_certificate_is_served_without_a_new_acme_order() {
+fn the_tls_certificate_stored_at_level_6_is_served_without_requesting_a_new_one() {
     Shop::unpack(6).serves_its_certificate();
 }
 
@@ -164,7 +164,7 @@ fn level_6_reservations_keep_their_early_deadline_after_the_upgrade_unless_confi
 }
 
 #[test]
-fn old_packed_orders_are_shipped_canceled_or_handed_over() {
+fn orders_being_packed_at_level_6_can_be_shipped_canceled_or_picked_up_after_the_upgrade() {
     let (shop, node) = upgraded(6);
     shop.run(&format!("order cancel {} --staff", shop.id("asked_to_cancel")));
     shop.refunds("asked_to_cancel", TOTAL);
@@ -184,7 +184,7 @@ fn old_packed_orders_are_shipped_canceled_or_handed_over() {
 }
 
 #[test]
-fn an_old_draft_is_published_and_an_old_pre_order_is_postponed() {
+fn after_the_upgrade_a_level_6_draft_sale_can_be_published_and_a_pre_order_can_be_postponed() {
     let (shop, node) = upgraded(6);
     let draft = shop.sale("draft");
     let buy = format!("order create --sale {draft} --address {HOME}");

@@ -250,7 +250,7 @@ fn a_restore_that_is_killed_at_any_point_can_be_run_again() {
 
 /// Story: the key saved before a rotation replaced the host's, and `keys add` then made another version 2.
 #[test]
-fn a_restore_in_place_backs_up_the_old_settings_and_keeps_newer_master_key_versions() {
+fn a_restore_in_place_keeps_a_copy_of_the_old_config_file_and_any_newer_master_key_versions() {
     let mut shop = Shop::start();
     let here = &shop.here.path().to_owned();
     let address = shop.host().address.clone();

@@ -251,7 +251,7 @@ fn settings_set_applies_valid_changes_and_rejects_invalid_ones() {
 /// Story: when the log could not be written, the node exited with 70, which means a bug, and so
 /// pointed the operator to the wrong cause.
 #[test]
-fn a_log_that_cannot_be_written_exits_with_74() {
+fn a_node_that_cannot_write_its_raft_log_exits_with_74() {
     let here = tempfile::tempdir().expect("a directory");
     // Makes a write beyond the size limit below an error instead of a signal. Only the log is
     // written: the next checkpoint is an hour away.
@@ -304,7 +304,7 @@ fn a_corrupt_directory_exits_with_65() {
 }
 
 #[test]
-fn the_directory_of_another_node_exits_with_76() {
+fn a_node_exits_with_76_if_its_data_files_do_not_match_the_cluster_id_in_node_json() {
     let here = tempfile::tempdir().expect("a directory");
     let (node, _) = development_node(here.path());
     assert_eq!(terminate(node), 0);
@@ -326,7 +326,7 @@ fn a_directory_in_use_exits_with_75() {
 }
 
 #[test]
-fn a_load_run_ends_by_checking_the_invariants() {
+fn the_demo_command_kills_the_leader_under_load_and_reports_no_invariant_violations() {
     let here = tempfile::tempdir().expect("a directory");
     let output = run(here.path(), &["demo", "--buyers", "60", "--units", "20", "--json"]);
     assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
@@ -466,7 +466,7 @@ fn a_node_checks_every_page_before_serving_only_with_the_verify_flag() {
 }
 
 #[test]
-fn a_node_that_moved_is_found_at_its_new_address() {
+fn a_node_restarted_at_a_new_peer_address_becomes_ready_after_cluster_set_address() {
     let mut cluster = Cluster::start(&[]);
     let away = (cluster.leader() + 1) % 3;
     cluster.kill(&[away]);

@@ -33,7 +33,7 @@ fn a_404_for_a_newer_api_route_is_reported_as_the_node_running_an_older_release(
 }
 
 #[test]
-fn a_shop_at_an_earlier_level_is_told_to_finalize_the_upgrade() {
+fn a_command_that_needs_a_higher_feature_level_fails_and_suggests_upgrade_finalize() {
     let mut shop = Shop::unpack(4);
     let _node = shop.start();
     let output = shop.output(NEW_COMMAND);

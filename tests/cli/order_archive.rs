@@ -35,7 +35,7 @@ fn succeeded((exit, shown): (i32, String)) -> String {
 }
 
 #[test]
-fn orders_are_archived_only_once_a_majority_has_the_file_and_nodes_and_backups_get_it() {
+fn old_orders_are_archived_only_after_a_majority_of_nodes_has_stored_the_archive_file() {
     let mut cluster = Cluster::start(&[0, 1, 2].map(|at| (at, SETTINGS)));
     let here = cluster.directory().to_owned();
     let folder = |at: usize| here.join(format!("data/n{}/order-archive", at + 1));

@@ -84,7 +84,7 @@ impl Shop {
 }
 
 #[test]
-fn a_refund_takes_an_amount_or_lines_and_restocks_only_as_chosen() {
+fn order_refund_accepts_an_amount_or_lines_and_restocks_only_unshipped_units_by_default() {
     let shop = Shop::start();
     let lamp = shop.lamp();
     let order = shop.paid(&lamp, 5);

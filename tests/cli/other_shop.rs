@@ -60,7 +60,7 @@ impl Buyer<'_> {
 }
 
 #[test]
-fn the_other_shop_sells_exactly_the_stock_despite_a_leader_crash_and_lost_responses() {
+fn checkout_via_woocommerce_sells_exactly_the_stock_despite_a_leader_crash_and_lost_responses() {
     let woo = WooCommerce::start().expect("a port");
     woo.books().add("L-1", 1);
     let flags = ["--test-clock", "--set=webhooks.private_networks=127.0.0.0/8"];

@@ -20,7 +20,7 @@ fn bomb() -> Vec<u8> {
 }
 
 #[test]
-fn each_oversized_file_is_refused_and_the_node_goes_on_selling() {
+fn oversized_import_files_are_refused_and_the_node_keeps_taking_orders() {
     let shop = Shop::start();
     let vase = shop.field("product create --name Vase --price 9EUR --stock 10", "id");
     let wrong_lines = format!("{HEAD}{}", "v,9,500KRW,1\n".repeat(750_000));

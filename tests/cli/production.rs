@@ -126,7 +126,7 @@ fn for_admins_with_a_leader(here: &Path, url: &str) {
 }
 
 #[test]
-fn a_login_holds_for_every_node_of_the_cluster() {
+fn a_cli_login_at_one_node_is_valid_at_every_node_of_the_cluster() {
     let (mut cluster, [n1, n2, n3]) = cluster();
     let here = &cluster.directory().to_owned();
     assert!(eventually(here, &format!("whoami --url {n1}")).contains("Ann"));
@@ -198,7 +198,7 @@ fn a_node_that_waits_to_be_added_picks_up_its_corrected_certificate() {
 }
 
 #[test]
-fn data_whose_test_clock_was_advanced_raises_an_alarm_and_its_time_stands_still() {
+fn production_mode_on_data_with_an_advanced_test_clock_raises_an_alarm_and_freezes_log_time() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     ok(here, "keys init master.key");

@@ -134,7 +134,7 @@ fn a_rehearsal_through_the_pages_completes_every_stage() {
 }
 
 #[test]
-fn buyers_sign_in_by_code_through_the_api_and_the_pages() {
+fn a_rehearsal_signs_buyers_in_with_mailed_codes_through_both_the_api_and_the_web_pages() {
     let here = tempfile::tempdir().expect("a directory");
     for (way, page) in [("", ""), ("--pages", "page 4, ")] {
         let flags = format!(
@@ -151,7 +151,7 @@ fn buyers_sign_in_by_code_through_the_api_and_the_pages() {
 }
 
 #[test]
-fn a_draw_rehearsal_through_the_pages_completes_and_first_come_losers_retry() {
+fn a_draw_rehearsal_via_web_pages_completes_and_losers_retry_in_the_first_come_comparison_run() {
     let here = tempfile::tempdir().expect("a directory");
     // The provider takes longer than a loser waits.
     let flags = "--pages --opening draw --provider toss --provider-delay 4s --buyers 5 --units 3 \
@@ -162,7 +162,7 @@ fn a_draw_rehearsal_through_the_pages_completes_and_first_come_losers_retry() {
 }
 
 #[test]
-fn the_verdict_fails_if_winners_cannot_pay() {
+fn a_rehearsal_fails_and_keeps_its_logs_if_buyers_time_out_waiting_for_the_payment_provider() {
     let here = tempfile::tempdir().expect("a directory");
     let flags = "--provider toss --provider-delay 10m --buyers 2 --units 2 --nodes 1 \
                  --skip-accounts --patience 4s";

@@ -79,7 +79,7 @@ fn a_node_awaiting_repair_still_reports_that_another_nodes_data_was_rolled_back(
 }
 
 #[test]
-fn a_damaged_node_is_not_repaired_from_a_majority_that_has_lost_its_orders() {
+fn a_damaged_node_raises_an_alarm_instead_of_self_repairing_if_only_it_has_some_orders() {
     let (mut cluster, sale) = orders_only_on_a_damaged_node();
     cluster.restart(&[1, 2]);
     cluster.sell(1, &sale, 7);
@@ -93,7 +93,7 @@ fn a_damaged_node_is_not_repaired_from_a_majority_that_has_lost_its_orders() {
 }
 
 #[test]
-fn a_single_node_closes_the_shop_if_its_log_archive_is_ahead_of_its_data() {
+fn a_single_node_whose_data_is_older_than_its_log_archive_raises_an_alarm_and_stops_selling() {
     let here = tempfile::tempdir().unwrap();
     let start =
         || serving(firstcome(here.path(), &[SERVE, &["--set=backup.archive_dir=a"]].concat()));
@@ -120,7 +120,7 @@ fn a_single_node_closes_the_shop_if_its_log_archive_is_ahead_of_its_data() {
 }
 
 #[test]
-fn a_single_node_skips_damaged_old_entries_and_makes_a_backup_to_cover_the_archive_gap() {
+fn a_single_node_starts_despite_a_corrupt_old_log_entry_and_makes_a_new_backup() {
     let here = tempfile::tempdir().unwrap();
     let start = |more: &str| {
         let flags: Vec<_> = more.split_whitespace().chain(["--set=backup.dir=saved"]).collect();

@@ -120,7 +120,7 @@ fn a_node_removed_early_in_its_repair_exits_without_moving_its_files_or_rejoinin
 }
 
 #[test]
-fn a_repair_that_waits_for_a_majority_names_each_peer_and_its_reason() {
+fn a_repair_blocked_by_a_missing_quorum_reports_why_each_peer_is_unavailable() {
     let (mut cluster, _) = shop();
     cluster.kill(&[1]);
     cluster.damage_third(NO_PROMOTION);
@@ -135,7 +135,7 @@ fn a_repair_that_waits_for_a_majority_names_each_peer_and_its_reason() {
 }
 
 #[test]
-fn a_node_that_cannot_join_again_raises_an_alarm_on_every_host_until_it_is_removed() {
+fn a_node_that_cannot_rejoin_during_self_repair_raises_an_alarm_on_every_host_until_removed() {
     for is_down in [false, true] {
         let (mut cluster, _) = shop();
         cluster.strand_third();
@@ -171,7 +171,7 @@ fn a_node_that_cannot_join_again_raises_an_alarm_on_every_host_until_it_is_remov
 }
 
 #[test]
-fn a_rejoined_node_leaves_again_if_an_operator_asked_to_remove_its_old_id() {
+fn a_node_that_rejoined_under_a_new_id_leaves_if_an_operator_tried_to_remove_its_old_id() {
     let (mut cluster, _) = shop();
     cluster.damage_third(NO_PROMOTION);
     cluster.spawn(2);
@@ -196,7 +196,7 @@ fn an_unreachable_rejoining_node_does_not_block_other_membership_commands() {
 }
 
 #[test]
-fn a_drained_voter_does_not_delay_a_repair() {
+fn a_damaged_node_starts_repairing_itself_even_while_another_voter_is_drained() {
     let (mut cluster, _) = shop();
     cluster.insist("node drain n2 --yes");
     cluster.damage_third(NO_PROMOTION);

@@ -125,7 +125,7 @@ fn files(dir: &Path) -> Vec<PathBuf> {
 }
 
 #[test]
-fn units_that_return_after_a_restore_are_not_sold_until_the_shop_is_opened() {
+fn after_a_restore_leftover_units_of_an_ended_sale_cannot_be_ordered_until_the_shop_reopens() {
     let mut shop = Shop::new();
     let lamp = shop.lamp();
     let window = "--opens-at +1s --closes-at +1h";
@@ -142,7 +142,7 @@ fn units_that_return_after_a_restore_are_not_sold_until_the_shop_is_opened() {
 }
 
 #[test]
-fn a_clean_stop_archives_the_whole_log_and_discarding_newer_history_needs_accept_loss() {
+fn a_restore_that_would_discard_newer_archived_writes_needs_the_accept_loss_flag() {
     let mut shop = Shop::new();
     shop.order(&shop.lamp(), LEE);
     shop.ask("backup save base");
@@ -176,7 +176,7 @@ fn a_clean_stop_archives_the_whole_log_and_discarding_newer_history_needs_accept
 }
 
 #[test]
-fn a_restore_reapplies_later_erasures_and_blocks_but_not_refused_ones() {
+fn customers_erased_or_blocked_after_the_restore_point_are_erased_or_blocked_again_by_a_restore() {
     let mut shop = Shop::new();
     let lamp = shop.lamp();
     let [of_kim, ..] = [KIM, LEE, MAX].map(|customer| shop.order(&lamp, customer));

@@ -40,7 +40,7 @@ fn restock_allot_and_extend_commands_take_effect_once_per_idempotency_key() {
 }
 
 #[test]
-fn access_codes_are_made_once_for_each_key() {
+fn generating_access_codes_again_with_the_same_idempotency_key_returns_the_same_codes() {
     let shop = Shop::start();
     let sale = sale_of(&shop, &shop.lamp());
     let codes =
@@ -50,7 +50,7 @@ fn access_codes_are_made_once_for_each_key() {
 }
 
 #[test]
-fn a_message_is_sent_once_for_each_key() {
+fn message_send_repeated_with_the_same_idempotency_key_returns_the_first_message() {
     let shop = Shop::start();
     let sale = sale_of(&shop, &shop.lamp());
     let send = format!("message send {sale} --to all --title Late --text Sorry --key");

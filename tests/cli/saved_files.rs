@@ -23,7 +23,7 @@ fn save(here: &Path, name: &str, bytes: &[u8]) {
 }
 
 #[test]
-fn settings_are_the_same_however_their_file_was_saved() {
+fn a_config_file_gives_the_same_settings_whatever_its_encoding_line_endings_or_letter_case() {
     let here = tempfile::tempdir().expect("a directory");
     let settings = |bytes: &[u8]| {
         save(here.path(), "c.toml", bytes);

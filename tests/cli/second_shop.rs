@@ -17,7 +17,7 @@ fn service(here: &Path) -> String {
 
 /// Story: the unit had `--bootstrap`, so it served an empty shop and printed a new link for its admin.
 #[test]
-fn the_service_does_not_bootstrap_again_after_its_data_is_lost() {
+fn the_systemd_service_does_not_bootstrap_a_new_cluster_after_its_data_is_lost() {
     for (by_hand, lost) in [(false, "data"), (true, "data/n1")] {
         let here = tempfile::tempdir().expect("a directory");
         let here = here.path();
@@ -123,7 +123,7 @@ fn a_second_cluster_that_has_an_admin_keeps_running_when_the_original_contacts_i
 }
 
 #[test]
-fn a_peer_with_another_master_key_cannot_stop_a_shop() {
+fn a_new_cluster_keeps_running_when_contacted_by_a_peer_with_a_different_master_key() {
     let mut cluster = grown_from_one_node();
     ok(cluster.directory(), "keys init other.key");
     let mut shop = start_alone(&cluster, "other.key");

@@ -132,7 +132,7 @@ fn commands_use_the_session_until_it_is_logged_out() {
 }
 
 #[test]
-fn a_server_that_is_no_member_never_gets_a_token() {
+fn the_cli_sends_no_token_to_a_server_that_cannot_prove_it_is_a_cluster_member() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let (member, address) = development_node(here);
@@ -182,7 +182,7 @@ fn a_session_is_valid_for_every_url_given_at_login() {
 }
 
 #[test]
-fn a_command_without_a_url_names_the_shop_of_the_last_login() {
+fn a_command_without_a_url_uses_and_prints_the_url_of_the_last_login() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(node(&["a0"]));
@@ -230,7 +230,7 @@ fn a_master_key_token_is_used_without_a_login_or_when_a_flag_asks_for_it() {
 }
 
 #[test]
-fn an_expired_access_token_is_refreshed_once_and_kept() {
+fn an_expired_access_token_is_refreshed_once_and_the_new_token_is_saved_for_later_commands() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(node(&["a1"]));
@@ -393,7 +393,7 @@ fn passwords_come_from_a_file_or_standard_input() {
 }
 
 #[test]
-fn admin_create_needs_the_master_key_and_suggests_customer_role_if_an_admin_exists() {
+fn admin_create_needs_the_master_key_and_suggests_promoting_a_user_if_an_admin_exists() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     let node = StandIn::start(node(&["a0"]));

@@ -193,7 +193,7 @@ fn an_invalid_issuer_is_reported_with_the_name_of_its_setting() {
 }
 
 #[test]
-fn cognito_clients_or_clerk_origins_replace_the_audience() {
+fn a_token_issuer_needs_no_audience_if_it_sets_cognito_clients_or_clerk_origins() {
     let here = tempfile::tempdir().expect("a directory");
     for key in ["cognito_clients = [\"a\", \"b\"]", "clerk_origins = [\"http://localhost:3000\"]"] {
         let entry = issuer_with("audience", "").replace(" }", &format!(", {key} }}"));
@@ -276,7 +276,7 @@ fn settings_of_mail_that_contradict_each_other_are_reported_with_their_line() {
 }
 
 #[test]
-fn a_node_does_not_start_with_a_password_that_it_cannot_read() {
+fn a_node_refuses_to_start_if_its_smtp_password_file_is_missing() {
     let here = tempfile::tempdir().expect("a directory");
     let mut command = firstcome(here.path(), &["serve", "--listen", "127.0.0.1:0"]);
     for setting in [

@@ -80,7 +80,7 @@ fn a_token_signed_by_the_documented_rust_example_is_accepted() {
 }
 
 #[test]
-fn new_keys_in_the_file_are_used_without_a_restart() {
+fn a_node_picks_up_new_keys_in_the_jwks_file_without_a_restart() {
     let here = tempfile::tempdir().unwrap();
     recipe::keys(here.path()).unwrap();
     let old = recipe::token(here.path(), "alice").unwrap();
@@ -95,7 +95,7 @@ fn new_keys_in_the_file_are_used_without_a_restart() {
 }
 
 #[test]
-fn a_node_does_not_start_with_keys_that_it_cannot_use() {
+fn a_node_refuses_to_start_with_a_missing_invalid_or_empty_jwks_file() {
     let here = tempfile::tempdir().unwrap();
     let text = format!("{NODE}{}", settings("ES256"));
     std::fs::write(here.path().join("c.toml"), text).unwrap();

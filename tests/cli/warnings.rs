@@ -74,7 +74,7 @@ fn a_full_disk_refuses_new_orders_but_accepts_payments_and_cancellations() {
 }
 
 #[test]
-fn log_time_ahead_of_the_clocks_is_reported() {
+fn a_node_warns_if_the_time_in_its_log_is_ahead_of_the_system_clock() {
     let here = tempfile::tempdir().expect("a directory");
     let (running, url) = node(here.path(), &["--clock-offset-ms=3600000"]);
     create_lamp(here.path(), &url);
@@ -86,7 +86,7 @@ fn log_time_ahead_of_the_clocks_is_reported() {
 }
 
 #[test]
-fn an_advanced_test_clock_is_not_reported_after_a_restart() {
+fn a_node_restarted_with_an_advanced_test_clock_does_not_warn_that_log_time_is_ahead() {
     let here = tempfile::tempdir().expect("a directory");
     let (running, url) = node(here.path(), &["--test-clock"]);
     until("it is ready", || {

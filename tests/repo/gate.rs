@@ -54,13 +54,13 @@ fn a_failed_background_step_fails_the_gate_and_the_steps_to_rerun_are_listed() {
 }
 
 #[test]
-fn a_failed_step_without_tests_is_added_to_the_count_of_failed_tests() {
+fn a_failed_ci_step_that_runs_no_tests_counts_as_one_failure_in_the_summary() {
     let (_, text) = gate("--all broken failing");
     assert!(text.ends_with("1 passed, 3 failed\n"), "{text}");
 }
 
 #[test]
-fn no_process_outlives_its_step() {
+fn a_process_left_running_by_a_ci_step_is_killed() {
     let (_, text) = gate("orphan");
     let id = text.lines().find_map(|line| line.strip_prefix("orphan ")).expect("its id");
     // A process that has ended has no command line, even if nobody has waited for it yet.
@@ -68,7 +68,7 @@ fn no_process_outlives_its_step() {
 }
 
 #[test]
-fn an_interrupted_gate_shows_what_was_running_and_ends_with_the_signal() {
+fn an_interrupted_ci_run_prints_the_running_steps_and_exits_with_the_same_signal() {
     let output = run_gate("interrupt hang");
     let text = stdout(&output);
     assert_eq!(output.status.signal(), Some(15), "{text}");

@@ -24,7 +24,7 @@ fn dependencies(folder: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_crate_uses_only_those_below_it_in_the_code_map() {
+fn a_crate_depends_only_on_crates_listed_below_it_in_architecture_md() {
     let map = code_map();
     for (place, folder) in map.iter().enumerate() {
         for used in dependencies(folder) {
@@ -39,7 +39,7 @@ fn a_crate_uses_only_those_below_it_in_the_code_map() {
 }
 
 #[test]
-fn no_files_import_each_other() {
+fn no_crate_has_an_import_cycle_between_its_files() {
     let others = ["jepsen", "jepsen/fuzz", "jepsen/sim", "tests/testing"].map(String::from);
     for folder in code_map().into_iter().skip(1).chain(others) {
         let src = format!("{folder}/src");
@@ -51,7 +51,7 @@ fn no_files_import_each_other() {
 }
 
 #[test]
-fn the_pages_and_their_crates_depend_on_no_crate_of_the_server() {
+fn the_web_http_client_and_api_types_crates_do_not_depend_on_server_crates() {
     for folder in ["web", "http", "client", "api-types"] {
         for used in dependencies(&format!("crates/{folder}")) {
             let is_server = ["api", "services", "secrets", "raft", "storage"].contains(&&*used);

@@ -85,7 +85,7 @@ fn every_redirect_for_a_moved_manual_page_points_to_an_existing_page_and_heading
 }
 
 #[test]
-fn no_message_cites_a_path_that_only_the_repository_has() {
+fn no_user_facing_message_refers_to_a_markdown_file_in_the_repositorys_docs_directory() {
     let sources = ["api/src", "cli/src", "raft/src", "storage/src", "crates"];
     for path in sources.iter().flat_map(|folder| files(folder, &[".rs", ".ftl"])) {
         let text = read(&path);

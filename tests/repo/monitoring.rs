@@ -66,7 +66,7 @@ fn the_manual_lists_every_metric_with_its_help_text() {
 }
 
 #[test]
-fn every_alert_links_to_a_page() {
+fn every_prometheus_alert_has_a_runbook_url_in_the_manual() {
     let alerts = read(ALERTS);
     let links = alerts.matches("runbook_url: \"{{ $externalLabels.shop_url }}/manual/");
     assert_eq!(links.count(), alerts.matches("- alert: ").count());

@@ -93,7 +93,7 @@ fn doctor_does_not_report_missing_backups_while_the_bucket_is_unresponsive() {
 }
 
 #[test]
-fn a_bucket_with_object_lock_gets_backups_of_several_parts_and_keeps_the_newest() {
+fn multipart_backups_are_uploaded_to_a_bucket_with_object_lock_and_older_ones_are_pruned() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     from_pypi(here, &["boto3>=1.40,<2"]);

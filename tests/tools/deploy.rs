@@ -83,7 +83,7 @@ fn process_metrics(address: &str) -> Vec<String> {
 }
 
 #[test]
-fn a_node_in_the_sandbox_of_the_unit_has_process_metrics_and_backups() {
+fn a_node_in_the_systemd_units_sandbox_exports_process_metrics_and_writes_backups() {
     let here = tempfile::tempdir().expect("a directory");
     let unit = std::fs::read_to_string(deploy().join("firstcome@.service")).expect("the unit");
     let (_node, address) = sandboxed(here.path(), &unit);

@@ -7,7 +7,7 @@ use std::path::Path;
 use crate::support::process::{OWN, code, program, stderr, stdout};
 
 #[test]
-fn an_owner_opens_a_branded_drop_and_a_buyer_gets_one_size() {
+fn an_owner_sets_up_a_branded_shop_and_sale_from_scratch_and_a_buyer_orders_a_size_variant() {
     let script = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/browser/run.sh");
     let kept = Path::new(env!("CARGO_TARGET_TMPDIR"));
     let arguments = ["first-drop", OWN, "screenshots"];

@@ -20,7 +20,7 @@ fn every_command_in_the_first_hour_guide_prints_the_documented_output() {
 }
 
 #[test]
-fn every_command_of_the_readme_prints_what_it_says() {
+fn every_command_in_the_readme_prints_the_documented_output() {
     assert!(follow("README.md") > 8);
 }
 

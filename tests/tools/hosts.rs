@@ -23,7 +23,7 @@ fn a_node_waits_for_a_listen_address_that_is_assigned_late() {
 }
 
 #[test]
-fn a_node_whose_address_is_never_assigned_explains_the_fix_and_exits_for_a_restart() {
+fn a_node_whose_listen_address_is_never_assigned_exits_with_75_and_explains_the_fix() {
     on_three_hosts("foreign_address");
 }
 

@@ -34,7 +34,7 @@ fn metrics_follow_the_conventions_of_prometheus() {
 }
 
 #[test]
-fn alerts_fire_when_they_should_and_the_dashboard_parses() {
+fn the_alert_rules_pass_their_promtool_tests_and_the_dashboard_queries_parse() {
     promtool(&["check", "config", "prometheus.yml"], "");
     promtool(&["test", "rules", "alerts_test.yml"], "");
     // The queries of the dashboard as rules, to have them parsed.

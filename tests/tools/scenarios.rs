@@ -30,7 +30,7 @@ fn the_postman_collection_goes_from_sign_up_to_a_return() {
 }
 
 #[test]
-fn the_locust_file_sells_every_unit_once() {
+fn the_locust_load_test_sells_exactly_the_available_stock() {
     let here = tempfile::tempdir().expect("a directory");
     let here = here.path();
     from_pypi(here, &["locust==2.49.0"]);

@@ -317,7 +317,7 @@ mod tests {
 
     /// Regression test: one connection with 55 unread responses blocked the product list.
     #[tokio::test(start_paused = true)]
-    async fn one_client_cannot_use_up_memory_or_slots() {
+    async fn one_client_cannot_use_up_the_memory_or_request_slots_that_other_clients_need() {
         let budgets = Budgets::new(1, Arc::default());
         let list = Bytes::from(vec![0; KIB * KIB]);
         let at = |last| Holder { network: Some(Client::at([192, 0, 2, last].into())), ..ANONYMOUS };
@@ -352,7 +352,8 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_buy_form_is_not_refused_when_the_queue_of_buy_forms_is_full() {
+    async fn an_order_form_submission_skips_the_queue_instead_of_being_refused_when_the_queue_is_full()
+     {
         let budgets = Budgets::new(MANY_BUY_FORMS, Arc::default());
         let mut held = Vec::new();
         for _ in 0..MANY_BUY_FORMS {

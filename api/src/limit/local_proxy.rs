@@ -247,7 +247,7 @@ mod tests {
     }
 
     #[test]
-    fn a_local_http_1_0_request_does_not_get_a_later_proxy_with_x_forwarded_for_flagged() {
+    fn a_proxy_that_sends_x_forwarded_for_is_not_flagged_because_of_an_earlier_http_1_0_request() {
         let proxies = LocalProxies::default();
         assert_eq!(see_at(&proxies, "/", Version::HTTP_10, &[HERE]), Yes);
         assert_eq!(see_at(&proxies, "/", Version::HTTP_10, &["host: shop.example", FORGED]), No);

@@ -695,7 +695,7 @@ mod tests {
 
     /// Story: a client that was over its limit only had to wait until others had come.
     #[test]
-    fn a_client_over_its_limit_is_not_the_first_to_be_forgotten() {
+    fn a_full_rate_limiter_does_not_evict_a_client_that_is_over_its_limit_first() {
         let limit = Limit::new("test", Rate::new(3, HOUR), 10).unwrap();
         let is_over = |id| limit.check(Client::Account(UserId::new(id))).is_over;
         assert!((0..4).map(|_| is_over(0)).eq([false, false, false, true]));
@@ -714,7 +714,7 @@ mod tests {
 
     /// Regression test: one ISP customer had 65 536 addresses, each allowed twenty mails an hour.
     #[test]
-    fn the_addresses_of_a_network_share_a_wider_limit() {
+    fn ipv6_clients_in_one_48_bit_prefix_share_a_mail_limit_16_times_that_of_one_client() {
         let limits = Limits::new(&RateLimits::default());
         let is_allowed = |network, number| {
             let address = Ipv6Addr::new(0x2001, 0xdb8, network, number, 0, 0, 0, 1);

@@ -77,7 +77,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_poll_interval_in_a_waitlist_is_capped_by_the_time_until_the_opening() {
+    fn the_poll_interval_of_waitlisted_buyers_is_capped_by_the_time_until_the_sale_opens() {
         assert_eq!([500_000, 10_000, -5000].map(|ms| longest_wait(ms, 7)), [400, 45, 45]);
         assert_eq!(longest_wait(-5000, 0), u32::MAX);
     }

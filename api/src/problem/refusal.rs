@@ -563,7 +563,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refusal_includes_its_log_index_as_a_ticket_only_if_it_went_through_the_log() {
+    fn an_error_response_has_a_ticket_field_only_if_the_refused_command_was_written_to_the_log() {
         let refusal = Refusal::AlreadyHolding { order: OrderId::new(7), pay_by: Millis::new(0) };
         let stamp = Stamp { revision: Revision::new(12), now: AT };
         let problem = Problem::refused(&refusal, stamp, false);

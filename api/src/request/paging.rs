@@ -257,7 +257,7 @@ mod tests {
     }
 
     #[test]
-    fn a_filter_value_with_separators_cannot_share_a_cursor_with_two_filters() {
+    fn a_cursor_for_a_filter_value_containing_separators_is_invalid_for_two_lookalike_filters() {
         let keys = keys();
         let one = ListName::new("p").filter("q", Some("a|status=1:b"));
         let two = ListName::new("p").filter("q", Some("a")).filter("status", Some("b"));

@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_malformed_origin_pattern_reports_a_defect_and_does_not_match() {
+    fn a_malformed_origin_pattern_is_reported_as_invalid_and_does_not_match() {
         for (entry, origin) in [
             ("https://*", "https://evil"),
             ("https://*.com", "https://evil.com"),

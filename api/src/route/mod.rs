@@ -128,7 +128,7 @@ mod tests {
 
     /// So no permission changes unnoticed. `UPDATE_GOLDENFILES=1` rewrites the table.
     #[test]
-    fn every_route_declares_permission() {
+    fn the_permission_of_every_route_matches_the_docs_and_every_permission_is_used() {
         const HEAD: &str = "| Permission | Routes |\n|---|---|\n";
         let mut routes = BTreeMap::<_, BTreeSet<_>>::new();
         for Spec { permission, operation, .. } in specs().into_iter().filter(|spec| !spec.hidden) {
@@ -174,7 +174,7 @@ mod tests {
     }
 
     #[test]
-    fn a_direct_route_matches_only_its_own_path_pattern() {
+    fn a_fast_path_route_does_not_match_the_paths_of_other_routes_or_malformed_ids() {
         let specs = specs();
         let direct: Vec<_> = specs.iter().filter(|spec| spec.is_direct).collect();
         assert!(direct.iter().any(|spec| spec.operation.name == "create_order"));

@@ -157,7 +157,7 @@ async fn an_access_code_can_be_used_again_after_its_order_expires_or_is_canceled
 }
 
 #[tokio::test]
-async fn an_access_code_stays_used_when_its_holder_leaves_the_draw_reenters_and_wins() {
+async fn an_access_code_stays_bound_to_a_buyer_who_leaves_a_draw_reenters_it_and_wins() {
     let site = start().await;
     let draw = json!({ "opening": { "mode": "draw" }, "opens_at": site.instant(3_600_000) });
     let sale = presale(&site, draw).await;
@@ -212,7 +212,7 @@ async fn wrong_access_codes_are_rate_limited_per_account_across_all_ordering_rou
 }
 
 #[tokio::test]
-async fn wrong_codes_from_a_shared_ip_address_still_leave_every_other_user_one_try() {
+async fn each_user_still_gets_one_access_code_attempt_after_their_shared_ip_is_rate_limited() {
     let site = guarded().await;
     let sale = presale(&site, json!({})).await;
     let code = code_for(&site, &sale, 99).await;

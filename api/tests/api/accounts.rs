@@ -225,7 +225,8 @@ async fn wrong_passwords_throttle_logins_until_the_password_is_reset() {
 }
 
 #[tokio::test]
-async fn a_refresh_token_has_one_successor_and_reusing_an_old_token_revokes_the_session() {
+async fn refreshing_twice_returns_the_same_new_token_but_reusing_an_older_token_revokes_the_session()
+ {
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     let first = logged_in(&site, "a@example.com").await;

@@ -142,7 +142,7 @@ async fn address_length_limits_count_characters_rather_than_bytes() {
 }
 
 #[tokio::test]
-async fn the_default_country_is_that_of_the_deployment() {
+async fn an_address_without_a_country_gets_the_configured_default_country() {
     let country = "JP".parse().unwrap();
     let site = Site::start_with(ApiOptions { country, ..ApiOptions::default() }).await;
     let address = saved(&site, 1, "Sato").await;
@@ -444,7 +444,7 @@ async fn another_customers_address_is_not_found() {
 }
 
 #[tokio::test]
-async fn an_order_keeps_the_address_it_was_sent_to() {
+async fn an_order_keeps_its_shipping_address_when_the_saved_address_is_later_edited_or_deleted() {
     let site = Site::start().await;
     let product = shipped(&site, 5).await;
     let address = post(&site, 1, &whole()).send().await.is(201);

@@ -52,7 +52,7 @@ async fn each_risky_setting_produces_a_warning_until_it_is_changed() {
 }
 
 #[tokio::test]
-async fn paid_sandbox_orders_cause_advice_only_in_production() {
+async fn a_warning_about_orders_paid_through_the_sandbox_provider_appears_only_in_production() {
     let site = Site::start().await;
     let sale = site.sale(5, 5).await;
     let customer = site.customer(1);
@@ -87,7 +87,7 @@ async fn missing(site: &Site) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn the_checklist_names_what_is_missing_until_it_is_set() {
+async fn the_setup_checklist_lists_each_missing_setting_until_it_is_configured() {
     let payments = Arc::new(Providers::new(&PaymentOptions::default()).unwrap());
     let site = Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await;
     accounts::admin(&site).await;

@@ -190,7 +190,7 @@ async fn malformed_keys_are_rejected_and_keys_with_forbidden_scopes_cannot_be_cr
 /// Story: the token that a shop's server had for a customer became one of staff when the customer
 /// did.
 #[tokio::test]
-async fn an_issued_token_keeps_the_customer_role_after_a_promotion_and_can_be_revoked() {
+async fn a_token_issued_for_a_customer_gains_no_staff_access_when_that_user_is_promoted() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let user = signed_up(&site, "a@example.com").await;

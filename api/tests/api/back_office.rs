@@ -124,7 +124,8 @@ async fn an_order_is_found_by_its_number_and_by_its_customers_email() {
 }
 
 #[tokio::test]
-async fn the_order_export_adds_up_and_the_label_export_omits_refunded_units() {
+async fn the_order_export_shows_paid_and_refunded_amounts_and_the_label_export_omits_refunded_units()
+ {
     let site = Site::start().await;
     let lamps = sale_at(&site, "Lamp", 1250).await;
     let cups = sale_at(&site, "Cup", 300).await;

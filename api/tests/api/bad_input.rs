@@ -112,7 +112,7 @@ async fn customers_and_support_staff_cannot_create_or_pause_a_sale() {
 }
 
 #[tokio::test]
-async fn identity_headers_are_ignored() {
+async fn headers_such_as_x_user_id_do_not_authenticate_a_caller_or_change_their_role() {
     let site = Site::start().await;
     let admin = "usr_00000000000000000000000001";
     for name in ["x-authenticated-user", "x-authenticated-role", "x-user-id", "x-forwarded-user"] {
@@ -190,7 +190,7 @@ async fn reused_idempotency_key_is_422() {
 }
 
 #[tokio::test]
-async fn cursor_misuse_is_400() {
+async fn a_malformed_or_altered_cursor_or_one_from_another_list_gets_400() {
     let site = Site::start().await;
     for name in ["a", "b", "c"] {
         site.product(name, 1).await;
@@ -241,7 +241,7 @@ async fn wrong_parameter_values_are_422() {
 }
 
 #[tokio::test]
-async fn sale_before_its_window_is_not_open() {
+async fn an_order_placed_before_the_sale_opens_gets_409_sale_not_open() {
     let site = Site::start().await;
     let product = site.product("T-shirt", 5).await;
     let opens_at = site.instant(3_600_000);
@@ -255,7 +255,8 @@ async fn sale_before_its_window_is_not_open() {
 
 /// A window that is over, or opens at another time than anybody means, has to be insisted on.
 #[tokio::test]
-async fn sale_after_its_window_is_closed() {
+async fn creating_a_sale_in_the_past_requires_allow_past_and_ordering_from_an_ended_sale_gets_409()
+{
     const DAY: i64 = 24 * 60 * 60 * 1_000;
     let site = Site::start().await;
     let product = site.product("T-shirt", 5).await;
@@ -316,7 +317,7 @@ async fn an_id_of_the_wrong_resource_type_returns_404() {
 }
 
 #[tokio::test]
-async fn malformed_input_is_a_client_error() {
+async fn a_body_with_wrong_types_or_values_gets_422_and_deeply_nested_json_gets_400() {
     let site = Site::start().await;
     let token = site.operator();
     for body in [
@@ -341,7 +342,7 @@ async fn malformed_input_is_a_client_error() {
 }
 
 #[tokio::test]
-async fn every_wrong_field_is_named_at_once() {
+async fn a_validation_error_lists_all_invalid_fields_in_one_response() {
     let site = Site::start().await;
     let price = json!({ "amount": -1, "currency": "won" });
     let body = json!({ "name": " ", "price": price, "stock": 2_000_000_000_u64 });

@@ -59,7 +59,7 @@ async fn a_client_sending_an_oversized_body_gets_413_instead_of_a_connection_res
 
 /// Story: customers who sent their bodies slowly kept everybody else from buying.
 #[tokio::test]
-async fn a_slow_client_keeps_nobody_from_buying() {
+async fn clients_that_send_their_request_bodies_slowly_do_not_block_other_buyers() {
     let site = Site::start_with(ApiOptions { purchase_slots: 1, ..ApiOptions::default() }).await;
     let sale = site.sale(100, 1).await;
     let body = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }] }).to_string();

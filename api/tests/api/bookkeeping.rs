@@ -83,7 +83,7 @@ async fn an_incremental_export_contains_a_backdated_transfer_exactly_once() {
 }
 
 #[tokio::test]
-async fn a_late_report_of_a_delivery_starts_the_return_window_again() {
+async fn recording_a_delivery_after_it_was_assumed_by_timeout_restarts_the_return_window() {
     let shop = Shop::start().await;
     shop.set(json!({ "deliver_after_seconds": 7 * DAY, "return_window_seconds": 14 * DAY }))
         .await

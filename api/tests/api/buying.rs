@@ -48,7 +48,7 @@ async fn a_retry_with_the_same_idempotency_key_replays_the_first_response() {
 }
 
 #[tokio::test]
-async fn a_refusal_is_replayed_byte_for_byte() {
+async fn a_refused_order_retried_with_the_same_idempotency_key_gets_an_identical_response() {
     let site = Site::start().await;
     let sale = site.sale(5, 1).await;
     site.order(1, "won", &sale, 1).send().await.is(201);
@@ -191,7 +191,7 @@ async fn an_order_is_refused_if_its_total_differs_from_the_expected_total() {
 }
 
 #[tokio::test]
-async fn only_the_owner_sees_the_address() {
+async fn an_orders_shipping_address_is_shown_to_its_buyer_but_omitted_from_admin_order_responses() {
     let site = Site::start().await;
     let price = json!({ "amount": 100, "currency": "KRW" });
     let body = json!({ "name": "Cup", "price": price, "stock": 3 });
@@ -220,7 +220,7 @@ async fn only_the_owner_sees_the_address() {
 }
 
 #[tokio::test]
-async fn bucketed_disclosure_hides_the_stock_count_from_customers_but_not_from_staff() {
+async fn a_sale_set_to_show_only_a_rough_stock_level_shows_the_exact_count_only_to_staff() {
     let site = Site::start().await;
     let product = site.product("T-shirt", 40).await;
     let sale = site.sale_of(&product, json!({ "units": 20, "disclosure": "bucketed" })).await;

@@ -140,7 +140,7 @@ async fn provider_settings_that_are_invalid_or_fail_the_connection_test_are_not_
 }
 
 #[tokio::test]
-async fn switching_accounts_or_removing_a_provider_does_not_strand_payments() {
+async fn removing_a_provider_with_open_payments_is_refused_and_switching_accounts_needs_a_flag() {
     let shop = connected().await;
     let site = &shop.site;
     let other = Provider::stripe().await;
@@ -165,7 +165,7 @@ async fn switching_accounts_or_removing_a_provider_does_not_strand_payments() {
 }
 
 #[tokio::test]
-async fn the_previous_webhook_secret_lasts_three_days() {
+async fn the_old_stripe_webhook_secret_is_accepted_for_three_days_after_it_is_replaced() {
     let shop = connected().await;
     let site = &shop.site;
     set(site, "stripe", &json!({ "webhook_secret": "whsec_2" })).await.is(200);
@@ -183,7 +183,7 @@ async fn the_previous_webhook_secret_lasts_three_days() {
 }
 
 #[tokio::test]
-async fn admins_are_notified_of_a_new_relay_through_the_old_one() {
+async fn changing_the_smtp_server_notifies_admins_through_the_old_server() {
     let site = Site::start().await;
     let old = Relay::start().await;
     let new = Relay::start().await;

@@ -9,7 +9,7 @@ use crate::support::days::{next_morning, text};
 const REVEALS: &str = "/v1/admin/order-reveals";
 
 #[tokio::test]
-async fn revealing_the_customers_of_several_orders_writes_one_audit_entry() {
+async fn viewing_the_customer_data_of_several_orders_in_one_request_writes_one_audit_log_entry() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -43,7 +43,8 @@ async fn revealing_the_customers_of_several_orders_writes_one_audit_entry() {
 }
 
 #[tokio::test]
-async fn exports_list_names_for_orders_without_a_parcel_and_one_row_per_parcel() {
+async fn the_export_of_no_shipping_orders_names_the_buyer_and_the_parcel_export_has_a_row_per_order()
+ {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -170,7 +170,7 @@ async fn a_code_expires_after_ten_minutes_five_wrong_tries_or_a_sign_up_with_the
 }
 
 #[tokio::test]
-async fn one_account_cannot_have_codes_sent_to_any_number_of_addresses() {
+async fn email_change_requests_are_rate_limited_per_account_even_for_different_new_addresses() {
     let hour = std::time::Duration::from_hours(1);
     let auth_account = Some(firstcome_api::Rate::new(5, hour));
     let limits =

@@ -59,7 +59,7 @@ async fn erasure_waits_for_a_failed_refund_until_its_retry_succeeds() {
 }
 
 #[tokio::test]
-async fn erasure_waits_for_money_that_goes_back_by_transfer() {
+async fn account_erasure_is_blocked_until_staff_record_the_refund_of_a_bank_transfer() {
     let shop = Shop::start().await;
     let buyer = shop.buyer().await;
     settle(&shop.site, &buyer.order).await;

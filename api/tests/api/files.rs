@@ -130,7 +130,7 @@ async fn rerunning_a_partly_completed_import_adds_only_the_missing_products() {
 }
 
 #[tokio::test]
-async fn parcels_are_marked_as_shipped_line_by_line() {
+async fn a_shipment_import_marks_the_listed_orders_as_shipped_only_if_every_row_is_valid() {
     // Level 1, where a timer ships.
     let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
     let site = Site::start_at(Level::FIRST, options).await;

@@ -40,7 +40,7 @@ fn names(reply: &Reply, pointer: &str) {
 
 /// Story: `{"return_after_seconds": null}` was answered with 200, and changed nothing.
 #[tokio::test]
-async fn null_in_a_patch_removes_a_value_or_is_refused() {
+async fn null_in_a_patch_either_clears_the_field_or_is_refused_but_is_never_ignored() {
     let site = Site::start().await;
     let user = crate::accounts::signed_up(&site, "kim@example.com").await;
     let user: firstcome_domain::UserId = user["id"].as_str().unwrap().parse().unwrap();
@@ -123,7 +123,7 @@ async fn null_in_a_patch_removes_a_value_or_is_refused() {
 
 /// Story: `{"force": true}` in the body of a DELETE was dropped without a word.
 #[tokio::test]
-async fn a_route_without_a_body_refuses_fields() {
+async fn a_route_that_takes_no_body_refuses_a_request_with_json_fields() {
     let site = Site::start().await;
     let document = site.get("/openapi.json").send().await.is(200);
     let mut routes = 0;
@@ -141,7 +141,7 @@ async fn a_route_without_a_body_refuses_fields() {
 }
 
 #[tokio::test]
-async fn a_parameter_that_would_do_nothing_is_refused() {
+async fn a_query_parameter_that_has_no_effect_on_the_given_request_is_refused() {
     let site = Site::start().await;
     for (path, accept, name) in [
         ("/v1/cluster/members/1/plans/drain?with=2", "application/json", "with"),

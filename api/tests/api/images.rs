@@ -58,7 +58,7 @@ async fn listed(site: &Site, path: &str) -> Vec<Value> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_picture_is_served_as_it_was_sent_and_stored_once() {
+async fn an_uploaded_picture_is_served_unchanged_and_a_duplicate_upload_is_stored_only_once() {
     let site = Site::start().await;
     let largest = png(1, IMAGE_BYTES_MAX);
     for (file, media) in [(&largest[..], "image/png"), (JPEG, "image/jpeg"), (WEBP, "image/webp")] {
@@ -252,7 +252,7 @@ async fn errors_identify_the_unsupported_file_format_or_control_character() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_existing_picture_is_resized_after_the_upgrade_and_deleted_with_its_sizes() {
+async fn a_picture_uploaded_before_an_upgrade_gets_resized_copies_that_are_deleted_with_it() {
     let site = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
     let photo = photo();
     let image = upload(&site, &photo).send().await.is(201);

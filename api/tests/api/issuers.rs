@@ -244,7 +244,7 @@ async fn role_and_scope_claims_in_an_external_token_do_not_grant_staff_access() 
 }
 
 #[tokio::test]
-async fn a_refused_token_says_what_is_wrong() {
+async fn an_invalid_external_token_gets_401_with_the_reason_in_the_error_detail() {
     let site = site().await;
     let with = |name: &str, value: Value| {
         let mut claims = claims("alice");

@@ -67,7 +67,7 @@ async fn shipped_product(site: &Site) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn wrong_master_key_refuses_join() {
+async fn a_node_with_the_wrong_master_key_answers_503_and_reports_the_key_mismatch() {
     let site = started(&[ONE]).await;
     let wrong = site.with_keys(&master(&[OTHER])).await;
     let token = wrong.admin();
@@ -139,7 +139,7 @@ async fn a_new_master_key_version_is_used_only_after_it_is_activated() {
 
 /// Such mails were due for ever, and 64 of them held up all others.
 #[tokio::test(flavor = "multi_thread")]
-async fn a_mail_that_this_node_cannot_open_is_tried_again_later() {
+async fn a_mail_that_the_node_has_no_key_to_decrypt_is_retried_later_and_blocks_no_other_mail() {
     let site = started(&[ONE, TWO]).await;
     known(&site, 2).await;
     let admin = json!({

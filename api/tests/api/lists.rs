@@ -10,7 +10,7 @@ fn names(page: &Value) -> Vec<String> {
 }
 
 #[tokio::test]
-async fn the_first_page_starts_with_the_first_product() {
+async fn products_are_listed_newest_first_in_pages_of_twenty() {
     let site = Site::start().await;
     let empty = site.get("/v1/products").send().await.is(200);
     assert_eq!(empty, json!({ "object": "list", "data": [], "next_cursor": null }));
@@ -77,7 +77,7 @@ async fn sales_are_filtered_by_state() {
 }
 
 #[tokio::test]
-async fn orders_are_listed_for_their_owner_and_for_staff() {
+async fn customers_list_only_their_own_orders_and_staff_can_list_and_filter_all_orders() {
     let site = Site::start().await;
     let sale = site.sale(9, 9).await;
     let other = site.sale(9, 9).await;
@@ -112,7 +112,7 @@ async fn orders_are_listed_for_their_owner_and_for_staff() {
 /// Story: lists were sorted by id, which carries the clock of the node that took the request, so a
 /// client that polled for new orders missed those of a node whose clock was behind.
 #[tokio::test]
-async fn orders_are_listed_by_ticket_in_both_directions() {
+async fn orders_are_listed_in_the_sequence_they_were_placed_ascending_or_descending() {
     let site = Site::start().await;
     let mut placed: Vec<Value> = Vec::new();
     for customer in 1..=5 {
@@ -165,7 +165,7 @@ async fn a_search_matches_both_composed_and_decomposed_unicode() {
 }
 
 #[tokio::test]
-async fn a_picture_that_no_browser_would_load_is_refused() {
+async fn a_product_with_a_relative_image_url_is_refused() {
     let site = Site::start().await;
     let price = json!({ "amount": 15000, "currency": "KRW" });
     let product = json!({ "name": "Cup", "price": price, "stock": 1, "image_url": "cup.jpg" });

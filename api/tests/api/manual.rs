@@ -51,7 +51,7 @@ async fn non_canonical_manual_urls_are_redirected_and_unknown_ones_get_a_404_pag
 }
 
 #[tokio::test]
-async fn a_page_lists_its_sections_and_a_folder_leads_to_the_index() {
+async fn a_manual_page_links_to_its_sections_and_a_folder_url_redirects_to_the_index() {
     let site = Site::start().await;
     let page = String::from_utf8(site.get("/manual/sell/payments").send().await.body).unwrap();
     assert!(page.contains("<a class=\"section\" href=\"#bank-transfers\">Bank transfers</a>"));
@@ -62,7 +62,7 @@ async fn a_page_lists_its_sections_and_a_folder_leads_to_the_index() {
 }
 
 #[tokio::test]
-async fn the_addresses_of_earlier_releases_lead_to_the_new_pages() {
+async fn manual_urls_from_earlier_releases_redirect_to_the_new_pages() {
     let site = Site::start().await;
     let reply = site.get("/manual/sell/stripe").send().await;
     let location = Some("/manual/sell/payments#stripe");

@@ -156,7 +156,8 @@ async fn a_purchase_still_counts_against_the_mailbox_limit_after_its_buyer_is_er
 }
 
 #[tokio::test]
-async fn an_order_counts_against_the_old_mailboxs_limit_after_an_email_change_until_canceled() {
+async fn after_an_email_change_an_order_counts_against_the_old_emails_purchase_limit_until_canceled()
+ {
     let site = start_at(Level::KNOWN).await;
     let sale = limited_by(&site, "mailbox").await;
     let ann = account(&site, "old@example.com").await;

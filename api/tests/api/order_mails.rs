@@ -173,7 +173,7 @@ impl Shop {
 }
 
 #[tokio::test]
-async fn a_buyer_hears_of_each_step_from_payment_to_return() {
+async fn the_buyer_gets_a_mail_at_each_step_of_an_order_from_payment_to_return() {
     let shop = Shop::start().await;
     let settings = "/v1/admin/settings";
     shop.patch(settings, settings, json!({ "return_window_seconds": 30 * DAY })).await;
@@ -219,7 +219,7 @@ async fn a_buyer_hears_of_each_step_from_payment_to_return() {
 }
 
 #[tokio::test]
-async fn mails_carry_the_profile_the_shipping_fee_and_the_tax() {
+async fn order_mails_include_the_sellers_details_the_shipping_fee_and_the_tax() {
     let shop = Shop::start().await;
     let profile = json!({
         "name": "Lux & <Co>", "time_zone": "Asia/Seoul", "tax_basis_points": 1000,
@@ -250,7 +250,8 @@ async fn mails_carry_the_profile_the_shipping_fee_and_the_tax() {
 
 /// Story: an order that nobody shipped was mailed as "shipped", and then as "arrived".
 #[tokio::test]
-async fn mails_triggered_by_timers_do_not_claim_that_the_parcel_was_shipped_or_delivered() {
+async fn mails_about_automatic_status_changes_do_not_claim_that_the_parcel_was_shipped_or_delivered()
+ {
     let shop = Shop::start().await;
     let settings = "/v1/admin/settings";
     shop.patch(settings, settings, json!({ "ship_after_seconds": DAY })).await;

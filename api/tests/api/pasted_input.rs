@@ -26,7 +26,8 @@ fn address() -> Value {
 }
 
 #[tokio::test]
-async fn an_order_is_placed_found_and_shipped_with_pasted_values() {
+async fn order_endpoints_accept_pasted_ids_and_tracking_numbers_with_stray_characters_or_wrong_case()
+ {
     let site = Site::start().await;
     let buyer = site.customer(1);
     let admin = site.admin();

@@ -25,7 +25,7 @@ async fn a_request_id_is_echoed_and_one_is_generated_if_it_is_too_long() {
 }
 
 #[tokio::test]
-async fn every_answer_carries_a_revision() {
+async fn every_response_has_an_x_revision_header() {
     let site = Site::start().await;
     for path in ["/v1/time", "/v1/products", "/livez", "/openapi.json", "/nothing", "/v1/orders"] {
         let reply = site.get(path).send().await;
@@ -227,7 +227,7 @@ impl Write for Log {
 }
 
 #[tokio::test]
-async fn no_secret_appears_in_output() {
+async fn trace_logs_contain_no_tokens_passwords_or_personal_data() {
     let log = Log::default();
     let writer = log.clone();
     let (filter, level) = reload::Layer::new(LevelFilter::TRACE);
@@ -278,7 +278,7 @@ async fn no_secret_appears_in_output() {
 }
 
 #[tokio::test]
-async fn an_unread_body_leaves_the_connection_usable() {
+async fn a_connection_stays_usable_after_a_request_whose_body_the_server_did_not_read() {
     let site = Site::start().await;
     let address = site.address().to_owned();
     let body = "x".repeat(1 << 20);
@@ -321,7 +321,7 @@ async fn a_uri_that_is_too_long_gets_a_problem_document() {
 }
 
 #[tokio::test]
-async fn too_many_requests_are_refused_and_told_when_to_come_back() {
+async fn requests_over_the_rate_limit_get_a_429_with_a_retry_after_header() {
     let limits = RateLimits {
         public_read_ip: Some(Rate::new(2, Duration::from_hours(1))),
         customer_account: Some(Rate::new(1, Duration::from_hours(1))),
@@ -365,7 +365,7 @@ async fn too_many_requests_are_refused_and_told_when_to_come_back() {
 }
 
 #[tokio::test]
-async fn clients_on_this_machine_are_not_limited() {
+async fn loopback_clients_are_not_rate_limited_by_default() {
     let site = Site::start().await;
     for _ in 0..100 {
         let reply = site.get("/v1/time").send().await;
@@ -462,7 +462,7 @@ async fn cors_allows_tracing_headers_and_doctor_reports_origins_that_can_never_m
 }
 
 #[tokio::test]
-async fn a_response_that_may_be_cached_varies_by_the_headers_that_change_it() {
+async fn a_cacheable_response_lists_authorization_and_min_revision_in_its_vary_header() {
     let site = Site::start().await;
     let list = site.get("/v1/products").send().await;
     assert_eq!(list.header("cache-control"), Some("public, max-age=1"));
@@ -492,7 +492,7 @@ async fn the_openapi_document_describes_errors_response_headers_and_event_stream
 }
 
 #[tokio::test]
-async fn prices_have_a_listed_currency() {
+async fn a_price_in_a_currency_that_is_not_in_the_currency_list_is_refused() {
     let site = Site::start().await;
     let list = site.get("/v1/currencies").send().await.is(200);
     let all = list["data"].as_array().unwrap();

@@ -16,7 +16,7 @@ fn free_address() -> String {
 }
 
 #[tokio::test(flavor = "multi_thread")]
-async fn without_a_majority_writes_are_503_and_local_reads_answer() {
+async fn without_a_quorum_writes_get_503_but_local_reads_succeed() {
     let dir = tempfile::tempdir().unwrap();
     let peers: Vec<Peer> = ["n1", "n2"]
         .into_iter()

@@ -131,7 +131,7 @@ async fn in_production_the_master_key_can_reset_a_second_factor_only_for_the_sol
 }
 
 #[tokio::test]
-async fn a_sign_up_records_the_version_of_the_terms_that_it_names() {
+async fn a_sign_up_stores_the_submitted_terms_version_and_refuses_an_unknown_one() {
     let site = Site::start().await;
     for terms in ["First.", "Second."] {
         patch(&site, "shop", &json!({ "pages": { "terms": terms } })).await;

@@ -6,7 +6,7 @@ use crate::buying::path;
 use crate::site::Site;
 
 #[tokio::test]
-async fn staff_and_the_public_never_get_each_others_response() {
+async fn cached_responses_are_never_shared_between_staff_and_the_public() {
     let site = Site::start().await;
     let product = site.product("Lamp", 20).await;
     let sale = site.sale_of(&product, json!({ "units": 20, "disclosure": "hidden" })).await;
@@ -29,7 +29,7 @@ async fn staff_and_the_public_never_get_each_others_response() {
 }
 
 #[tokio::test]
-async fn a_purchase_shows_in_the_next_read() {
+async fn a_cached_stock_response_is_refreshed_immediately_after_a_purchase() {
     let site = Site::start().await;
     let sale = site.sale(3, 1).await;
     let one = path(&sale, "/v1/sales", "/stock");

@@ -260,7 +260,7 @@ async fn enter_on(site: &Site, device: &Value, code: &str) -> u16 {
 
 /// Regression test: a stranger kept a buyer from signing in for 55 minutes.
 #[tokio::test]
-async fn a_stranger_cannot_keep_a_known_device_from_signing_in() {
+async fn a_known_device_can_still_sign_in_after_a_stranger_exhausts_the_code_and_attempt_limits() {
     let site = Site::start_with(options()).await;
     let device = signed_in(&site, ANN).await["device_token"].take();
     let foreign = signed_in(&site, "bo@example.com").await["device_token"].take();

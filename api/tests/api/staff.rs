@@ -212,7 +212,7 @@ async fn paging_through_events_has_no_gaps_or_duplicates() {
 }
 
 #[tokio::test]
-async fn events_show_money_with_its_currency_and_name_what_they_are_about() {
+async fn events_include_amounts_with_their_currency_and_the_ids_of_related_objects() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let order = site.order(1, "k", &sale, 1).send().await.is(201);

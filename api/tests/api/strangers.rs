@@ -61,7 +61,7 @@ async fn one_ip_address_can_trigger_at_most_twenty_mails_an_hour() {
 
 /// Story: addresses with an account were throttled later than others, which told them apart.
 #[tokio::test]
-async fn wrong_passwords_are_counted_the_same_with_and_without_an_account() {
+async fn failed_logins_are_throttled_the_same_whether_or_not_the_account_exists() {
     let site = Site::start().await;
     signed_up(&site, "a@example.com").await;
     for email in ["a@example.com", "nobody@example.com"] {

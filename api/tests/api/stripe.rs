@@ -169,7 +169,7 @@ async fn an_authorization_is_voided_when_the_order_is_canceled_or_the_buyer_swit
 }
 
 #[tokio::test]
-async fn callbacks_of_stripe_are_signed() {
+async fn stripe_webhooks_with_a_missing_wrong_or_expired_signature_get_a_401() {
     for level in LEVELS {
         let (site, stripe) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await.is(201);
@@ -206,7 +206,7 @@ async fn callbacks_of_stripe_are_signed() {
 }
 
 #[tokio::test]
-async fn currencies_with_different_minor_units_at_stripe_are_refused() {
+async fn a_stripe_payment_is_refused_in_a_currency_for_which_stripe_uses_a_different_minor_unit() {
     for level in LEVELS {
         let (site, stripe) = start(level).await;
         let more = json!({ "price": { "amount": 1_500, "currency": "ISK" } });

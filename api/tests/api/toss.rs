@@ -134,7 +134,7 @@ async fn a_wrong_amount_or_order_id_is_refused_before_toss_is_called() {
 }
 
 #[tokio::test]
-async fn a_declined_card_can_be_replaced() {
+async fn a_buyer_can_pay_on_a_second_attempt_after_toss_declines_their_card() {
     for level in LEVELS {
         let (site, toss) = start(level).await;
         let payment = choose(&site, &order(&site).await, "c").await;

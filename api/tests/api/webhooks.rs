@@ -427,7 +427,7 @@ async fn events_can_be_replayed_and_expired_ones_are_reported_as_missed() {
 }
 
 #[tokio::test]
-async fn private_addresses_are_refused_and_redirects_are_not_followed() {
+async fn webhook_delivery_refuses_private_ip_addresses_and_does_not_follow_redirects() {
     // Names are judged when they are resolved, and loopback is not allowed here.
     let site = Site::start().await;
     let receiver = Receiver::start("200 OK").await;

@@ -38,7 +38,7 @@ fn is_gone(reply: &Reply) {
 }
 
 #[tokio::test]
-async fn an_item_has_the_documented_shape_and_the_current_price() {
+async fn a_wishlist_item_has_the_documented_fields_and_shows_the_products_current_price() {
     let site = Site::start().await;
     let product = site.product("Cup", 10).await;
     let price = json!({ "amount": 900, "currency": "KRW" });
@@ -104,7 +104,7 @@ async fn wishlist_items_can_be_updated_deleted_one_by_one_and_cleared_all_at_onc
 }
 
 #[tokio::test]
-async fn the_list_is_paged_in_both_directions() {
+async fn the_wishlist_can_be_paginated_in_ascending_and_descending_order() {
     let site = Site::start().await;
     let mut all = Vec::new();
     for name in ["a", "b", "c"] {

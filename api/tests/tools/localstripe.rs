@@ -51,7 +51,7 @@ impl LocalStripe {
 }
 
 #[tokio::test]
-async fn orders_are_paid_refunded_and_released_at_localstripe() {
+async fn payments_are_captured_refunded_and_voided_against_the_localstripe_emulator() {
     let here = tempfile::tempdir().unwrap();
     let python = here.path().join("venv/bin/python");
     let pip = "env venv/bin/python -m pip install --quiet --no-compile localstripe==1.15.10";

@@ -114,7 +114,7 @@ fn program(shop: &Shop) -> String {
 }
 
 #[tokio::test]
-async fn requests_responses_and_events_have_the_types_of_stripes_package() {
+async fn stripe_requests_responses_and_events_type_check_against_stripes_typescript_package() {
     let here = tempfile::tempdir().unwrap();
     let here = here.path();
     install(here, INSTALL, "nodejs and npm");

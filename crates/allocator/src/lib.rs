@@ -138,7 +138,7 @@ mod tests {
 
     #[test]
     #[expect(unsafe_code, reason = "it calls the allocator")]
-    fn every_block_is_aligned_as_asked() {
+    fn allocated_and_reallocated_blocks_have_the_requested_alignment() {
         for (align, size) in (0..8).flat_map(|bits| (1..600).map(move |size| (1 << bits, size))) {
             let layout = |size| Layout::from_size_align(size, align).unwrap();
             // SAFETY: no size is 0, and each block is freed once, with its last layout.

@@ -100,7 +100,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_best_encoding_that_the_client_takes_is_used() {
+    fn zstd_is_preferred_over_gzip_among_the_encodings_that_the_client_accepts() {
         let wanted = |text: &'static str| {
             let mut headers = HeaderMap::new();
             headers.insert(header::ACCEPT_ENCODING, HeaderValue::from_static(text));

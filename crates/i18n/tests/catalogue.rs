@@ -55,7 +55,7 @@ fn code() -> String {
 }
 
 #[test]
-fn every_language_has_every_text() {
+fn every_language_translates_every_english_message() {
     let english = messages(Locale::ENGLISH);
     assert_eq!(Locale::ENGLISH.tag(), "en");
     for locale in Locale::all() {

@@ -98,7 +98,7 @@ fn a_local_time_is_parsed_in_the_given_time_zone() {
 }
 
 #[test]
-fn a_time_that_daylight_saving_skips_or_repeats_has_two_readings() {
+fn parsing_a_time_that_daylight_saving_skips_or_repeats_fails_with_both_candidate_instants() {
     let earlier = ms("2026-03-29T01:30+01:00");
     let later = ms("2026-03-29T03:30+02:00");
     let skipped = berlin().parse_local("2026-03-29T02:30");

@@ -72,7 +72,7 @@ mod tests {
     }
 
     #[test]
-    fn folding_converts_unicode_digits_to_ascii_but_not_superscripts_or_fractions() {
+    fn normalizing_text_converts_unicode_digits_to_ascii_but_not_superscripts_or_fractions() {
         assert_eq!(fold(" ￦１２，０\u{200b}００\u{202f}Ａ\u{2013}٣ "), "₩12,000 A-3");
         assert_eq!(fold("10²\t½①"), "10²\t½①");
     }

@@ -120,7 +120,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_count_is_read_however_it_is_written() {
+    fn a_count_parses_despite_thousands_separators_unit_suffixes_or_full_width_digits() {
         for text in [
             "1000",
             "+1000",

@@ -182,7 +182,7 @@ mod tests {
     }
 
     #[test]
-    fn a_password_keeps_its_blanks_and_quotes() {
+    fn a_password_read_from_a_file_keeps_its_spaces_and_quotes() {
         assert_eq!(password("\r\n \"a b\" \r\n \r\n\r\n"), Ok(" \"a b\" "));
         assert_eq!(password("        \n"), Ok("        "));
         assert_eq!(password("a\nb"), Err(SecretError::SeveralLines));
@@ -192,7 +192,7 @@ mod tests {
     }
 
     #[test]
-    fn joined_and_indented_pem_files_lose_no_section() {
+    fn concatenated_or_indented_pem_files_are_normalized_without_losing_a_section() {
         let joined = "  -----BEGIN A----- \r\n  QQ==\r\n\r\n\u{feff}-----BEGIN B-----\rQg==";
         assert_eq!(*pem(joined), "-----BEGIN A-----\nQQ==\n-----BEGIN B-----\nQg==\n");
     }

@@ -132,7 +132,7 @@ mod tests {
     }
 
     #[test]
-    fn flags_in_inline_code_are_marked_and_escaped() {
+    fn inline_code_is_html_escaped_and_its_command_line_flags_are_wrapped_in_a_span() {
         let html = render(File::find("sell/orders").unwrap(), "`show <id> --staff`");
         assert_eq!(
             html,

@@ -54,7 +54,7 @@ fn assert_close(actual: [u32; 4], expected: [u8; 4]) {
 }
 
 #[test]
-fn a_photo_gets_three_sizes_within_their_limits() {
+fn a_photo_is_resized_to_thumbnail_small_and_large_within_their_pixel_and_byte_limits() {
     let sizes = make_sizes(&jpeg(&halves(1800, 1200, RED, BLUE), |_| ())).unwrap();
     let shapes: Vec<_> = sizes.iter().map(|it| (it.size, it.width, it.height)).collect();
     let expected =
@@ -113,7 +113,7 @@ fn a_rotated_webp_gets_an_upright_large_version_however_small_it_is() {
 
 /// Story: such sizes were far darker than their originals. A linear 50 is 122 in sRGB.
 #[test]
-fn the_tone_curve_of_a_grey_profile_or_of_a_png_is_applied() {
+fn the_gamma_of_a_png_or_of_a_greyscale_icc_profile_is_converted_to_srgb() {
     let dark = halves(600, 400, [50, 50, 50, 255], BLUE).into_luma8();
     let mut with_gamma = Vec::new();
     let mut with_profile = Vec::new();
@@ -149,7 +149,7 @@ fn a_photo_that_is_almost_opaque_becomes_a_jpeg() {
 }
 
 #[test]
-fn transparency_is_kept_and_hidden_colours_do_not_show() {
+fn resizing_keeps_transparency_and_the_colour_of_transparent_pixels_does_not_bleed() {
     let picture = halves(600, 400, RED, [0, 255, 0, 0]);
     let mut png = Vec::new();
     let mut webp = Vec::new();
@@ -175,7 +175,7 @@ fn a_tiny_picture_is_not_resized_and_a_thin_one_stays_at_least_one_pixel_high() 
 }
 
 #[test]
-fn pictures_that_cannot_be_reduced_faithfully_are_refused() {
+fn an_oversized_corrupt_or_animated_picture_is_refused() {
     let png = |side, is_animated| {
         let mut file = Vec::new();
         let mut encoder = png::Encoder::new(&mut file, side, side);

@@ -157,7 +157,7 @@ mod tests {
 
     /// Appendix B has eight-digit codes; a six-digit code is their last six digits.
     #[test]
-    fn codes_are_those_of_rfc_6238() {
+    fn totp_codes_match_the_rfc_6238_test_vectors() {
         for (seconds, digits) in [
             (59, "94287082"),
             (1_111_111_109, "07081804"),
@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn recovery_codes_differ_and_belong_to_one_user() {
+    fn recovery_codes_are_unique_and_valid_only_for_their_own_user() {
         let key = data_key(1);
         let other = data_key(2);
         let RecoveryCodes { texts, macs } = RecoveryCodes::draw(&key).unwrap();

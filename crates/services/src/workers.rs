@@ -79,7 +79,7 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn dropping_the_set_stops_its_workers() {
+    async fn dropping_the_worker_set_stops_its_running_tasks() {
         let (held, released) = oneshot::channel::<()>();
         let mut workers = Workers::default();
         workers.spawn("holds", async move {

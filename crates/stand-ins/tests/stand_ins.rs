@@ -64,7 +64,7 @@ fn stripe_captures_only_authorized_money_and_only_once() {
 }
 
 #[test]
-fn a_parameter_that_stripe_removed_is_refused() {
+fn the_stripe_mock_rejects_the_discontinued_payment_method_types_parameter() {
     let stripe = Stripe::default();
     let form = format!("{INTENT}&payment_method_types[]=card");
     let refused = stripe.validate(&request(CREATE, &form)).unwrap_err();
@@ -90,7 +90,7 @@ fn an_idempotency_key_replays_its_first_response_until_it_expires() {
 }
 
 #[test]
-fn toss_takes_the_authenticated_amount_once_and_can_refund_it() {
+fn the_toss_mock_charges_only_the_authorized_amount_only_once_and_allows_a_partial_refund() {
     let toss = &mut Toss::default();
     let (key, confirm) = authenticate(toss, "pay_1-1");
     assert_eq!(send(toss, CONFIRM, &confirm.replace("500", "499"))["code"], "INVALID_REQUEST");
@@ -105,7 +105,7 @@ fn toss_takes_the_authenticated_amount_once_and_can_refund_it() {
 }
 
 #[test]
-fn toss_refuses_a_confirmation_after_ten_minutes() {
+fn the_toss_mock_refuses_to_confirm_a_payment_over_ten_minutes_after_it_was_authorized() {
     let toss = &mut Toss::default();
     let (key, confirm) = authenticate(toss, "pay_1-1");
     toss.set_time(601);

@@ -161,7 +161,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_start_error_has_its_exit_code() {
+    fn each_kind_of_startup_error_maps_to_the_expected_exit_code() {
         let path = || PathBuf::from("x");
         let detail = || "y".to_owned();
         let io = || std::io::Error::other("z");

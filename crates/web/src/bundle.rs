@@ -44,7 +44,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn each_module_has_its_own_scope_and_shares_its_exports() {
+    fn the_bundler_gives_each_javascript_module_its_own_scope_and_resolves_imports_to_exports() {
         let first = "export function a() {}\nexport const b = 1;";
         let text = bundle([("x.js", first), ("y.js", "import { a } from \"./x.js\";\na();")]);
         let expected = "const modules = {};\n\
@@ -54,7 +54,7 @@ mod tests {
     }
 
     #[test]
-    fn comments_and_indentation_are_left_out() {
+    fn the_bundler_strips_whole_line_comments_and_indentation_from_javascript() {
         let text = "// One.\n\n/**\n * Two.\n */\n/** Three. */\n  /** @type {A} */ a(\"//\");";
         let code = "{\n/** @type {A} */ a(\"//\");\nmodules";
         assert!(bundle([("x.js", text)]).contains(code));

@@ -137,7 +137,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn a_form_that_is_cut_off_is_not_read() {
+    async fn a_truncated_multipart_form_is_rejected() {
         for end in 0..FORM.len() - "\r\n".len() {
             assert_eq!(read(&FORM[..end], 7).await, None, "{end}");
         }

@@ -45,7 +45,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_requests_of_a_flow_in_progress_are_still_served_on_the_old_domain() {
+    fn a_secondary_domain_redirects_page_views_but_not_form_posts_or_a_checkout_in_progress() {
         let session = [("cookie", "__Host-fc_rt=a")];
         let script = [("sec-fetch-site", "same-origin"), ("sec-fetch-dest", "empty")];
         for (method, path, headers, expected) in [

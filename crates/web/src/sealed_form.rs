@@ -52,7 +52,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_sealed_form_expires_after_ten_minutes() {
+    fn encrypted_form_data_expires_after_ten_minutes() {
         let form = Form::from([("password".to_owned(), " \"비밀\" & more ".to_owned())]);
         let plain = serde_json::to_vec(&(1000 + LIFE_SECONDS, &form)).unwrap();
         assert_eq!(unexpired(&plain, 1599), Some(form));

@@ -230,7 +230,7 @@ mod tests {
     /// Story: with two networks and eight nemeses, `partition` always ran over proxies and `link`
     /// always over namespaces.
     #[test]
-    fn every_nemesis_runs_with_every_set_of_alternate_arguments() {
+    fn the_matrix_combines_every_nemesis_with_every_alternative_set_of_command_line_arguments() {
         let networks = ["proxy", "netns"];
         let alternate = networks.map(|network| format!("--network {network}")).into();
         let grid = Grid { times: 1, alternate, ..grid() };

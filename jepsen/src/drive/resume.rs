@@ -86,7 +86,7 @@ mod tests {
          \x20 { name = \"n2\", api = \"127.0.0.1:3\", peer = \"127.0.0.1:4\" },\n]\n";
 
     #[test]
-    fn every_listed_node_is_dialled_at_its_new_address() {
+    fn the_dial_setting_for_a_resumed_run_maps_each_node_name_to_its_new_address() {
         let expected = r#"network.dial = { n1 = "127.0.0.1:2", n2 = "127.0.0.1:4" }"#;
         assert_eq!(dial(CONFIG), expected);
     }

@@ -57,7 +57,7 @@ mod tests {
     use crate::judge::check::Finding;
 
     #[test]
-    fn the_canary_catches_a_checker_that_accepts_every_history() {
+    fn the_checker_self_test_detects_a_broken_checker_that_accepts_every_history() {
         let top = Path::new(env!("CARGO_MANIFEST_DIR")).join("..");
         assert!(matches!(prove(&top), Outcome::Caught(..)));
         let nods = Checker { name: "once", applies: |_| true, check: |_| Finding::new("once") };

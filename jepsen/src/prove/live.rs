@@ -190,7 +190,7 @@ mod tests {
     }
 
     #[test]
-    fn a_no_op_nemesis_counts_as_caught_only_if_coverage_reports_ineffective_faults() {
+    fn a_no_op_fault_injector_counts_as_detected_only_if_the_coverage_check_says_no_fault_worked() {
         let none = "faults that took effect: 0, of 6";
         let over = |note| judgement(Verdict::Unknown, &[("coverage", Verdict::Unknown, note)]);
         let claimed = [Event::default()];

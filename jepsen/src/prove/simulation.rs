@@ -73,7 +73,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_simulation_catches_a_bug_only_if_its_last_line_reports_an_expected_check() {
+    fn a_seeded_bug_counts_as_caught_only_if_the_simulators_last_line_names_an_expected_violation()
+    {
         let said = |last: &str| format!("seed 7 FAILED, digest 0: x\n\nfiles: y\n{last}\n");
         let hash = said("violation: hash: n1 differs");
         assert_eq!(

@@ -136,9 +136,11 @@ pub const SILENT_NEMESIS: &str = "silent_nemesis";
 const MODEL: &str = "properties::decisions_on_random_commands_agree_with_a_naive_model";
 const SAME_ROWS: &str =
     "properties::replaying_the_same_commands_gives_the_same_decisions_and_state";
-const FIRST_OUTCOME: &str = "properties::a_repeated_command_gets_the_first_outcome";
+const FIRST_OUTCOME: &str =
+    "properties::a_command_repeated_with_the_same_idempotency_key_gets_the_first_outcome";
 const ALL_INVARIANTS: &str = "properties::invariants_hold_after_every_command";
-const SELL_OUT: &str = "properties::after_any_history_enough_buyers_can_buy_every_available_unit";
+const SELL_OUT: &str =
+    "properties::after_any_command_sequence_every_available_unit_can_still_be_bought";
 const MONEY_MODEL: &str = "properties::money_and_units_agree_with_a_naive_model";
 const TIME: &str = "properties::log_time_never_goes_back";
 const CRASH: &str =
@@ -146,7 +148,8 @@ const CRASH: &str =
 const FAILING: &str = "crash::a_disk_error_at_any_io_call_never_loses_an_acknowledged_write";
 const BARRIER: &str =
     "crash::a_checkpoint_never_contains_entries_that_are_not_yet_durable_in_the_log";
-const REPLAY: &str = "apply::replay_after_a_restart_reaches_the_same_hash";
+const REPLAY: &str =
+    "apply::replaying_the_log_after_a_restart_gives_the_same_state_hash_as_before_the_restart";
 
 /// All rows.
 pub const ROWS: &[Row] = &[
@@ -218,7 +221,10 @@ pub const ROWS: &[Row] = &[
         "users::an_email_code_is_invalid_after_one_use_ten_minutes_or_five_wrong_tries",
     ),
     live("tries_per_node", "accounts", "kill", "tries"),
-    rule("email_checked_outside_log", "users::sign_up_needs_confirmed_code"),
+    rule(
+        "email_checked_outside_log",
+        "users::sign_up_is_refused_until_the_email_address_is_verified_with_a_code",
+    ),
     live("email_checked_outside_log", "accounts", "kill", "one_account"),
     rule(
         "reset_keeps_epoch",
@@ -229,7 +235,7 @@ pub const ROWS: &[Row] = &[
     secrets("seal_without_owner", "seal::tests::a_data_key_cannot_be_unwrapped_for_another_user"),
     rule(
         "backlog_decides",
-        "domain_rules::an_order_is_refused_as_overloaded_until_its_retries_have_expired_enough_overdue_orders",
+        "domain_rules::an_order_that_must_first_expire_many_overdue_orders_is_refused_but_succeeds_on_retry",
     ),
     rule("settle_twice", "pitfalls::a_repeated_payment_report_from_a_provider_changes_nothing"),
     rule("fence_ignored", "payments::a_payment_cannot_begin_after_the_payment_deadline"),
@@ -241,10 +247,13 @@ pub const ROWS: &[Row] = &[
         "deposed_leader_acts",
         "payment::worker::tests::a_deposed_leader_does_not_call_the_provider",
     ),
-    rule("waiter_overtaken", "waitlist::whoever_joined_first_is_served_first"),
+    rule(
+        "waiter_overtaken",
+        "waitlist::the_customer_who_joined_the_waitlist_first_is_served_first",
+    ),
     rule(
         "promotion_unchecked",
-        "waitlist::promotion_rechecks_the_buyer_the_purchase_limit_and_the_state_of_the_sale",
+        "waitlist::serving_the_waitlist_skips_blocked_buyers_applies_the_current_limit_and_needs_an_open_sale",
     ),
     rule(
         "event_before_order",
@@ -287,11 +296,14 @@ pub const ROWS: &[Row] = &[
     live("draw_takes_late_entry", "draw", "kill", "draw"),
     live("draw_thrown_again", "draw", "kill", "draw"),
     live("removed_winner_unpaid", "draw", "kill", "draw"),
-    disk("page_verified_once", "damage::a_page_that_changes_after_it_was_verified_is_never_read"),
+    disk(
+        "page_verified_once",
+        "damage::a_page_corrupted_on_disk_after_a_successful_read_fails_the_next_read",
+    ),
     disk("scrub_reads_nothing", "damage::a_scrub_finds_damage_in_data_that_is_never_read"),
     disk(
         "lost_file_unnoticed",
-        "damage::a_deleted_or_replaced_file_is_detected_even_after_a_further_append",
+        "damage::deleting_or_replacing_the_log_or_state_file_of_a_running_store_is_detected",
     ),
     disk(
         "snapshot_sent_unchecked",
@@ -316,12 +328,12 @@ pub const ROWS: &[Row] = &[
     nodes(
         "conflict_unnoticed",
         "raft",
-        "forgetting::the_only_node_with_entries_that_the_others_lost_is_not_overwritten",
+        "forgetting::a_node_with_committed_entries_that_the_others_lost_keeps_its_data_and_does_not_rejoin",
     ),
     nodes(
         "later_backup_ignored",
         "raft",
-        "forgetting::a_single_node_whose_data_is_older_than_its_backup_keeps_the_shop_closed",
+        "forgetting::a_single_node_restarted_with_data_older_than_its_backup_refuses_orders",
     ),
     nodes(
         "silent_founder_is_empty",
@@ -338,7 +350,7 @@ pub const ROWS: &[Row] = &[
     nodes(
         "stranded_voter_ignored",
         "raft",
-        "network::leadership_moves_to_the_node_that_reaches_both_others",
+        "network::if_the_leader_is_cut_off_from_one_follower_leadership_moves_to_the_node_that_reaches_both",
     ),
     simulated("stranded_voter_ignored", "liveness"),
     bucket("call_before_upload", Nemesis::LoseAll, "not_lost"),
@@ -360,12 +372,12 @@ pub const ROWS: &[Row] = &[
         catcher: Catcher::Test {
             package: "storage",
             target: "firstcome_storage",
-            name: "recovery::log_archive::tests::a_later_writer_supersedes_an_earlier_writers_files_from_its_first_revision_on",
+            name: "recovery::log_archive::tests::if_two_writers_archived_overlapping_revisions_the_later_writers_entries_are_read",
         },
     },
     rule(
         "backlog_frees_units",
-        "link_closing::the_timeout_for_closing_a_link_starts_at_the_first_attempt_not_while_it_is_queued",
+        "link_closing::the_timeout_for_closing_a_payment_link_starts_at_the_first_attempt_not_when_queued",
     ),
     Row { bug: CANARY, layer: Layer::L4, catcher: Catcher::Recorded },
     live(SILENT_NEMESIS, "flash_sale", "kill", "coverage"),

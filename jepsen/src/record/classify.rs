@@ -159,7 +159,7 @@ mod tests {
     }
 
     #[test]
-    fn authentication_refusals_are_valid_only_for_account_operations() {
+    fn an_authentication_error_on_a_non_account_operation_is_classified_as_a_contract_violation() {
         let class = |is_account, status, code: &str| {
             let body = json!({"code": code, "executed": "no"});
             classify(true, is_account, Ok(&response(status, &[("x-revision", "7")], body)))

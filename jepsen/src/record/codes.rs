@@ -149,7 +149,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_known_error_codes_match_the_error_reference_for_their_statuses() {
+    fn the_harness_knows_exactly_the_documented_error_codes_for_each_http_status_that_it_handles() {
         let page = include_str!("../../../docs/reference/errors.md");
         let mut status = 0;
         let mut documented = BTreeSet::new();

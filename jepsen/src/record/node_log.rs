@@ -138,7 +138,7 @@ mod tests {
     }
 
     #[test]
-    fn the_bug_marker_is_found_in_long_lines_but_not_inside_the_word_debug() {
+    fn the_log_scan_finds_the_word_bug_even_in_long_lines_but_not_inside_the_word_debug() {
         let dir = tempfile::tempdir().unwrap();
         let padding = "x".repeat(2 * SHOWN_CHARS);
         let log = format!(

@@ -30,7 +30,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn timestamps_are_milliseconds_since_1970() {
+    fn rfc_3339_timestamps_convert_to_and_from_unix_milliseconds() {
         assert_eq!(unix_ms("1970-01-01T00:00:00Z"), Some(0));
         assert_eq!(unix_ms("2000-02-29T23:59:59.999Z"), Some(951_868_799_999));
         assert_eq!(unix_ms("2026-11-22T01:15:00.250Z"), Some(1_795_310_100_250));

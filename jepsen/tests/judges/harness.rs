@@ -77,7 +77,7 @@ fn the_checker_reports_a_write_that_was_applied_although_the_server_said_it_was_
 }
 
 #[test]
-fn the_wgl_checker_distinguishes_a_wrong_revision_from_a_wrong_result() {
+fn the_wgl_checker_accepts_a_history_with_only_a_wrong_revision_but_rejects_a_wrong_result() {
     let label = recorded("invalid/witness/two_writes_at_one_revision");
     assert_eq!(finding(&label, "witness").verdict, Verdict::False);
     let second = finding(&label, "wgl");
@@ -90,7 +90,7 @@ fn the_wgl_checker_distinguishes_a_wrong_revision_from_a_wrong_result() {
 }
 
 #[test]
-fn the_wgl_checker_skips_a_history_in_which_holds_expire_without_a_request() {
+fn the_wgl_checker_skips_a_history_in_which_unpaid_orders_expire_on_their_own() {
     let place = recorded("valid/expired_in_the_entry_of_the_next_order");
     let found = finding(&place, "wgl");
     assert_eq!((found.verdict, found.checked), (Verdict::Unknown, 0), "{found:?}");
@@ -126,7 +126,7 @@ fn client_text_is_html_escaped_in_the_report() {
 }
 
 #[test]
-fn one_unreadable_directory_does_not_hide_the_verdict_of_another() {
+fn jepsen_check_exits_with_1_for_an_invalid_run_even_if_another_run_directory_is_missing() {
     let wrong = recorded("invalid/wgl/one_unit_to_two_customers");
     let output = jepsen(&["check", "--no-write", "no-such-run", &wrong.to_string_lossy()]);
     assert_eq!(output.status.code(), Some(1), "{}", said(&output));

@@ -171,7 +171,7 @@ mod tests {
     /// Story: voters told each other the monotonic time. When the clocks of all machines were set
     /// at once, every node saw the others off by the whole step and none was fit to lead.
     #[test]
-    fn a_simultaneous_step_of_all_clocks_is_not_skew_and_is_adopted() {
+    fn the_same_clock_jump_on_all_nodes_passes_the_skew_check_and_the_new_time_is_adopted() {
         let clocks = [0; 3].map(|_| {
             let clock = Clock::new(0, 500);
             Clock { offset_ms: 36_000, ..clock }
@@ -186,7 +186,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wall_clock_jump_is_ignored_until_confirmed() {
+    fn an_unconfirmed_wall_clock_jump_is_ignored_and_time_follows_the_monotonic_clock() {
         let clock = Clock::new(0, 500);
         let start = Instant::now();
         let wall = clock.wall();

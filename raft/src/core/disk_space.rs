@@ -74,7 +74,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_disk_stays_low_until_free_space_exceeds_the_threshold_by_a_margin() {
+    fn the_low_disk_space_flag_clears_only_when_free_space_exceeds_the_threshold_by_a_margin() {
         let disk_space = DiskSpace::new(800);
         assert!(!disk_space.measure(800) && !disk_space.is_low());
         assert!(disk_space.measure(799) && disk_space.is_low());

@@ -128,7 +128,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_key_counts_as_a_repeat_while_in_flight_and_for_the_given_time_afterwards() {
+    fn an_idempotency_key_marks_a_retry_while_its_command_is_in_flight_and_for_a_set_time_after() {
         let in_flight = InFlightKeys::default();
         let scope = ReceiptScope([1; 32]);
         let other = ReceiptScope([2; 32]);

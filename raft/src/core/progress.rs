@@ -135,7 +135,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn an_index_counts_as_stalled_only_while_it_is_behind_its_goal_and_not_advancing() {
+    fn a_log_index_counts_as_stalled_only_while_it_is_behind_its_target_and_not_advancing() {
         let stall = Stall::default();
         let after = |index, goal| {
             stall.observe(index, goal, Duration::from_secs(1));

@@ -206,7 +206,7 @@ mod tests {
     }
 
     #[test]
-    fn the_leader_keeps_leading_unless_the_other_voters_can_elect_a_successor() {
+    fn a_failing_leader_does_not_step_down_if_the_other_voters_cannot_elect_a_successor() {
         assert_eq!(cluster(&[10]).verdict(true), None, "two voters");
         let apart = cluster(&[10, 10]).commit_stalled().cut(&[(2, 3)]);
         assert_eq!(apart.verdict(false), None);
@@ -221,7 +221,7 @@ mod tests {
     }
 
     #[test]
-    fn a_just_restarted_follower_is_not_chosen_as_successor_while_the_other_is_down() {
+    fn a_just_restarted_follower_is_not_chosen_as_next_leader_while_the_other_follower_is_down() {
         let restarted = cluster(&[10, 10]).cut(&[(1, 3)]).with(2, |it| it.links.clear());
         let restarted = restarted.commit_stalled();
         assert_eq!(restarted.verdict(true), None);
@@ -229,7 +229,7 @@ mod tests {
     }
 
     #[test]
-    fn leadership_moves_to_a_voter_that_reaches_the_whole_healthy_majority() {
+    fn a_leader_cut_off_from_a_healthy_voter_picks_a_better_connected_voter_as_its_successor() {
         let better = |lasts: &[u64], links| cluster(lasts).cut(links).better_connected();
         assert_eq!(better(&[12, 12], &[]), None);
         assert_eq!(better(&[12, 12], &[(1, 3)]), Some(2));

@@ -270,7 +270,7 @@ mod tests {
     }
 
     #[test]
-    fn a_drained_voter_delays_a_removal_unless_that_member_is_damaged() {
+    fn a_drained_voter_counts_towards_the_quorum_only_for_the_removal_of_a_damaged_member() {
         let refusal = "this would leave no majority: 1 of 2 voters available, 2 needed; n2 counts again \
                        after `firstcome node undrain n2`";
         check("VDx", Remove(3), refusal);
@@ -301,7 +301,7 @@ mod tests {
     }
 
     #[test]
-    fn a_change_is_refused_if_the_order_archive_would_no_longer_be_on_a_majority() {
+    fn a_membership_change_is_refused_if_a_majority_of_voters_would_not_have_the_order_archive() {
         let refused = "the 7 files of the order archive are on";
         check("Ve", Replace { old: 1, new: 2 }, refused);
         check("Ee", Replace { old: 1, new: 2 }, refused);

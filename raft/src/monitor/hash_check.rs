@@ -103,7 +103,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_majority_is_more_than_half_of_all_voters() {
+    fn a_state_hash_is_the_majority_hash_only_if_more_than_half_of_all_voters_report_it() {
         assert_eq!(majority(&[Some(1), Some(2), Some(2)]), Some(2));
         assert_eq!(majority(&[Some(1), Some(2), Some(3)]), None);
         assert_eq!(majority(&[Some(1), Some(2)]), None);

@@ -107,7 +107,7 @@ async fn the_client_reads_responses_while_its_requests_are_blocked_on_the_socket
 /// A link opened by a request handler must not live on the runtime of the handlers, where it would
 /// wait behind them.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_link_outlives_the_runtime_of_its_first_caller() {
+async fn a_peer_connection_still_works_after_the_tokio_runtime_that_opened_it_is_dropped() {
     let listener = stub::listener().await;
     let address = listener.address();
     let peer = tokio::spawn(stub::run("n9", listener));
@@ -401,7 +401,7 @@ async fn a_caller_without_the_master_key_gets_no_answer() {
 
 /// Strangers who only hold connections open must not keep members out.
 #[tokio::test]
-async fn too_many_callers_from_one_address_do_not_keep_out_others() {
+async fn a_flood_of_idle_connections_from_one_ip_address_does_not_block_other_addresses() {
     let mut listener = stub::listener().await;
     let address = listener.address();
     let listening = tokio::spawn(async move { listener.accept().await });

@@ -191,7 +191,7 @@ async fn with_idle_voter_and(
 
 /// Story: if the caller went away, nobody gave up the transfer, and no more writes were accepted.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn writes_resume_after_an_ignored_leadership_transfer_whose_caller_has_gone() {
+async fn writes_resume_if_the_target_ignores_a_leadership_transfer_and_the_request_is_canceled() {
     let told = Arc::<Notify>::default();
     let (_folder, node, idle) = with_idle_voter(Arc::clone(&told)).await;
     tokio::select! {
@@ -244,7 +244,7 @@ impl Application for SoldOut {
 /// Story: on an overloaded node, the confirmed rows were too old by the time that a loser's task ran again.
 /// Thousands of losers then went into the log, and got 503 or 504.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_slow_node_still_refuses_sold_out_orders_without_using_the_log() {
+async fn a_slow_node_refuses_an_order_for_a_sold_out_sale_without_writing_a_log_entry() {
     let folder = tempfile::tempdir().unwrap();
     let mut options = Options::new("n1", folder.path().join("n1"));
     options.bootstrap = true;

@@ -216,7 +216,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn two_restores_of_one_backup_start_at_distant_revisions_even_if_the_clock_is_behind() {
+    fn two_restores_of_one_backup_start_at_revisions_far_apart_even_if_the_clock_is_behind() {
         let restored_ms = 1_798_770_100_000;
         let next = first_revision(500, restored_ms) + 30;
         for wall_ms in [restored_ms + 5_000, restored_ms - 60_000, 0] {

@@ -118,7 +118,7 @@ mod tests {
     }
 
     #[test]
-    fn the_advanced_future_sees_an_advance_that_precedes_its_first_poll() {
+    fn a_waiter_is_woken_even_if_the_applied_index_advances_before_its_first_poll() {
         let applied = AppliedIndex::default();
         let before = applied.advanced();
         applied.advance(1);

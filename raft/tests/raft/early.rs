@@ -96,7 +96,7 @@ async fn an_order_for_a_just_created_product_is_never_refused_as_not_found() {
 /// Story: rows counted as fresh from the moment the leader's answer arrived, however long it had
 /// been on the way; what was sold in the meantime was not seen.
 #[test]
-fn a_delayed_leader_confirmation_is_used_for_its_own_request_but_is_stale_for_later_ones() {
+fn a_delayed_read_index_response_serves_its_own_request_but_is_too_old_for_later_requests() {
     let runtime =
         || Builder::new_multi_thread().worker_threads(1).enable_all().build().expect("a runtime");
     let nodes: Vec<Runtime> = (0..3).map(|_| runtime()).collect();

@@ -122,7 +122,7 @@ async fn a_follower_that_lost_acknowledged_entries_stops() {
 
 /// The third node is off before the snapshot of the disk is taken, so nobody can notice the rollback.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_only_node_with_entries_that_the_others_lost_is_not_overwritten() {
+async fn a_node_with_committed_entries_that_the_others_lost_keeps_its_data_and_does_not_rejoin() {
     let (mut cluster, [a, b, c]) =
         shop(|options| (options.repair, options.retain_entries) = (true, 0)).await;
     cluster.stop(c).await;
@@ -179,7 +179,7 @@ async fn backup_of(node: &Node) -> Vec<u8> {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_single_node_whose_data_is_older_than_its_backup_keeps_the_shop_closed() {
+async fn a_single_node_restarted_with_data_older_than_its_backup_refuses_orders() {
     let (mut cluster, file) = lone_node_with_a_later_backup().await;
     cluster.stop(0).await;
     cluster.restart(0).await;

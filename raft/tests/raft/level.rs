@@ -95,7 +95,8 @@ async fn by_admin(node: &Node, n: u128, action: Action) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_archive_file_made_at_level_1_is_identical_on_all_nodes_when_committed_at_level_2() {
+async fn an_order_archive_file_is_identical_on_all_nodes_if_the_feature_level_rises_before_its_commit()
+ {
     const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
     let cluster = Cluster::start(3, |options| options.first_level = Level::FIRST).await;
     let node = cluster.node(cluster.leader().await);
@@ -133,7 +134,7 @@ async fn an_archive_file_made_at_level_1_is_identical_on_all_nodes_when_committe
 
 /// In the log, it would stop every node: none of them knows that level.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_level_that_this_release_does_not_know_is_refused_before_it_is_in_the_log() {
+async fn an_upgrade_to_an_unknown_feature_level_is_refused_without_a_log_entry() {
     let cluster = Cluster::start(3, |_| ()).await;
     open_sale(&cluster.node(0), 10).await;
     let to = Level::KNOWN.0 + 1;

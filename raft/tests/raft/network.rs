@@ -112,7 +112,7 @@ async fn a_leader_whose_large_packets_are_dropped_is_replaced_despite_its_longer
 
 /// Story: it waited for its deadline at the old leader, and ended as 504.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn requests_follow_the_new_leader_when_the_old_one_vanishes() {
+async fn an_order_sent_to_a_follower_succeeds_through_a_new_leader_if_the_old_one_is_unreachable() {
     let (cluster, leader, others) = selling().await;
     relay::set(&cluster, &[leader], &others, Some(Fault::Silent));
     relay::set(&cluster, &others, &[leader], Some(Fault::Silent));
@@ -148,7 +148,8 @@ async fn a_node_that_is_still_catching_up_is_not_ready_and_does_not_count_as_an_
 /// The leader has a majority with the third node, so nothing makes it give way, and the stranded node
 /// cannot win an election.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
-async fn leadership_moves_to_the_node_that_reaches_both_others() {
+async fn if_the_leader_is_cut_off_from_one_follower_leadership_moves_to_the_node_that_reaches_both()
+{
     firstcome_fault::install_for_prove();
     let (cluster, leader, [stranded, bridge]) = selling().await;
     relay::set(&cluster, &[leader], &[stranded], Some(Fault::Silent));

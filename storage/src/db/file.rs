@@ -179,7 +179,7 @@ mod tests {
     /// Story: a page that claims another type was taken for a failing disk (74) (found by
     /// simulation, seed 1185).
     #[test]
-    fn a_table_of_another_type_is_reported_as_damage() {
+    fn a_redb_table_with_an_unexpected_type_is_reported_as_corruption() {
         use redb::{MultimapTableDefinition, TableDefinition};
 
         let backend = redb::backends::InMemoryBackend::new();

@@ -340,7 +340,7 @@ mod tests {
     /// Story: for every few keys, an old view rescanned all changes since it began, under the lock
     /// that apply waits for.
     #[test]
-    fn an_old_view_skips_newer_keys_in_bounded_steps() {
+    fn an_index_scan_at_an_old_revision_releases_the_lock_regularly_while_skipping_newer_keys() {
         const NEW: u64 = 10 * EXAMINED_MAX as u64;
         let shared = RwLock::<LiveIndexes>::default();
         let change = |change: &dyn Fn(&mut LiveIndexes)| change(&mut shared.write());

@@ -445,7 +445,7 @@ mod tests {
     /// Story: to find its next row, an old view scanned everything written since it began, under
     /// the lock.
     #[test]
-    fn an_old_view_skips_newer_rows_in_bounded_steps() {
+    fn a_scan_at_an_old_revision_releases_the_lock_regularly_while_skipping_newer_rows() {
         const ROWS: u64 = 10 * EXAMINED_MAX as u64;
         let mut rows = Memtable::default();
         let horizon = ReadHorizon { oldest: 1, newest: 1 };

@@ -138,7 +138,7 @@ fn goes_on_alike(node: &Node) {
 }
 
 #[test]
-fn the_next_release_adds_its_indexes_to_an_old_directory_and_decides_identically() {
+fn the_next_release_builds_new_indexes_on_an_old_data_directory_and_gives_the_same_results() {
     let home = Home::copy_of("v1/node");
     // A file is not damaged because nobody has made its new indexes yet.
     sound(&home);
@@ -157,7 +157,7 @@ fn the_next_release_adds_its_indexes_to_an_old_directory_and_decides_identically
 }
 
 #[test]
-fn the_next_release_adds_its_indexes_to_an_old_snapshot_and_decides_identically() {
+fn the_next_release_builds_new_indexes_on_an_old_snapshot_and_gives_the_same_results() {
     let home = Home::empty();
     let node = home.create();
     node.install(&unhex("v1/snapshot.hex")).unwrap();
@@ -169,7 +169,7 @@ fn the_next_release_adds_its_indexes_to_an_old_snapshot_and_decides_identically(
 }
 
 #[test]
-fn at_level_2_the_next_release_stores_the_same_data_as_the_current_one() {
+fn at_feature_level_2_the_next_release_stores_the_same_data_as_the_current_release() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     node.goes_on_as_recorded(&raised(node.applied()), "v2/further.txt");
@@ -199,7 +199,7 @@ fn a_new_command_is_refused_below_its_feature_level_and_changes_nothing() {
 }
 
 #[test]
-fn at_its_own_level_the_next_release_writes_new_row_formats_and_reads_old_ones() {
+fn at_its_new_feature_level_the_next_release_writes_new_row_formats_and_still_reads_old_ones() {
     let (home, node) = at_level_1();
     // Customers and keys that the history does not have.
     let keyed = buy(900_001, 77, PoolId::Product(product(1)), 1, Some(1));
@@ -296,7 +296,7 @@ fn record(home: &Home, node: Node, name: &str) {
 
 /// For the plain build: a node that stopped at level 1, with the way to level 8 in its log.
 #[test]
-fn a_fixture_is_recorded_of_a_level_1_node_whose_unapplied_log_upgrades_it_to_level_8() {
+fn replaying_the_log_of_the_recorded_level_1_fixture_raises_its_feature_level_to_8() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     let old = &further(node.applied())[..20];
@@ -336,7 +336,7 @@ fn a_fixture_is_recorded_of_a_level_1_node_whose_unapplied_log_upgrades_it_to_le
 
 /// For the plain build: a node at level 8.
 #[test]
-fn the_fixture_of_a_level_8_node_is_recorded() {
+fn a_new_node_can_be_raised_to_feature_level_8_and_saved_as_a_test_fixture() {
     let home = Home::empty();
     let node = home.create();
     node.apply(&committed(1, 1_000, Some(raise(Level::SECOND)))).unwrap();
@@ -350,7 +350,7 @@ fn the_fixture_of_a_level_8_node_is_recorded() {
 }
 
 #[test]
-fn a_command_gains_a_field_without_changing_its_old_bytes() {
+fn adding_an_optional_field_to_a_command_keeps_the_old_encoding_when_the_field_is_unset() {
     let receive = |note: Option<&str>| {
         let extra = ReturnReceiveExtra { note: note.map(Into::into), lines: Vec::new() };
         by_staff(Action::ReturnReceive(ReturnReceive { id: OrderId::new(7), restock: true, extra }))

@@ -179,7 +179,7 @@ fn a_checkpoint_and_a_restart_change_no_row() {
 }
 
 #[test]
-fn replay_after_a_restart_reaches_the_same_hash() {
+fn replaying_the_log_after_a_restart_gives_the_same_state_hash_as_before_the_restart() {
     firstcome_fault::install_for_prove();
     let mut stream = Stream::new(5);
     let mut all: Vec<_> = (0..200).map(|_| stream.entry()).collect();

@@ -54,7 +54,7 @@ fn is_damage<T>(result: &Result<T, Error>) -> bool {
 }
 
 #[test]
-fn damage_is_found_at_startup_with_verify_and_otherwise_by_the_first_checkpoint() {
+fn startup_with_verify_detects_damage_and_without_verify_the_first_checkpoint_does() {
     for is_closed in [true, false] {
         let disk = damaged(is_closed);
         assert!(is_damage(&open(&disk, true)));
@@ -95,7 +95,7 @@ fn the_background_check_finds_damage_in_unread_pages() {
 }
 
 #[test]
-fn a_damaged_row_gets_into_no_snapshot() {
+fn reading_a_snapshot_fails_with_a_damage_error_if_a_row_is_corrupt() {
     let state = start(&open(&damaged(false), false).unwrap());
     let mut reader = state.snapshot().unwrap();
     let chunks: Result<Vec<_>, _> =

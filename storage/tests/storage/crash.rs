@@ -470,7 +470,7 @@ fn a_checkpoint_never_contains_entries_that_are_not_yet_durable_in_the_log() {
 
 /// The same with a disk that refuses the log's commit: no checkpoint then.
 #[test]
-fn without_a_durable_log_there_is_no_checkpoint() {
+fn a_checkpoint_fails_and_leaves_the_state_file_unchanged_if_the_log_cannot_be_written() {
     let run = Run::new();
     let dir = DataDir::create_on(Arc::new(run.disk.clone()), &sim_path(), &identity()).unwrap();
     let log = Log::open_on_demand(&dir, LOG).unwrap();

@@ -108,7 +108,7 @@ fn assert_damage<T>(result: Result<T, Error>) {
 }
 
 #[test]
-fn a_page_that_changes_after_it_was_verified_is_never_read() {
+fn a_page_corrupted_on_disk_after_a_successful_read_fails_the_next_read() {
     for restarts in [false, true] {
         let (home, mut store) = Store::filled();
         if restarts {
@@ -134,7 +134,7 @@ fn a_scrub_finds_damage_in_data_that_is_never_read() {
 }
 
 #[test]
-fn a_bad_block_fails_a_scrub_only_if_it_holds_rows() {
+fn an_unreadable_disk_block_fails_a_scrub_only_if_the_block_holds_rows() {
     let disk = SimDisk::new();
     let state = file("state.redb");
     let dir = DataDir::create_on(Arc::new(disk.clone()), &sim_path(), &identity()).unwrap();
@@ -174,7 +174,7 @@ fn a_scrub_reports_no_false_damage_during_concurrent_checkpoints_and_log_purges(
 }
 
 #[test]
-fn a_deleted_or_replaced_file_is_detected_even_after_a_further_append() {
+fn deleting_or_replacing_the_log_or_state_file_of_a_running_store_is_detected() {
     for how in ["deleted", "replaced", "overwritten", "cut short"] {
         for is_log in [true, false] {
             let (home, store) = Store::filled();
@@ -237,7 +237,7 @@ fn a_snapshot_fails_if_its_rows_do_not_match_the_state_hash() {
 }
 
 #[test]
-fn a_start_skips_damage_in_the_log_only_below_the_checkpoint() {
+fn startup_tolerates_a_damaged_log_entry_only_if_the_checkpoint_already_covers_it() {
     type Damage = fn(&Path);
     let damages: [(Damage, bool); 7] = [
         (|home| flip_entry(home, 3), true),

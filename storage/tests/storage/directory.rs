@@ -98,7 +98,7 @@ fn the_reserve_file_allocates_its_full_size_on_a_real_disk() {
 }
 
 #[test]
-fn the_reserve_file_is_deleted_only_at_startup_on_a_nearly_full_disk() {
+fn startup_deletes_the_space_reserve_file_only_if_the_disk_is_nearly_full() {
     let disk = stopped();
     reserve::keep(&disk, &sim_path()).unwrap();
     let has_reserve = || {

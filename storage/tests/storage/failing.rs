@@ -17,7 +17,7 @@ use crate::shop::{LOG, STATE, Stream, file, identity, meta, refused, sim_path};
 const INDEX_FILE_CALLS: u64 = 3;
 
 #[test]
-fn a_failed_checkpoint_poisons_the_state() {
+fn after_a_failed_checkpoint_every_further_operation_on_the_state_fails() {
     let mut stream = Stream::new(1);
     let store = Store::new();
     for _ in 0..30 {
@@ -67,7 +67,7 @@ fn a_background_checkpoint_failure_calls_the_failure_hook() {
 
 /// Damage below a read is an error, and never an outcome.
 #[test]
-fn a_damaged_row_stops_apply_before_it_answers() {
+fn applying_a_command_that_reads_a_corrupt_row_returns_an_error_instead_of_an_outcome() {
     use redb::{ReadableDatabase, ReadableTable, TableDefinition};
     let home = tempfile::tempdir().unwrap();
     let path = home.path().join("n7");
@@ -149,7 +149,7 @@ fn startup_does_not_read_finished_orders() {
 
 /// A callback that panics takes the log thread with it; nobody may wait forever for it.
 #[test]
-fn a_dead_log_thread_is_an_error_not_a_hang() {
+fn log_operations_fail_instead_of_hanging_after_the_log_thread_panics() {
     let disk = SimDisk::new();
     let dir = DataDir::create_on(Arc::new(disk), &sim_path(), &identity()).unwrap();
     let log = Log::open(&dir, LOG).unwrap();

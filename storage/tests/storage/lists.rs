@@ -145,7 +145,7 @@ fn paging_through_the_ledger_of_a_pool_returns_exactly_its_movements() {
 /// Story: most entries of a hot sale are refusals, with a receipt and without movements. The ledger
 /// looked through all of them in one call.
 #[test]
-fn a_ledger_page_scans_a_bounded_number_of_entries_without_movements() {
+fn a_ledger_page_stops_at_its_scan_limit_when_most_journal_rows_have_no_stock_movements() {
     let store = Store::new();
     let pool = PoolId::Product(product(1));
     store.apply(&committed(1, 0, Some(create_product(1, 2))));
@@ -355,7 +355,7 @@ fn listing_the_open_sales_of_a_product_excludes_closed_sales() {
 
 /// Story: a call decoded up to ten thousand rows of the journal.
 #[test]
-fn an_event_page_scans_a_bounded_number_of_entries_without_events() {
+fn an_event_page_stops_at_its_scan_limit_when_most_journal_rows_have_no_events() {
     let store = Store::new();
     let pool = PoolId::Product(product(1));
     store.apply(&committed(1, 0, Some(create_product(1, 1))));
@@ -387,7 +387,7 @@ fn oldest_event(state: &State) -> (Option<Revision>, Revision) {
 }
 
 #[test]
-fn events_resume_from_any_revision_and_the_last_removed_revision_is_reported() {
+fn events_can_be_listed_from_a_given_revision_and_the_last_expired_revision_is_reported() {
     let store = filled(60);
     let all = store.state.read(|view| view.events(Revision::new(0), 100_000)).unwrap();
     assert!(all.next.is_none(), "the list is not over");

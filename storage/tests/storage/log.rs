@@ -350,7 +350,7 @@ fn purging_deletes_whole_files_and_keeps_the_purge_position_and_the_vote() {
 }
 
 #[test]
-fn an_append_larger_than_a_file_gets_one_of_its_own() {
+fn an_append_larger_than_the_log_file_size_limit_is_read_back_whole_after_a_restart() {
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, SMALL).unwrap();
     log.append(entries(0..500, 1), done().0);
@@ -387,7 +387,7 @@ fn a_missing_file_of_the_log_is_noticed() {
 /// Story: the files that were left held no entry, so nothing was missed between those that were
 /// purged and the next one.
 #[test]
-fn a_missing_first_file_is_noticed_although_some_entries_were_purged() {
+fn opening_a_partly_purged_log_fails_if_its_first_file_is_missing_and_still_needed() {
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, SMALL).unwrap();
     log.append(entries(0..3, 1), done().0);

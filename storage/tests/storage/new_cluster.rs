@@ -43,7 +43,7 @@ fn the_settings_of_a_new_cluster_survive_a_restart_and_a_snapshot() {
 }
 
 #[test]
-fn an_upgraded_cluster_gets_no_settings_row() {
+fn raising_an_existing_cluster_to_feature_level_2_does_not_create_a_settings_row() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     let now = node.state.applied().now.get();

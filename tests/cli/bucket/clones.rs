@@ -12,7 +12,7 @@ use crate::support::cluster::until;
 use crate::support::serve::terminate;
 
 #[test]
-fn of_two_clones_sharing_a_bucket_the_second_to_upload_closes_before_taking_money() {
+fn if_a_node_and_its_clone_share_a_bucket_the_second_to_upload_stops_before_charging_a_buyer() {
     let (world, bucket, mut original) = shop();
     let sale = original.sale(1, "");
     let buyers = world.buyers(2);
@@ -79,7 +79,7 @@ fn a_clone_that_cannot_reach_the_peer_port_detects_the_original_at_the_shop_url(
 
 /// Story: with release 0.6.0, two clones uploaded one history, and `init --from` then exited with 65.
 #[test]
-fn a_restore_follows_one_history_when_two_clones_uploaded_logs_without_writer_ids() {
+fn a_restore_uses_only_one_nodes_log_if_a_node_and_its_clone_uploaded_without_writer_ids() {
     let (world, bucket, mut original) = shop();
     let sale = original.sale(9, "");
     let buyers = world.buyers(4);
@@ -141,7 +141,7 @@ fn a_staging_copy_can_share_the_bucket_and_is_restored_only_if_its_cluster_id_is
 }
 
 #[test]
-fn switching_to_a_bucket_claimed_by_a_copy_is_refused_but_switching_back_is_allowed() {
+fn a_shop_cannot_switch_to_a_bucket_that_its_copy_owns_but_can_return_to_its_own_former_bucket() {
     let (world, bucket, real) = shop();
     let sale = real.sale(5, "");
     until_uploaded(&bucket, &real);

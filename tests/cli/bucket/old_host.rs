@@ -11,7 +11,7 @@ use crate::support::http::Request;
 use crate::support::process::ok;
 
 #[test]
-fn an_old_host_that_takes_an_order_after_the_restore_blocks_the_reopening() {
+fn a_restored_shop_refuses_to_reopen_if_the_old_host_took_an_order_after_the_restore() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let buyers = world.buyers(2);
@@ -63,7 +63,7 @@ fn reopening_is_aborted_if_the_old_host_takes_a_payment_meanwhile() {
 
 /// Story: the lost host booted again two days later, and refunded an order that had been shipped.
 #[test]
-fn an_old_host_that_returns_after_the_reopening_refunds_nothing_even_if_the_bucket_is_down() {
+fn an_old_host_restarted_after_its_replacement_opened_refunds_nothing_even_with_the_bucket_down() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let buyers = world.buyers(2);
@@ -167,7 +167,7 @@ fn the_old_host_marks_its_data_stale_even_if_the_restored_shop_switched_to_anoth
 }
 
 #[test]
-fn of_two_concurrent_reopenings_only_the_first_to_finish_succeeds() {
+fn if_two_restored_copies_reopen_concurrently_only_the_first_to_finish_succeeds() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     until_uploaded(&bucket, &old);

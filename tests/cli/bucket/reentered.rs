@@ -75,7 +75,7 @@ impl Loss {
 
 /// Story: the payment was refunded, and the order that was entered for it stayed paid.
 #[test]
-fn the_payment_of_a_reentered_order_is_not_refunded_with_the_unknown_payments() {
+fn refunding_unknown_payments_after_a_restore_skips_those_whose_order_staff_entered_again() {
     let loss = Loss::new();
     let honoured = &loss.payments[0];
     loss.enter_paid("bob", 25, honoured);
@@ -87,7 +87,7 @@ fn the_payment_of_a_reentered_order_is_not_refunded_with_the_unknown_payments() 
 
 /// Story: with a forgotten transfer, the buyer got the refund and kept the order.
 #[test]
-fn refunding_an_unknown_payment_needs_force_if_an_order_has_its_order_number() {
+fn refunding_an_unknown_payment_needs_force_if_staff_reentered_an_order_with_the_same_number() {
     let loss = Loss::new();
     let number = loss.number_of(&loss.payments[0]);
     loss.enter("bob", &format!("--number {number}"));
@@ -126,7 +126,7 @@ fn a_reentered_order_with_too_small_an_amount_or_a_lost_dispute_is_reported_as_a
 }
 
 #[test]
-fn a_refund_lost_in_a_restore_is_a_mismatch_until_it_is_recorded_again() {
+fn a_refund_lost_in_a_restore_is_reported_as_a_payment_mismatch_until_staff_record_it_again() {
     let loss = Loss::new();
     loss.world.stripe.account().books().refund_in_dashboard(&loss.payments[0], 1000);
     let number = loss.enter_paid("bob", 25, &loss.payments[0]);

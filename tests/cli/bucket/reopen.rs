@@ -65,7 +65,7 @@ fn a_payment_without_an_order_keeps_the_shop_closed_until_it_is_refunded() {
 
 /// Story: a draw was drawn a second time, with other winners.
 #[test]
-fn a_draw_whose_result_was_lost_in_a_restore_waits_for_the_operator() {
+fn a_draw_whose_result_was_lost_in_a_restore_is_not_rerun_until_the_operator_asks_for_it() {
     let world = World::new("none");
     let mut old = world.found("");
     let buyer = world.buyers(1).remove(0);
@@ -91,7 +91,7 @@ fn a_draw_whose_result_was_lost_in_a_restore_waits_for_the_operator() {
 }
 
 #[test]
-fn reopening_is_refused_if_the_bucket_has_later_orders_that_were_not_skipped_on_purpose() {
+fn reopening_is_refused_if_the_restore_missed_orders_in_the_bucket_unless_to_revision_was_used() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let revision = old.json("backup save shop.backup")["revision"].clone();
@@ -125,7 +125,7 @@ fn doctor_asks_for_a_copy_of_the_master_key_until_keys_check_has_verified_one() 
 }
 
 #[test]
-fn reopening_lists_lost_refunds_and_never_refunds_previously_accepted_payments() {
+fn reopening_lists_lost_refunds_and_does_not_refund_payments_kept_at_an_earlier_reopening() {
     let world = World::new("none");
     let mut old = world.found("");
     let sale = old.sale(2, "");
@@ -255,7 +255,7 @@ fn a_staging_copy_refuses_to_refund_the_payments_of_the_production_shop() {
 
 /// Story: the advice was to wait for a host that was gone.
 #[test]
-fn restoring_to_a_time_between_a_crash_and_its_restore_is_refused_and_suggests_a_revision() {
+fn a_restore_to_a_time_between_a_crash_and_an_earlier_restore_fails_and_suggests_a_revision() {
     let (world, bucket, mut old) = shop();
     old.sale(2, "");
     until_uploaded(&bucket, &old);

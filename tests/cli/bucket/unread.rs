@@ -36,7 +36,7 @@ fn refunds_nothing(world: &World, host: &Host, words: &str) {
 }
 
 #[test]
-fn replacing_or_disconnecting_an_unreadable_bucket_does_not_unblock_refunds_after_a_restore() {
+fn reopening_refuses_refunds_if_the_bucket_was_unreadable_even_after_it_is_replaced_or_removed() {
     let (world, bucket) = lose_after_a_backup();
     let next = S3::start().expect("a port");
     bucket.state().lasting_fault = |_| Some(Fault::Dropped);
@@ -50,7 +50,7 @@ fn replacing_or_disconnecting_an_unreadable_bucket_does_not_unblock_refunds_afte
 }
 
 #[test]
-fn a_file_of_the_log_that_cannot_be_read_stops_a_reopening_and_a_restore_that_needs_it() {
+fn an_unreadable_log_file_in_the_bucket_fails_a_restore_and_is_flagged_by_a_reopen_dry_run() {
     let (world, bucket) = lose_after_a_backup();
     let last = bucket.state().keys(".log").pop().expect("a file");
     archive(&bucket, &last);
@@ -66,7 +66,7 @@ fn a_file_of_the_log_that_cannot_be_read_stops_a_reopening_and_a_restore_that_ne
 
 /// Story: one archived backup made the restore blame the key.
 #[test]
-fn a_restore_names_and_skips_the_backups_that_it_does_not_need() {
+fn a_restore_warns_about_an_unreadable_backup_in_the_bucket_and_uses_another_one() {
     let bucket = S3::start().expect("a port");
     let world = World::new(&bucket.url);
     let mut host = world.found(" --set backup.every=1s");

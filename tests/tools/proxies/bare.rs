@@ -87,7 +87,7 @@ fn strangers_are_limited_and_local_programs_are_not(proxy: &Proxy, node: &str, n
 /// Story: every stranger looked like a program on the node's machine. Cookies lost `Secure`, no limit
 /// applied, and `/metrics` showed hidden stock.
 #[test]
-fn a_proxy_without_forwarding_headers_keeps_secure_cookies_and_rate_limits_and_doctor_warns() {
+fn cookies_stay_secure_and_rate_limits_apply_behind_a_proxy_that_sends_no_forwarding_headers() {
     let trusting = [SETTINGS, &["--set=limits.trusted_proxies=127.0.0.1"]].concat();
     let cluster = Cluster::start(&[(0, SETTINGS), (1, &trusting), (2, SETTINGS)]);
     let sale = cluster.sale(100, "2020-01-01T00:00:00Z");

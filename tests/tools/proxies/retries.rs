@@ -38,7 +38,7 @@ fn take(mut socket: &TcpStream, taken: &Sender<String>) -> Option<()> {
 
 /// Story: by default nginx repeats PUT and DELETE, which may then undo a later change.
 #[test]
-fn a_write_that_reached_a_node_is_not_sent_to_another_but_a_read_is() {
+fn if_a_node_dies_mid_request_the_proxy_retries_a_read_on_another_node_but_not_a_write() {
     let (taken, seen) = channel();
     let nodes = [(); 3].map(|()| dying_node(taken.clone()));
     for kind in Kind::ALL {

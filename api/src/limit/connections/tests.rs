@@ -126,7 +126,7 @@ async fn a_full_node_evicts_stalled_then_idle_connections_of_the_client_that_hol
 }
 
 #[tokio::test(start_paused = true)]
-async fn the_reconnect_delay_of_pollers_grows_with_their_number_up_to_a_maximum() {
+async fn the_reconnect_delay_for_polling_clients_grows_with_their_number_up_to_a_maximum() {
     let slots = slots(100, 100);
     let mut open: Vec<_> = (0..90).map(|_| take(&slots, "127.0.0.1").unwrap()).collect();
     let book = || slots.connections.book_reconnection(100).map(|wait| wait.as_secs());

@@ -658,7 +658,8 @@ mod tests {
     }
 
     #[tokio::test(start_paused = true)]
-    async fn a_connection_times_out_before_during_and_after_a_request_head() {
+    async fn a_connection_times_out_if_the_client_sends_nothing_stalls_in_the_headers_or_goes_idle()
+    {
         let (said, after) = sent(b"").await;
         assert_eq!((said.as_str(), after), ("", 60), "nothing is asked");
         let (said, after) = sent(b"GET /livez HTT").await;
@@ -670,7 +671,7 @@ mod tests {
 
     /// Google's load balancer keeps a connection for 600 s, and fails a request if it was closed.
     #[tokio::test(start_paused = true)]
-    async fn the_idle_timeout_is_a_setting() {
+    async fn an_idle_connection_is_closed_after_the_configured_idle_timeout() {
         let idle_timeout = Duration::from_secs(620);
         let options = crate::ApiOptions { idle_timeout, ..crate::ApiOptions::default() };
         let gate = StartupGate::from(Router::new()).of_api(&options);

@@ -44,7 +44,7 @@ impl Pages {
 }
 
 #[tokio::test]
-async fn in_process_typed_responses_match_their_json_and_reflect_the_latest_write() {
+async fn in_process_api_calls_return_the_same_data_as_the_json_api_and_reflect_the_latest_write() {
     for disclosure in ["exact", "bucketed", "hidden"] {
         let site = start().await;
         let sale = draw_sale(&site, 3, json!({ "disclosure": disclosure })).await;
@@ -68,7 +68,7 @@ async fn in_process_typed_responses_match_their_json_and_reflect_the_latest_writ
 }
 
 #[tokio::test]
-async fn an_order_returned_as_a_typed_value_matches_the_json_response_to_its_retry() {
+async fn an_order_placed_by_an_in_process_call_matches_the_json_response_to_its_retry() {
     let site = start().await;
     let lines = json!([{ "sale_id": site.sale(2, 2).await["id"], "quantity": 2 }]);
     let order = op::create_order(&from_value(json!({ "lines": lines })).unwrap());
@@ -94,7 +94,7 @@ async fn the_cached_waitlist_status_updates_after_the_draw_and_shows_hidden_stoc
 
 /// The cache can check the size of JSON only.
 #[tokio::test]
-async fn a_product_response_with_too_many_variants_is_sent_as_json_instead_of_a_typed_value() {
+async fn an_in_process_call_for_a_product_with_many_variants_returns_json_instead_of_a_struct() {
     let site = start().await;
     let pages = Pages::of(&site);
     let product = site.product("Runner", 0).await;

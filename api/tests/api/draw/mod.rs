@@ -250,7 +250,7 @@ async fn a_rate_limited_waitlist_is_served_in_draw_order_and_no_faster_than_its_
 }
 
 #[tokio::test]
-async fn the_leaf_of_an_erased_user_stays_in_the_draw_and_counts_against_the_waitlist_cap() {
+async fn an_erased_users_entry_hash_stays_in_the_draw_and_counts_against_the_waitlist_cap() {
     let site = start().await;
     let cap = json!({ "waitlist_cap": 2 });
     staff::patch(&site, "/v1/admin/settings", "/v1/admin/settings", &cap).await.is(200);
@@ -273,7 +273,7 @@ async fn the_leaf_of_an_erased_user_stays_in_the_draw_and_counts_against_the_wai
 }
 
 #[tokio::test]
-async fn public_draw_routes_refuse_drafts_plain_sales_foreign_cursors_and_bad_limits() {
+async fn public_draw_routes_refuse_draft_products_sales_without_a_draw_and_bad_paging_parameters() {
     let site = start().await;
     let plain = site.sale(1, 1).await;
     let sale = draw_sale(&site, 1, json!({})).await;

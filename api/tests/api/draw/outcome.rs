@@ -96,7 +96,8 @@ async fn the_outcome_of_a_draw_with_hidden_stock_is_withheld_until_the_sale_clos
 }
 
 #[tokio::test]
-async fn a_header_makes_staff_actions_that_affect_a_draw_fail_and_a_retry_without_it_succeeds() {
+async fn a_staff_action_that_would_affect_a_draw_gets_409_if_x_draw_interventions_is_set_to_refuse()
+{
     let shop = Shop::start().await;
     let sale = entered(&shop, 1, 2).await;
     let order = json!({ "id": open(&shop, &sale).await[0]["order_id"] });
@@ -122,7 +123,7 @@ async fn a_header_makes_staff_actions_that_affect_a_draw_fail_and_a_retry_withou
 }
 
 #[tokio::test]
-async fn staff_list_and_export_the_line_and_remove_an_entry_with_a_reason() {
+async fn staff_can_list_and_export_a_waitlist_and_remove_an_entry_with_a_reason() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let sale = entered(&shop, 1, 2).await;
@@ -169,7 +170,7 @@ async fn staff_list_and_export_the_line_and_remove_an_entry_with_a_reason() {
 }
 
 #[tokio::test]
-async fn changes_that_hurt_entrants_are_mailed_and_always_shown_in_the_draw_outcome() {
+async fn staff_changes_that_disadvantage_draw_entrants_are_mailed_to_them_and_listed_publicly() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let (parent, sizes) = shop.runner().await;

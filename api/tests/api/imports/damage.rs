@@ -4,7 +4,7 @@ use super::{catalogue, counts, imported, shop_in};
 use crate::files::{errors, export, import};
 
 #[tokio::test]
-async fn a_comma_in_a_text_is_refused_without_quotes_and_kept_within_them() {
+async fn a_csv_cell_that_contains_a_comma_is_refused_if_unquoted_and_accepted_if_quoted() {
     let site = shop_in("EUR").await;
     let cut = "name,price,stock,description,sku\nMug,12,5,Blue, large,\n";
     assert_eq!(errors(&import(&site, "products", cut).await)[0].0, "/lines/2");

@@ -8,7 +8,8 @@ use crate::back_office::{place, sale_at, step, text};
 use crate::files::{errors, import};
 
 #[tokio::test]
-async fn an_unmapped_column_that_may_affect_visibility_price_or_variants_creates_a_draft() {
+async fn a_product_is_imported_as_a_draft_if_an_unmapped_column_may_affect_its_visibility_or_price()
+{
     let site = shop_in("EUR").await;
     for (title, cells, expected) in [
         ("Online Item Visibility", ["visible", "hidden"], "may_hide [3]"),
@@ -51,7 +52,7 @@ async fn an_unmapped_column_that_may_affect_visibility_price_or_variants_creates
 }
 
 #[tokio::test]
-async fn a_draft_stays_a_draft_if_reimported_unchanged_and_updating_it_gives_no_warning() {
+async fn a_product_imported_as_a_draft_is_unchanged_by_a_reimport_and_updated_without_a_warning() {
     let site = shop_in("EUR").await;
     let file = "Name,SKU,Price,Stock,Published,Versteckt\nLamp,L-1,20,3,yes,ja";
     assert_eq!(offers(&imported(&site, "products", file).await), ["Lamp 2000 3 draft"]);
@@ -98,7 +99,7 @@ async fn an_empty_or_zero_price_is_noted_in_the_report() {
 }
 
 #[tokio::test]
-async fn variant_rows_inherit_the_name_above_and_errors_use_spreadsheet_row_numbers() {
+async fn a_variant_row_without_a_name_is_imported_under_the_product_name_of_the_row_above() {
     let site = shop_in("EUR").await;
     let file = "Name,Size,Price,Stock\nBoot,41,80.00,5\n,42,85.00,3";
     assert!(errors(&import(&site, "products", file).await)[0].1.contains("--column"));
@@ -141,7 +142,7 @@ async fn an_imported_time_without_an_offset_is_read_in_the_shops_time_zone() {
 }
 
 #[tokio::test]
-async fn a_shipment_import_skips_foreign_orders_and_voided_or_return_labels() {
+async fn a_shipment_import_skips_orders_of_other_shops_and_voided_or_return_labels() {
     let site = shop_in("EUR").await;
     let order = place(&site, &site.customer(1), &[(&sale_at(&site, "Lamp", 1000).await, 1)]).await;
     step(&site, &order, "settlements", json!({})).await;

@@ -10,7 +10,7 @@ use crate::site::Site;
 
 /// Story: a file with a typo mended was sent again, and the shop had each unit twice.
 #[tokio::test]
-async fn a_changed_row_with_an_existing_product_name_is_refused_unless_same_name_is_set() {
+async fn a_changed_row_that_reuses_a_product_name_is_refused_without_the_same_name_parameter() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let first = "name,price,stock,description\nVase,9EUR,4,bleu\nJug,5EUR,2,\n";
     let mended = first.replace("4,bleu", "6,blue");
@@ -52,7 +52,7 @@ async fn a_changed_row_with_an_existing_product_name_is_refused_unless_same_name
 }
 
 #[tokio::test]
-async fn a_line_with_a_known_sku_or_id_changes_only_its_filled_cells() {
+async fn a_row_with_a_known_sku_or_id_updates_that_product_from_its_non_empty_cells_only() {
     let site = shop_in("KRW").await;
     let file = "상품명,판매가(원),재고 수량,상품코드,상품 설명,반품 가능,비고,비고\n\
                 찻잔,\"9,000\",\"1,200\",T-1,백자,X,a,b\n접시,4000,3,T-2,,O,,\n";

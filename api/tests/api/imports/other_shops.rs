@@ -8,7 +8,7 @@ use crate::files::{errors, import};
 const COLUMNS: &str = "name,options,sku,price,available,draft,no_shipping,image_url";
 
 #[tokio::test]
-async fn shopify_products_arrive_with_variants_and_a_picture() {
+async fn a_shopify_export_is_imported_with_its_variants_and_the_first_picture_of_each_product() {
     let site = shop_in("USD").await;
     let older = "Handle,Title,Body (HTML),Vendor,Published,Option1 Name,Option1 Value,Option2 Name,\
         Option2 Value,Variant SKU,Variant Inventory Qty,Variant Price,Variant Requires Shipping,\
@@ -46,7 +46,7 @@ guide,Guide,,Knit,TRUE,Title,Default Title,,,,,3.00,FALSE,,draft
 }
 
 #[tokio::test]
-async fn woocommerce_products_arrive_with_variations_and_todays_price() {
+async fn a_woocommerce_export_is_imported_with_its_variations_and_ignores_expired_sale_prices() {
     let site = shop_in("EUR").await;
     let file = r#"ID,Type,SKU,Name,Published,"Short description",Description,"Date sale price ends","In stock?",Stock,"Sale price","Regular price",Images,Parent,"Attribute 1 name","Attribute 1 value(s)"
 12,variation,,"Jar - 1,5 l",1,,,,1,4,,"9,50",,id:11,Volume,"1\,5 l"

@@ -5,7 +5,7 @@ use serde_json::json;
 use super::{catalogue, imported, notes, offers, patch, shop_in};
 
 #[tokio::test]
-async fn a_file_with_native_column_names_creates_no_drafts() {
+async fn a_file_with_our_own_column_names_is_imported_without_drafts_despite_an_unknown_column() {
     let site = shop_in("EUR").await;
     let done =
         imported(&site, "products", "name,price,stock,Vegan\nSoap,4.50,3,yes\nBalm,6.00,2,no")
@@ -15,7 +15,8 @@ async fn a_file_with_native_column_names_creates_no_drafts() {
 }
 
 #[tokio::test]
-async fn a_sale_price_with_unmapped_date_columns_creates_a_draft_until_imported_with_publish() {
+async fn a_discounted_product_with_an_unmapped_end_date_is_imported_as_a_draft_unless_publish_is_set()
+ {
     let site = shop_in("EUR").await;
     let file = "Name,Regular price,Sale price,Stock,Offer until,Published\nLamp,20,15,3,2020-01-31,1\nMug,8,,4,,1\nVase,9,,1,,0";
     let done = imported(&site, "products", file).await;
@@ -29,7 +30,7 @@ async fn a_sale_price_with_unmapped_date_columns_creates_a_draft_until_imported_
 }
 
 #[tokio::test]
-async fn reimporting_with_publish_keeps_prices_corrected_and_products_hidden_by_staff() {
+async fn reimporting_with_publish_does_not_undo_staff_edits_to_a_products_price_or_visibility() {
     let site = shop_in("EUR").await;
     let file = "Name,Price,Stock,SKU,Colour\nCap,2,100,C,red\nMug,5,1,M,";
     assert_eq!(
@@ -49,7 +50,7 @@ async fn reimporting_with_publish_keeps_prices_corrected_and_products_hidden_by_
 }
 
 #[tokio::test]
-async fn a_sale_price_with_unmapped_date_columns_does_not_overwrite_an_existing_price() {
+async fn an_imported_discount_with_an_unmapped_end_date_does_not_overwrite_an_existing_price() {
     let site = shop_in("EUR").await;
     imported(&site, "products", "name,price,stock,sku\nTeapot,28,3,T").await;
     let file = "SKU,Regular price,Sale price,Sale ends\nT,28,5,2020-01-01";

@@ -92,7 +92,7 @@ async fn reimporting_an_export_changes_nothing_and_recreates_the_products_in_an_
 }
 
 #[tokio::test]
-async fn an_export_of_the_first_release_is_imported() {
+async fn a_product_export_in_the_format_of_the_first_release_can_still_be_imported() {
     let site = Site::start().await;
     let id = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA";
     let file = format!(

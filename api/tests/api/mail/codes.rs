@@ -114,7 +114,7 @@ async fn a_code_invalidated_by_wrong_guesses_is_not_sent_and_does_not_block_a_ne
 }
 
 #[tokio::test]
-async fn aliases_of_an_address_neither_lock_out_its_account_nor_reveal_it() {
+async fn sign_in_code_requests_for_aliases_of_an_email_neither_lock_out_nor_reveal_its_account() {
     let (site, relay) = start().await;
     assert_eq!(enter(&site, ANN, &next_code(&site, &relay, ANN).await).await, 200);
     advance(&site, 3600).await;

@@ -97,7 +97,7 @@ async fn resend(site: &Site, mail: &Value, role: Role) -> Reply {
 }
 
 #[tokio::test]
-async fn many_mails_are_sent_at_once_and_each_only_once() {
+async fn up_to_64_mails_are_sent_concurrently_and_none_is_sent_twice() {
     let (site, relay) = start().await;
     relay.stalls.send_replace(true);
     ask_for_codes(&site, 70).await;
@@ -128,7 +128,7 @@ async fn a_relay_connection_limit_lowers_concurrency_without_using_up_mail_attem
 }
 
 #[tokio::test]
-async fn an_email_code_is_sent_even_while_stalled_notices_occupy_the_other_connections() {
+async fn a_verification_code_is_sent_even_while_stalled_mails_occupy_the_other_smtp_connections() {
     let (site, relay) = start_at(Level::KNOWN, |it| it.mail.connections = 4).await;
     relay.stalls.send_replace(true);
     cause_notices(&site, 10).await;

@@ -199,7 +199,7 @@ async fn staff_can_find_orders_by_email_domain_cancel_them_and_block_their_buyer
 }
 
 #[tokio::test]
-async fn a_batch_dry_run_reports_draw_interventions_without_making_them() {
+async fn a_batch_cancel_dry_run_warns_that_it_would_affect_a_draw_and_cancels_nothing() {
     let shop = Shop::start().await;
     let sale = shop.draw(&shop.lamp(json!({})).await, 1).await;
     shop.person("ann").await.join(&sale, 1).await;
@@ -244,7 +244,7 @@ async fn postponing_the_shipping_date_flags_packed_orders_until_staff_acknowledg
 }
 
 #[tokio::test]
-async fn no_route_mail_or_page_gives_the_note_of_staff_to_the_buyer() {
+async fn a_staff_note_on_an_order_never_reaches_the_buyer_through_the_api_a_page_or_a_mail() {
     const NOTE: &str = "zqxnote";
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;

@@ -59,7 +59,7 @@ async fn only_the_owner_changes_the_address_and_only_until_it_ships() {
 }
 
 #[tokio::test]
-async fn promoted_orders_use_the_corrected_address_and_have_the_node_as_their_actor() {
+async fn an_order_created_from_a_waitlist_entry_uses_the_address_as_edited_after_joining() {
     let shop = Lamps::start().await;
     let first = shop.unpaid(5).await;
     let bo = shop.site.customer(2);
@@ -110,7 +110,7 @@ async fn correcting_a_tracking_number_does_not_record_a_second_shipment() {
 }
 
 #[tokio::test]
-async fn an_undone_return_keeps_the_original_status_and_deadline() {
+async fn withdrawing_or_rejecting_a_return_restores_the_orders_status_and_return_deadline() {
     let shop = Lamps::start().await;
     let on_its_way = shop.order_in("shipping", 1).await;
     shop.own(&on_its_way, "/returns").await.is(201);

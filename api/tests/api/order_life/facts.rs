@@ -69,8 +69,7 @@ async fn an_order_lists_its_available_actions_and_records_the_time_of_each_step(
 }
 
 #[tokio::test]
-async fn the_confirmation_mail_states_the_terms_at_commitment_and_partial_payment_mails_omit_them()
-{
+async fn the_confirmation_mail_has_the_terms_from_when_the_order_became_binding_not_later_ones() {
     let shop = bank_shop().await;
     let promise = async |time: &str| {
         shop.set_profile(
@@ -151,7 +150,7 @@ async fn short_holds_cancellation_requests_and_marking_as_packed_require_feature
 }
 
 #[tokio::test]
-async fn a_search_finds_a_mistyped_number_but_not_the_reference_of_an_erased_buyer() {
+async fn order_search_finds_a_mistyped_order_number_but_not_an_erased_buyers_transfer_reference() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -191,7 +190,7 @@ async fn a_search_finds_a_mistyped_number_but_not_the_reference_of_an_erased_buy
 }
 
 #[tokio::test]
-async fn a_partial_payment_moves_to_a_new_tax_country_at_most_three_times_until_fully_paid() {
+async fn address_changes_rebook_a_partial_payment_to_another_tax_country_at_most_three_times() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -213,7 +212,7 @@ async fn a_partial_payment_moves_to_a_new_tax_country_at_most_three_times_until_
 }
 
 #[tokio::test]
-async fn an_extension_reports_how_many_orders_already_have_a_later_deadline() {
+async fn extending_a_sales_payment_deadline_reports_how_many_orders_already_have_a_later_one() {
     let shop = bank_shop().await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes, 0).await;

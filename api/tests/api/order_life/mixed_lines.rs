@@ -10,7 +10,7 @@ pub(crate) async fn listed(shop: &Shop, query: &str) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn canceling_a_sale_refunds_its_tickets_in_shipped_orders_and_flags_those_picked_up() {
+async fn canceling_a_sale_refunds_its_tickets_in_shipped_orders_but_only_flags_picked_up_orders() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;
@@ -168,7 +168,7 @@ async fn an_incomplete_or_damaged_return_refunds_the_units_received() {
 }
 
 #[tokio::test]
-async fn the_door_list_contains_only_paid_unrefunded_tickets() {
+async fn the_guest_list_export_contains_only_paid_unrefunded_tickets() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;

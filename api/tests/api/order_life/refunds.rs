@@ -74,7 +74,7 @@ async fn refunding_the_last_unit_or_the_full_amount_of_an_unshipped_order_ends_i
 }
 
 #[tokio::test]
-async fn the_refund_limit_applies_to_the_sum_of_refunds_cancellations_and_returns() {
+async fn the_refund_limit_for_support_staff_covers_refunds_cancellations_and_returns_combined() {
     let shop = Lamps::start().await;
     shop.set(json!({ "refund_limit": 1_000 })).await.is(200);
     let paid = shop.order_in("paid", 1).await;
@@ -97,7 +97,7 @@ async fn the_refund_limit_applies_to_the_sum_of_refunds_cancellations_and_return
 }
 
 #[tokio::test]
-async fn a_bad_refund_names_its_field_and_changes_nothing() {
+async fn an_invalid_refund_request_is_refused_with_the_field_at_fault_and_changes_nothing() {
     let shop = Lamps::start().await;
     let order = shop.order_in("paid", 2).await;
     let other = shop.site.product("Hat", 1).await;

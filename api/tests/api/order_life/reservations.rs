@@ -24,7 +24,7 @@ async fn reinstate_with(shop: &Shop, order: &Value, amount: i64) -> Value {
 }
 
 #[tokio::test]
-async fn a_reservation_made_binding_by_a_transfer_stays_binding_when_it_is_reinstated() {
+async fn a_partly_paid_reservation_that_expires_is_reinstated_as_a_binding_order() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -61,7 +61,7 @@ async fn an_order_becomes_a_reservation_again_when_its_only_transfer_is_reversed
 }
 
 #[tokio::test]
-async fn an_order_committed_after_a_partial_payment_stays_binding_if_that_payment_is_reversed() {
+async fn an_order_that_the_buyer_confirmed_stays_binding_when_its_partial_payment_is_reversed() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -75,7 +75,7 @@ async fn an_order_committed_after_a_partial_payment_stays_binding_if_that_paymen
 }
 
 #[tokio::test]
-async fn a_buyer_who_commits_with_a_part_payment_gets_a_confirmation_and_a_reminder() {
+async fn partly_paying_a_reservation_sends_an_order_confirmation_and_later_a_payment_reminder() {
     for is_reinstated in [false, true] {
         let shop = bank_shop().await;
         shop.set_profile(json!({ "delivery_time": "2 to 4 days" })).await;
@@ -135,7 +135,7 @@ async fn a_zero_price_order_is_paid_immediately_unless_it_is_a_reservation_await
 }
 
 #[tokio::test]
-async fn reservations_and_the_delivery_time_need_level_5() {
+async fn reservations_and_the_delivery_time_setting_require_feature_level_5() {
     let shop = Shop::at(Level::FOURTH).await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

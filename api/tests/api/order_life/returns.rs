@@ -27,7 +27,7 @@ async fn refunding_a_shipped_order_restocks_its_units_only_if_its_delivery_was_c
 }
 
 #[tokio::test]
-async fn staff_say_what_becomes_of_the_units_of_an_order_that_they_cancel() {
+async fn a_staff_cancellation_with_restock_false_scraps_the_units_instead_of_restocking_them() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -39,7 +39,8 @@ async fn staff_say_what_becomes_of_the_units_of_an_order_that_they_cancel() {
 }
 
 #[tokio::test]
-async fn refunding_the_last_shippable_unit_refunds_the_shipping_fee_and_keeps_free_units() {
+async fn refunding_the_last_shippable_unit_also_refunds_shipping_and_leaves_free_items_in_the_order()
+ {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "shipping": [{ "countries": ["KR"], "fee": won(3_000) }] })).await;
     let ann = shop.person("ann").await;

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use super::{DAY, Lamps, address, invalid};
 
 #[tokio::test]
-async fn by_default_no_timer_ships_an_order_or_receives_a_return() {
+async fn by_default_orders_are_not_marked_as_shipped_nor_returns_as_received_automatically() {
     let shop = Lamps::start().await;
     let waits = shop.order_in("paid", 1).await;
     let returned = shop.order_in("return_requested", 1).await;
@@ -36,7 +36,7 @@ async fn disabling_automatic_returns_also_applies_to_returns_that_were_already_r
 }
 
 #[tokio::test]
-async fn no_timer_ships_a_pre_order_early() {
+async fn automatic_shipping_does_not_mark_a_pre_order_as_shipped_before_its_shipping_date() {
     let day = (time::OffsetDateTime::now_utc().date() + time::Duration::days(10)).to_string();
     let shop = Lamps::start_with(Level::KNOWN, json!({ "ships_from": day })).await;
     shop.set(json!({ "ship_after_seconds": DAY })).await.is(200);

@@ -164,7 +164,8 @@ async fn an_order_keeps_its_right_of_withdrawal_after_the_shop_turns_the_setting
 
 /// Story: a buyer who repeated a withdrawal 50 times got 50 mails.
 #[tokio::test]
-async fn a_repeated_withdrawal_sends_no_mail_and_distinct_ones_obey_the_daily_mail_limit() {
+async fn a_duplicate_withdrawal_sends_no_mail_and_changed_ones_are_capped_by_the_daily_mail_limit()
+{
     let shop = offering().await;
     for wrong in [0, 1001] {
         shop.set(json!({ "buyer_mails_per_day": wrong }))
@@ -224,7 +225,7 @@ async fn the_withdrawal_period_ends_at_midnight_in_the_shops_time_zone_and_never
 }
 
 #[tokio::test]
-async fn a_blocked_buyer_withdraws_with_a_mailed_code_that_works_once_and_for_their_own_orders() {
+async fn a_blocked_buyer_can_withdraw_from_their_own_order_with_a_single_use_email_code() {
     let shop = offering().await;
     let ann = shop.person("ann").await;
     let bo = shop.person("bo").await;

@@ -22,7 +22,7 @@ async fn connect_bucket(shop: &Shop) -> S3 {
 
 /// Story: with half a second for each request, 44 of 60 buyers got 503.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn all_buyers_get_their_links_although_the_bucket_is_slow() {
+async fn all_buyers_get_their_payment_links_even_if_the_backup_bucket_is_slow() {
     let pair = Pair::start().await;
     let lamp = pair.shop.lamp(json!({ "sku": "L-2", "price": euros(900), "stock": 60 })).await;
     pair.woo.books().add("L-2", 60);

@@ -21,7 +21,7 @@ async fn at_the_bank(pair: &Pair, buyer: &Person<'_>) -> (Value, usize) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_who_approves_at_the_bank_just_after_the_deadline_keeps_the_unit() {
+async fn a_payment_approved_at_the_bank_just_after_the_deadline_still_marks_the_order_as_paid() {
     let pair = Pair::start().await;
     let (order, id) = at_the_bank(&pair, &pair.shop.person("ann").await).await;
     pair.woo.books().approve(id);
@@ -55,7 +55,7 @@ async fn a_payment_still_pending_after_the_grace_period_is_flagged_and_the_buyer
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_cancellation_does_not_wait_for_the_bank_and_staff_can_close_its_review() {
+async fn canceling_an_order_during_bank_approval_succeeds_and_flags_the_payment_for_staff_review() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;
@@ -139,7 +139,7 @@ async fn at_feature_level_5_a_payment_link_closes_at_the_deadline_despite_a_pend
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_failed_capture_or_authorisation_pays_nothing_and_stays_under_review() {
+async fn a_failed_card_capture_or_authorisation_leaves_the_order_unpaid_and_under_review() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     for statuses in [&["processing", "failed"][..], &["failed"]] {
@@ -172,7 +172,8 @@ async fn a_failed_capture_or_authorisation_pays_nothing_and_stays_under_review()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_whose_new_address_interrupts_their_payment_is_warned_before_they_pay_again() {
+async fn an_address_change_during_bank_approval_flags_that_the_buyer_may_already_have_been_charged()
+{
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;

@@ -17,7 +17,7 @@ async fn a_custom_woocommerce_order_status_counts_as_paid_if_the_order_has_a_pay
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_canceled_order_that_is_restored_in_the_other_shop_is_put_on_hold() {
+async fn a_woocommerce_order_reopened_after_its_cancellation_in_both_shops_is_put_on_hold() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -109,7 +109,7 @@ async fn a_payment_link_is_closed_when_its_order_is_edited_in_the_other_shop() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_refunded_in_the_other_shop_keeps_returning_to_review_until_it_is_canceled() {
+async fn an_order_refunded_in_the_other_shop_is_flagged_for_review_again_until_staff_cancel_it() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -129,7 +129,8 @@ async fn an_order_refunded_in_the_other_shop_keeps_returning_to_review_until_it_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cash_on_delivery_at_the_deadline_counts_as_paid_and_is_reviewed_if_reverted() {
+async fn choosing_cash_on_delivery_at_the_deadline_marks_the_order_paid_and_undoing_it_opens_a_review()
+ {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

@@ -201,7 +201,8 @@ async fn the_other_shop_handles_payment_shipping_and_refunds() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_woocommerce_payment_counts_until_the_order_has_ended_and_goes_to_review_afterwards() {
+async fn a_woocommerce_payment_is_accepted_before_the_order_expires_and_needs_staff_review_afterwards()
+ {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -316,7 +317,8 @@ async fn if_the_other_shop_is_down_the_order_expires_15_minutes_late_and_its_lin
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_link_with_a_wrong_total_is_not_offered_and_the_units_stay_held() {
+async fn a_payment_link_with_a_wrong_total_is_withheld_from_the_buyer_and_the_units_stay_reserved()
+{
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

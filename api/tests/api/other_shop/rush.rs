@@ -22,7 +22,8 @@ async fn order_to(pair: &Pair, buyer: &Person<'_>, line1: &str, postcode: &str) 
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn creating_a_link_takes_one_request_and_payments_are_detected_from_the_order_list() {
+async fn a_payment_link_is_created_in_one_request_and_payments_are_found_by_polling_the_order_list()
+{
     let pair = Pair::start().await;
     let mut buyers = Vec::new();
     for number in 0..8 {
@@ -74,7 +75,7 @@ async fn an_order_keeps_its_unit_and_gets_more_time_to_pay_while_the_other_shop_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_address_that_the_other_shop_cannot_take_holds_up_no_other_buyer() {
+async fn a_shipping_address_that_the_other_shop_rejects_does_not_block_other_buyers() {
     let pair = Pair::start().await;
     pair.woo.books().postcode_taxes.insert("27498", 0);
     pair.woo.books().blocked.push("Union Select");

@@ -113,7 +113,7 @@ async fn checkout_works_despite_plain_permalinks_php_warnings_and_a_page_cache()
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_test_order_shows_whether_buyers_can_pay_and_is_deleted() {
+async fn the_checkout_test_places_a_trial_order_reports_any_problems_and_deletes_the_order() {
     let cases: [(Change, &str, &str); 18] = [
         (|_| {}, "", ""),
         (|it| it.products[0]["price"] = "129.90".into(), "", ""),

@@ -31,7 +31,7 @@ async fn a_pending_transfer_blocks_a_second_payment_link_and_expires_at_the_dead
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn choosing_a_transfer_extends_the_hold_once_even_at_the_last_moment() {
+async fn choosing_a_bank_transfer_extends_the_payment_deadline_once_even_at_the_last_moment() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

@@ -66,7 +66,7 @@ async fn the_account_erasure_page_explains_what_is_kept_and_what_blocks_the_eras
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn erasure_asks_for_a_sign_in_if_the_last_one_is_old() {
+async fn account_erasure_requires_signing_in_again_if_the_last_sign_in_was_over_ten_minutes_ago() {
     let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
     let mut browser = Browser::new(&site);
     browser.sign_up("kim@example.com").await;

@@ -52,7 +52,7 @@ async fn an_entrant_can_lower_the_quantity_in_the_waiting_room_and_on_the_accoun
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn draw_entrants_keep_their_entries_and_pages_when_the_product_is_discontinued_or_hidden() {
+async fn draw_entrants_can_still_view_their_entries_after_the_product_is_discontinued_or_hidden() {
     let site = shop().await;
     for (user, withdrawn) in
         [(1, json!({ "status": "discontinued" })), (2, json!({ "draft": true }))]
@@ -103,7 +103,7 @@ async fn a_completed_draw_can_still_be_verified_after_its_product_becomes_a_draf
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn entrants_see_the_current_terms_with_a_note_that_they_have_changed() {
+async fn draw_entrants_see_the_new_terms_and_a_notice_if_the_sale_changed_after_they_entered() {
     let site = shop().await;
     let draw = draw_of(&site, &product(&site, "Lamp", 5, json!({})).await).await;
     let room = join(&site, 1, &draw, 3).await;

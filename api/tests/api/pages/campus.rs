@@ -41,7 +41,7 @@ fn codes(site: &Site) -> BTreeMap<String, String> {
 
 /// Regression test: 38 of 300 got their click through, and typing errors locked others out.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn three_hundred_buyers_sign_in_and_buy_although_some_mistype() {
+async fn three_hundred_buyers_on_one_ip_can_sign_in_and_buy_although_some_mistype_their_code() {
     let (site, sale) = shop(RateLimits::default()).await;
     let asking = stream::iter(0..BUYERS).map(async |number| {
         let mut browser = Browser::new(&site);

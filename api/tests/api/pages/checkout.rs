@@ -51,7 +51,7 @@ async fn a_payment_authorized_in_the_stripe_form_is_captured_on_confirmation() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_order_page_says_why_the_provider_sent_the_buyer_back() {
+async fn the_order_page_shows_why_a_payment_failed_when_the_buyer_returns_from_the_provider() {
     let toss = Provider::toss().await;
     let site = shop_with(&toss.options()).await;
     let (mut browser, _) = checkout(&site, "js.tosspayments.com").await;
@@ -69,7 +69,7 @@ async fn the_order_page_says_why_the_provider_sent_the_buyer_back() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_provider_that_would_refuse_the_total_is_not_offered() {
+async fn a_payment_provider_is_not_offered_for_a_total_below_its_minimum_amount() {
     let stripe = Provider::stripe().await;
     let site = shop_with(&stripe.options()).await;
     for (user, amount, is_offered) in [(1, 49, false), (2, 50, true)] {
@@ -176,7 +176,7 @@ async fn the_checkout_content_security_policy_allows_stripe_link() {
 
 /// Regression test: a sale in euros preselected South Korea.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_default_country_is_preselected_only_for_its_own_currency() {
+async fn the_address_form_preselects_the_default_country_only_if_the_price_is_in_its_currency() {
     let site = super::shop().await;
     for (user, currency, selected) in [(1, "KRW", "KR"), (2, "EUR", "")] {
         let price =

@@ -94,7 +94,7 @@ async fn staff_can_create_a_product_and_a_sale_and_fulfill_an_order_in_the_conso
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_console_shows_customers_nothing() {
+async fn console_pages_return_403_to_customers_and_redirect_anonymous_visitors_to_the_login() {
     let site = shop().await;
     site.sale(4, 1).await;
     let sections = "sales drops/new products orders files outbox webhooks users api-keys audit shop settings cluster connections";
@@ -296,7 +296,7 @@ async fn no_console_link_shown_to_support_or_operator_staff_leads_to_a_403() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn settings_take_and_show_times_with_units() {
+async fn the_settings_page_accepts_and_shows_durations_with_units_such_as_1h_30m() {
     let site = shop().await;
     let mut browser = staff(&site, Role::Admin);
     browser.open("/console/settings").await;

@@ -84,7 +84,7 @@ async fn the_console_validates_the_settings_of_a_new_draw_and_then_shows_its_pro
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn editing_one_opening_setting_of_a_sale_keeps_the_others() {
+async fn editing_one_draw_or_admission_setting_of_a_sale_leaves_the_others_unchanged() {
     let stripe = Provider::stripe().await;
     let mut options = stripe.options();
     options.stripe.limits.rate = 80;
@@ -123,7 +123,7 @@ async fn editing_one_opening_setting_of_a_sale_keeps_the_others() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn access_codes_are_shown_and_downloaded_as_one_batch() {
+async fn resubmitting_the_access_code_form_and_downloading_the_csv_give_the_codes_first_shown() {
     let site = Site::start().await;
     let product = site.product("Lamp", 1).await;
     let mut browser = staff(&site, Role::Operator);

@@ -60,7 +60,7 @@ fn typed(action: &str) -> &'static [(&'static str, &'static str)] {
 
 /// The forms are taken from the page, so a new one is covered as soon as a state shows it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_form_of_an_order_is_refused_from_a_stale_page() {
+async fn every_form_on_an_order_page_gets_412_if_the_order_changed_after_the_page_was_loaded() {
     let site = shop().await;
     edit(&site, "/v1/admin/shop", json!({ "withdrawal": true, "payment_instructions": "IBAN" }))
         .await;
@@ -109,7 +109,7 @@ async fn the_page_of_a_reinstated_order_tells_staff_to_record_transfers_on_the_n
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn correcting_a_phone_number_does_not_undo_the_buyers_new_street() {
+async fn a_staff_address_edit_from_a_stale_page_does_not_overwrite_the_buyers_newer_change() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     let order = paid(&site, 1, &[(&sale, 1)]).await;

@@ -145,7 +145,7 @@ async fn refunds_and_totals_show_their_tax() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_profile_forms_save_texts_and_keep_the_tax_rate_of_a_shipping_rule() {
+async fn saving_one_shop_profile_form_keeps_the_texts_and_tax_rates_that_it_does_not_submit() {
     const SHOP: &str = "/console/shop/delivery";
     let site = shop().await;
     let mut browser = in_berlin(&site).await;

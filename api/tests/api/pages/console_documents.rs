@@ -4,7 +4,7 @@ use super::catalogue::*;
 use super::orders::edit;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_receipt_shows_what_was_paid_whatever_is_refunded_later() {
+async fn a_receipt_still_shows_the_amounts_originally_paid_after_a_refund() {
     let site = shop().await;
     edit(&site, "/v1/admin/shop", json!({ "shipping": [{ "countries": ["*"], "fee": eur(490) }] }))
         .await;
@@ -25,7 +25,7 @@ async fn a_receipt_shows_what_was_paid_whatever_is_refunded_later() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_receipt_does_not_list_a_surplus_as_a_refund() {
+async fn a_receipt_does_not_list_an_overpayment_as_a_refund() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     let order = paid(&site, 1, &[(&sale, 1)]).await;

@@ -178,7 +178,7 @@ async fn a_product_cannot_be_bought_if_the_drop_form_created_it_but_failed_to_cr
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn variants_are_added_changed_and_put_on_sale() {
+async fn staff_can_add_and_edit_product_variants_and_create_a_sale_for_them_in_the_console() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     browser.open("/console/products").await;

@@ -140,7 +140,8 @@ async fn a_price_preview_lists_which_sales_take_the_new_price_and_which_keep_the
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_open_sale_accepts_a_new_time_to_pay_and_variant_but_new_prices_only_while_paused() {
+async fn an_open_sale_allows_a_new_variant_or_payment_deadline_but_a_price_change_only_while_paused()
+ {
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let shoe = product(&site, "Shoe", 0, json!({})).await;

@@ -25,7 +25,7 @@ pub(super) fn multipart(fields: &[(&str, &str)]) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_upload_is_checked_first_and_imported_when_confirmed() {
+async fn an_uploaded_product_file_is_previewed_first_and_imported_only_after_confirmation() {
     let site = shop().await;
     let upload = async |role, body: &str| {
         let reply = post(&site, role, "/console/imports/products", MULTIPART, body).await;

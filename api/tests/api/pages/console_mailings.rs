@@ -11,7 +11,7 @@ use crate::back_office::{place, step};
 use crate::site::path;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_message_is_previewed_tested_and_sent_once_with_its_html_escaped() {
+async fn a_staff_message_to_buyers_has_an_escaped_preview_and_is_sent_once_if_submitted_twice() {
     let site = shop().await;
     let lamp = product(&site, "Lamp", 5, json!({})).await;
     let sale = sale_of(&site, &lamp, json!({})).await;
@@ -66,7 +66,7 @@ async fn a_message_is_previewed_tested_and_sent_once_with_its_html_escaped() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_admin_calls_a_sale_off_and_every_page_says_so() {
+async fn after_an_admin_cancels_a_sale_its_sale_order_waitlist_and_account_pages_say_so() {
     let site = shop().await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     let order = paid(&site, 1, &[(&sale, 3)]).await;
@@ -111,7 +111,8 @@ async fn an_admin_calls_a_sale_off_and_every_page_says_so() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_waiting_room_of_a_called_off_draw_promises_no_mail_and_offers_no_quantity_change() {
+async fn the_waiting_room_of_a_canceled_draw_neither_promises_a_mail_nor_offers_a_quantity_change()
+{
     let site = shop().await;
     let draw = draw_of(&site, &product(&site, "Lamp", 5, json!({})).await).await;
     let room = join(&site, 1, &draw, 2).await;

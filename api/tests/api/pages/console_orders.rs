@@ -179,7 +179,7 @@ async fn staff_correct_the_address_and_tracking_number_and_process_returns() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_expired_order_is_reinstated_paid_and_handed_over() {
+async fn staff_can_reinstate_an_expired_order_and_mark_it_as_paid_and_picked_up() {
     let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
     let order = site.order(1, "k", &site.sale(1, 1).await, 1).send().await.is(201);
     advance(&site, 3600).await;

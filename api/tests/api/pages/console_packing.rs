@@ -96,7 +96,8 @@ async fn the_form_for_a_second_withdrawal_asks_for_the_total_quantity_including_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buy_form_makes_one_reservation_and_can_be_resubmitted_after_a_cancellation() {
+async fn submitting_a_buy_form_twice_makes_one_reservation_and_a_new_one_only_after_a_cancellation()
+{
     let (site, lamp) = bank_shop(json!({})).await;
     let mut ann = Browser::of_customer(&site, 1);
     let mut admin = staff(&site, Role::Admin);
@@ -118,7 +119,7 @@ async fn a_buy_form_makes_one_reservation_and_can_be_resubmitted_after_a_cancell
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_cart_asks_before_a_second_unpaid_order_of_an_item() {
+async fn the_cart_asks_for_confirmation_before_placing_a_second_unpaid_order_for_the_same_item() {
     let (site, lamp) = bank_shop(json!({})).await;
     let mut ann = Browser::of_customer(&site, 1);
     for _ in 0..2 {
@@ -185,7 +186,7 @@ async fn an_unusual_transfer_amount_or_date_or_a_higher_order_total_needs_confir
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_page_of_a_blocked_buyer_cancels_their_unpaid_orders() {
+async fn staff_can_cancel_a_blocked_buyers_unpaid_orders_from_that_buyers_console_page() {
     let (site, lamp) = bank_shop(json!({})).await;
     let first = on_sale(&site, &lamp).await;
     let second = on_sale(&site, &lamp).await;

@@ -117,8 +117,7 @@ async fn a_refund_scraps_shipped_units_unless_their_delivery_was_confirmed() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn refunding_the_last_shippable_unit_refunds_shipping_but_an_order_with_a_ticket_stays_paid()
-{
+async fn refunding_the_last_shippable_unit_refunds_shipping_but_other_items_keep_the_order_paid() {
     let site = shop().await;
     let mut support = staff(&site, Role::Support);
     edit(&site, "/v1/admin/shop", json!({ "shipping": [{ "countries": ["*"], "fee": eur(490) }] }))

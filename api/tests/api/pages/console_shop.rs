@@ -93,7 +93,7 @@ async fn an_invalid_shop_profile_form_saves_nothing_and_is_shown_again_as_typed(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn times_are_typed_and_read_in_the_shops_zone() {
+async fn console_times_are_entered_and_shown_in_the_shops_time_zone() {
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     let product = site.product("Lamp", 1).await;

@@ -3,7 +3,7 @@
 use super::catalogue::*;
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn pages_at_level_2_hide_later_features_and_promise_no_notice_mails() {
+async fn pages_at_feature_level_2_hide_newer_features_and_do_not_promise_notification_mails() {
     let site = Site::start_at(Level::SECOND, ApiOptions::default()).await;
     let mut admin = staff(&site, Role::Admin);
     let lamp = product(&site, "Lamp", 5, json!({})).await;

@@ -234,7 +234,7 @@ async fn a_buyer_signs_up_buys_and_pays_without_script() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_double_click_a_second_tab_and_the_back_button_end_in_one_order() {
+async fn submitting_the_buy_form_twice_or_from_a_second_tab_creates_only_one_order() {
     let site = shop().await;
     let sale = site.sale(5, 1).await;
     let page = format!("/sales/{}", sale["id"].as_str().unwrap());
@@ -285,7 +285,7 @@ async fn password_guessing_by_others_does_not_lock_the_owner_out_on_a_known_brow
 
 /// Story: a button on any other site could buy in the name of somebody who is logged in here.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_form_on_another_site_does_nothing() {
+async fn a_form_post_from_another_origin_is_refused_with_403() {
     let site = shop().await;
     let form = || site.post("/logout").raw("application/x-www-form-urlencoded", b"a=b".to_vec());
     assert_eq!(form().header("origin", "https://evil.example").send().await.status, 403);
@@ -293,7 +293,7 @@ async fn a_form_on_another_site_does_nothing() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn pages_are_in_korean_for_those_who_prefer_it_and_say_what_is_wrong() {
+async fn a_browser_that_prefers_korean_gets_korean_pages_and_an_html_404_for_an_unknown_sale() {
     let site = shop().await;
     site.product("Lamp", 1).await;
     let korean = |path| site.get(path).header("accept-language", "ko-KR,ko;q=0.9,en;q=0.8");

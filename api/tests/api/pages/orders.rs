@@ -170,7 +170,7 @@ async fn a_price_change_after_the_page_was_loaded_must_be_confirmed_before_order
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_form_with_a_bad_number_orders_nothing() {
+async fn a_buy_form_with_an_invalid_quantity_or_price_gets_a_422_and_creates_no_order() {
     let site = shop().await;
     let lamp = lamp(&site).await;
     let mut browser = Browser::of_customer(&site, 1);
@@ -242,7 +242,7 @@ async fn a_buyer_can_change_the_delivery_address_until_the_order_is_shipped() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_order_page_follows_a_return_through_request_withdrawal_rejection_and_refund() {
+async fn the_order_page_shows_a_return_being_requested_withdrawn_rejected_and_refunded() {
     let site = shop().await;
     let terms = json!({ "no_shipping": false, "returnable": false, "ships_from": "2099-03-01" });
     let lamp = lamp(&site).await;
@@ -307,7 +307,7 @@ async fn an_order_marked_shipped_or_delivered_automatically_is_shown_as_unconfir
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_free_order_has_no_payment_and_a_download_has_no_parcel() {
+async fn checkout_skips_payment_for_a_free_order_and_the_address_for_a_download() {
     let site = shop().await;
     let mut browser = Browser::of_customer(&site, 1);
     let free = json!({ "no_shipping": false, "price": { "amount": 0, "currency": "KRW" } });
@@ -345,7 +345,7 @@ async fn an_expired_order_and_its_reinstatement_link_to_each_other() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_link_to_an_order_leads_through_the_login_and_back() {
+async fn an_order_link_redirects_to_the_login_page_and_back_to_the_order_after_login() {
     let site = shop().await;
     let mut owner = Browser::new(&site);
     let mut other = Browser::of_customer(&site, 2);

@@ -160,7 +160,7 @@ async fn the_draw_report_shows_no_warning_if_staff_did_nothing_to_influence_the_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn blocking_the_first_entrants_is_reported_as_an_intervention() {
+async fn the_draw_report_shows_that_staff_removed_entrants_by_blocking_their_accounts() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     let line = draw.line().await;
@@ -194,7 +194,7 @@ async fn blocking_the_first_entrants_is_reported_as_an_intervention() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn canceling_or_refunding_winners_is_reported_as_an_intervention() {
+async fn the_draw_report_shows_that_staff_removed_winners_by_canceling_or_refunding_their_orders() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     draw.press("resumptions", &[]).await;
@@ -216,7 +216,7 @@ async fn canceling_or_refunding_winners_is_reported_as_an_intervention() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn removing_units_from_a_draw_is_reported_as_an_intervention() {
+async fn the_draw_report_shows_that_staff_took_units_out_of_the_sale_while_entrants_waited() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     draw.press("allotments", &[("delta", "-1")]).await;
@@ -232,7 +232,8 @@ async fn removing_units_from_a_draw_is_reported_as_an_intervention() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn closing_and_recreating_a_sale_is_reported_in_the_outcomes_of_both_draws() {
+async fn closing_a_drawn_sale_with_unsold_units_shows_in_its_draw_report_and_in_the_next_draws_report()
+ {
     let site = shop().await;
     let product = site.product("Lamp", 1).await;
     let mut first = Draw::entered(&site, &product, json!({ "units": 1 })).await.open().await;
@@ -245,7 +246,7 @@ async fn closing_and_recreating_a_sale_is_reported_in_the_outcomes_of_both_draws
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_price_increase_is_reported_as_an_intervention_even_after_it_is_reverted() {
+async fn the_draw_report_shows_a_price_increase_even_after_it_is_reverted() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     let edit = format!("{}/edit", draw.console);
@@ -266,7 +267,7 @@ async fn a_price_increase_is_reported_as_an_intervention_even_after_it_is_revert
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_settings_change_that_affects_the_terms_is_reported_as_an_intervention() {
+async fn changing_the_time_to_pay_after_a_draw_shows_in_the_draw_report() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     draw.edit("/console/settings", &[("pay_within_seconds", "7200")]).await;
@@ -275,7 +276,7 @@ async fn a_settings_change_that_affects_the_terms_is_reported_as_an_intervention
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn calling_off_the_sale_is_reported_as_an_intervention() {
+async fn the_draw_report_shows_that_staff_canceled_the_sale() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
     draw.press("resumptions", &[]).await;

@@ -149,7 +149,7 @@ async fn verified(site: &Site, email: &str) -> String {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_refused_form_comes_back_as_typed_and_in_the_visitors_language() {
+async fn an_invalid_form_is_shown_again_with_its_values_and_an_error_in_the_visitors_language() {
     let site = shop().await;
     let mut buyer = Browser::new(&site);
     let mut admin = staff(&site, Role::Admin);
@@ -189,7 +189,7 @@ async fn a_refused_form_comes_back_as_typed_and_in_the_visitors_language() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn values_are_read_as_people_type_and_paste_them() {
+async fn forms_accept_local_number_and_date_formats_and_pasted_whitespace() {
     let site = shop().await;
     let mut buyer = Browser::new(&site);
     let mut admin = staff(&site, Role::Admin);

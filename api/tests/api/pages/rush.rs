@@ -79,7 +79,7 @@ async fn a_login_on_a_busy_node_keeps_the_password_encrypted_in_the_form_for_the
 }
 
 #[tokio::test]
-async fn a_rate_limited_login_keeps_the_sealed_password_for_the_retry() {
+async fn a_rate_limited_login_keeps_the_password_encrypted_in_the_form_for_the_retry() {
     let (site, _) = shop(allowing(3)).await;
     signed_up(&site, EMAIL).await;
     let mut browser = Browser::new(&site);

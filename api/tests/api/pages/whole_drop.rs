@@ -84,7 +84,7 @@ fn gallery<'b>(browser: &'b Browser<'_>) -> &'b str {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_chosen_colours_picture_is_shown_from_the_sale_page_to_the_mail() {
+async fn the_sale_page_cart_order_page_and_mail_show_the_picture_of_the_chosen_colour() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     admin.open("/console/shop").await;
@@ -141,7 +141,7 @@ async fn the_chosen_colours_picture_is_shown_from_the_sale_page_to_the_mail() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_waiting_room_of_a_draw_shows_the_colour_that_was_entered() {
+async fn the_waiting_room_of_a_draw_shows_the_picture_of_the_colour_that_the_entrant_chose() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     let opens_at = site.instant(3_600_000);
@@ -445,7 +445,8 @@ async fn the_preview_of_a_draft_sale_shows_its_planned_units_as_available() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_next_drop_copies_a_price_only_if_the_last_sale_had_one_of_its_own() {
+async fn the_new_sale_form_prefills_the_price_only_if_the_previous_sale_overrode_the_product_price()
+{
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let lamp = site.product("Lamp", 9).await;

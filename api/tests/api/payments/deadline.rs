@@ -41,7 +41,7 @@ async fn a_buyer_who_approves_in_the_grace_period_keeps_the_unit_whether_or_not_
 }
 
 #[tokio::test]
-async fn the_grace_period_is_given_once_and_nothing_is_captured_after_it() {
+async fn an_order_still_unpaid_after_its_grace_period_expires_and_nothing_is_captured() {
     let shop = Shop::start().await;
     let buyer = at_the_bank(&shop).await;
     advance(&shop.site, GRACE).await;
@@ -67,7 +67,7 @@ async fn a_buyer_whose_bank_has_refused_gets_no_grace_period() {
 }
 
 #[tokio::test]
-async fn a_buyer_who_authorised_and_left_keeps_the_unit_while_stripe_refuses_the_final_lookup() {
+async fn an_authorised_order_does_not_expire_while_stripe_rate_limits_the_lookup_at_its_deadline() {
     let shop = Shop::start().await;
     let mut buyer = shop.buyer().await;
     buyer.choose("stripe").await.is(201);

@@ -59,7 +59,7 @@ async fn rejected_provider_credentials_raise_an_alarm_until_calls_succeed_again(
 }
 
 #[tokio::test]
-async fn events_that_cannot_be_verified_or_read_raise_the_alarm() {
+async fn stripe_webhooks_with_a_bad_signature_or_an_unreadable_body_raise_an_alarm() {
     let shop = Shop::start().await;
     shop.paid("stripe").await;
     for _ in 0..3 {
@@ -87,7 +87,7 @@ async fn an_unknown_refund_status_from_stripe_raises_an_alarm_and_the_refund_sta
 }
 
 #[tokio::test]
-async fn a_dispute_that_stripe_reports_as_prevented_stops_shipping_unless_stripe_blocked_it() {
+async fn a_prevented_stripe_dispute_stops_shipping_unless_its_case_type_is_block() {
     let shop = Shop::start().await;
     for (case, status, shipping) in
         [("block", "won", 201), ("resolution", "lost", 409), ("new", "open", 409)]

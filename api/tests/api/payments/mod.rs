@@ -81,7 +81,7 @@ async fn a_buyer_whose_payment_was_declined_can_retry_with_another_payment_metho
 }
 
 #[tokio::test]
-async fn three_declines_end_the_order() {
+async fn an_order_fails_after_its_third_declined_payment() {
     let site = Site::start().await;
     let (order, total) = ordered(&site).await;
     let payment = choose(&site, 1, &order, "declined").await.is(201);
@@ -106,7 +106,7 @@ async fn a_payment_whose_provider_call_timed_out_is_confirmed_by_a_status_lookup
 }
 
 #[tokio::test]
-async fn nobody_pays_twice_while_the_outcome_is_unknown() {
+async fn a_second_payment_attempt_is_refused_while_the_outcome_of_the_first_is_unknown() {
     let site = Site::start().await;
     let (order, total) = ordered(&site).await;
     let payment = choose(&site, 1, &order, "unknown").await.is(201);
@@ -138,7 +138,7 @@ async fn nobody_pays_twice_while_the_outcome_is_unknown() {
 }
 
 #[tokio::test]
-async fn repeated_callbacks_change_nothing() {
+async fn duplicate_provider_webhooks_record_only_one_capture() {
     let site = Site::start().await;
     let (order, total) = ordered(&site).await;
     let payment = choose(&site, 1, &order, "duplicate_webhook").await.is(201);

@@ -41,7 +41,7 @@ async fn retried(shop: &Shop, more: usize, count: impl Fn() -> usize) {
 
 /// A confirmation that took 45 s was called declined after 25 s, and the buyer paid twice.
 #[tokio::test]
-async fn a_slow_toss_confirmation_is_not_a_decline() {
+async fn a_toss_confirmation_that_times_out_stays_in_progress_instead_of_being_declined() {
     let shop = impatient().await;
     let mut buyer = shop.authorized("toss").await;
     shop.toss.hold(Operation::Confirm);
@@ -189,7 +189,7 @@ async fn a_confirmation_that_the_provider_did_not_process_is_retried_as_the_same
 }
 
 #[tokio::test]
-async fn a_decline_whose_response_was_lost_has_the_code_that_toss_gave() {
+async fn a_toss_decline_whose_response_was_lost_still_reports_the_providers_decline_code() {
     let shop = Shop::start().await;
     let buyer = shop.authorized("toss").await;
     shop.toss.books(|books| books.set_status(&buyer.reference, "ABORTED"));

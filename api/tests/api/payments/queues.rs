@@ -111,7 +111,7 @@ async fn provider_calls_stay_within_the_configured_rate_limit() {
 
 /// The account allows less than the settings say.
 #[tokio::test]
-async fn calls_slow_down_after_429_and_nobody_is_declined() {
+async fn provider_calls_slow_down_after_a_429_and_every_payment_still_succeeds() {
     let shop = Shop::start().await;
     let buyers = authorized(&shop, "stripe", 40).await;
     shop.stripe.limit_rate(8);

@@ -112,7 +112,7 @@ async fn a_refund_pending_at_stripe_counts_as_owed_until_stripe_reports_success(
 }
 
 #[tokio::test]
-async fn a_refund_that_fails_later_is_owed_until_staff_retry_it() {
+async fn a_refund_that_stripe_fails_after_reporting_success_is_owed_until_staff_retry_it() {
     for channel in CHANNELS {
         let shop = start().await;
         let buyer = shop.paid("stripe").await;
@@ -183,7 +183,7 @@ async fn a_dispute_holds_back_shipping_until_staff_decide() {
 }
 
 #[tokio::test]
-async fn a_dispute_inquiry_has_a_due_date_and_revenue_deducts_every_lost_dispute() {
+async fn a_dispute_inquiry_shows_its_due_date_and_lost_disputes_are_deducted_from_revenue() {
     let shop = start().await;
     let buyer = shop.paid("stripe").await;
     let report = async |nth, amount, status| {
@@ -307,7 +307,7 @@ async fn a_cancellation_refunds_only_the_amount_remaining_after_a_dashboard_refu
 
 /// The webhook of our own refund may come before the response to the call that made it.
 #[tokio::test]
-async fn our_own_refund_is_not_taken_for_one_from_the_dashboard() {
+async fn the_shops_own_refund_is_not_mistaken_for_one_made_in_the_provider_dashboard() {
     for provider in ["stripe", "toss"] {
         let shop = start().await;
         let buyer = shop.paid(provider).await;
@@ -381,7 +381,8 @@ async fn money_that_was_paid_by_transfer_is_owed_until_staff_have_sent_it_back()
 }
 
 #[tokio::test]
-async fn a_dispute_holds_back_shipping_even_if_the_key_may_not_read_disputes() {
+async fn a_dispute_is_flagged_for_review_even_if_the_stripe_key_lacks_permission_to_read_disputes()
+{
     let shop = start().await;
     shop.stripe.books(|books| books.forbidden = vec!["disputes"]);
     let buyer = shop.paid("stripe").await;
@@ -400,7 +401,7 @@ async fn a_dispute_holds_back_shipping_even_if_the_key_may_not_read_disputes() {
 
 /// A read that fails says nothing about the refund, which may still be running.
 #[tokio::test]
-async fn a_slow_refund_keeps_its_idempotency_key() {
+async fn a_refund_retried_after_a_timeout_reuses_its_idempotency_key() {
     let shop =
         Shop::start_with(|_| {}, |it| it.with_response_timeout(Duration::from_secs(1))).await;
     let buyers = [shop.paid("stripe").await, shop.paid("toss").await];

@@ -99,7 +99,7 @@ async fn a_provider_that_cannot_take_an_amount_is_not_offered() {
 }
 
 #[tokio::test]
-async fn a_key_that_may_not_refund_still_takes_payments() {
+async fn payments_still_succeed_when_the_stripe_key_lacks_permission_to_refund() {
     let an_hour = std::time::Duration::from_hours(1);
     let shop = Shop::start_with(|_| {}, |providers| providers.pausing(an_hour)).await;
     shop.stripe.books(|books| books.forbidden = vec!["refunds", "disputes", "events"]);
@@ -117,7 +117,7 @@ async fn a_key_that_may_not_refund_still_takes_payments() {
 }
 
 #[tokio::test]
-async fn a_buyer_who_closed_the_tab_is_charged_after_the_webhook() {
+async fn an_authorized_payment_is_captured_on_stripes_webhook_if_the_buyer_closed_the_tab() {
     let shop = Shop::start().await;
     let buyer = shop.authorized("stripe").await;
     shop.deliver().await;
@@ -145,7 +145,8 @@ async fn a_confirmation_waits_for_a_capture_started_by_a_webhook_instead_of_capt
 }
 
 #[tokio::test]
-async fn without_webhooks_a_buyer_who_closed_the_tab_is_charged_when_the_hold_ends() {
+async fn an_authorized_payment_is_captured_at_the_deadline_if_neither_buyer_nor_webhook_confirms_it()
+ {
     let shop = Shop::start().await;
     let authorized = shop.authorized("stripe").await;
     let mut undecided = shop.buyer().await;
@@ -161,7 +162,7 @@ async fn without_webhooks_a_buyer_who_closed_the_tab_is_charged_when_the_hold_en
 }
 
 #[tokio::test]
-async fn a_late_webhook_does_not_charge_a_buyer_who_has_switched_or_canceled() {
+async fn a_late_stripe_webhook_captures_nothing_after_a_provider_switch_or_a_cancellation() {
     let shop = Shop::start().await;
     shop.stripe.hold(Operation::Void);
     let mut switched = shop.authorized("stripe").await;

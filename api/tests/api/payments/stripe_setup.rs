@@ -38,7 +38,7 @@ async fn advice(shop: &Shop) -> String {
 }
 
 #[tokio::test]
-async fn keys_with_which_no_buyer_could_pay_are_refused_with_a_remedy() {
+async fn stripe_keys_that_cannot_take_payments_are_refused_with_advice_on_how_to_fix_them() {
     let cases: [(Change, &str, &str, &str); 4] = [
         (|it| it.read_only.push("payment_intents"), "pk_test_1", "cannot_create", "write access"),
         (
@@ -68,7 +68,7 @@ async fn keys_with_which_no_buyer_could_pay_are_refused_with_a_remedy() {
 }
 
 #[tokio::test]
-async fn keys_that_work_only_in_part_are_saved_with_a_warning() {
+async fn stripe_settings_with_missing_permissions_or_no_signing_secret_are_saved_with_a_warning() {
     let cases: [(Change, &str); 4] = [
         (|_| {}, "no signing secret"),
         (|it| it.read_only.push("refunds"), "may not make refunds"),

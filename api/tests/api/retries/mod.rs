@@ -158,7 +158,7 @@ async fn every_write_sent_twice_with_the_same_idempotency_key_takes_effect_once(
 }
 
 #[tokio::test]
-async fn an_optional_idempotency_key_does_not_break_previously_valid_requests() {
+async fn an_endpoint_with_an_optional_idempotency_key_accepts_a_key_that_contains_spaces() {
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({})).await;
     let admin = shop.site.admin();

@@ -13,7 +13,7 @@ pub(crate) async fn drawn(shop: &Shop, sale: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn an_entrant_is_mailed_on_entry_on_a_lowered_limit_and_on_promotion() {
+async fn a_draw_entrant_is_mailed_on_entering_when_the_purchase_limit_is_lowered_and_on_winning() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -71,7 +71,7 @@ async fn draw_losers_get_no_mail_when_the_line_mails_setting_is_off() {
 }
 
 #[tokio::test]
-async fn joining_a_waitlist_for_a_reservation_is_confirmed_by_mail() {
+async fn joining_a_waitlist_sends_a_confirmation_mail_only_if_the_entry_asks_for_a_reservation() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;

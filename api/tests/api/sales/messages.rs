@@ -63,7 +63,7 @@ async fn messages_are_listed_with_their_text_and_cannot_be_stopped_once_sent() {
 }
 
 #[tokio::test]
-async fn a_message_with_a_wrong_field_goes_to_nobody() {
+async fn a_staff_message_with_an_invalid_field_is_refused_and_no_mail_is_sent() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -95,7 +95,7 @@ async fn a_message_with_a_wrong_field_goes_to_nobody() {
 }
 
 #[tokio::test]
-async fn a_call_off_cancels_unshipped_units_and_mails_the_reason_to_everyone_affected() {
+async fn canceling_a_sale_cancels_unshipped_units_and_mails_the_reason_to_everyone_affected() {
     let shop = Shop::start().await;
     let mut people = Vec::new();
     for name in ["paid", "mixed", "unpaid", "shipped", "waiting"] {

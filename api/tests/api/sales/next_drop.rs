@@ -81,7 +81,7 @@ async fn two_sales_of_a_pre_order_keep_their_own_shipping_dates_in_orders_mails_
 }
 
 #[tokio::test]
-async fn postponing_the_shipping_date_is_listed_as_an_item_change_in_the_draw_outcome() {
+async fn postponing_the_shipping_date_is_listed_as_an_item_change_in_the_draw_report() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({ "ships_from": "2099-06-01" })).await;
@@ -224,7 +224,7 @@ async fn a_sales_shipping_date_draft_and_restock_fields_require_feature_level_6(
 }
 
 #[tokio::test]
-async fn the_mails_of_an_order_say_where_to_pick_up_what_is_not_shipped() {
+async fn order_mails_include_pickup_instructions_only_for_items_that_are_not_shipped() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "pickup_instructions": "Torstraße 1, Saturdays" })).await;
     let ann = shop.person("ann").await;

@@ -24,7 +24,7 @@ async fn a_sale_without_its_own_price_tracks_the_product_price_until_the_sale_op
 }
 
 #[tokio::test]
-async fn a_variant_follows_its_product_price_until_it_or_the_sale_gets_its_own() {
+async fn a_variant_in_a_sale_tracks_the_product_price_until_a_variant_or_sale_price_is_set() {
     let shop = Shop::start().await;
     let (parent, sizes) = shop.runner().await;
     let sale = shop.sale_of_sizes(&parent, &sizes, HOUR_MS).await;

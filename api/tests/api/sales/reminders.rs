@@ -93,7 +93,7 @@ async fn the_mail_about_a_draw_says_when_entries_close() {
 }
 
 #[tokio::test]
-async fn booking_a_reminder_extends_only_the_session_that_booked_it() {
+async fn setting_a_sale_reminder_keeps_only_that_login_session_alive_until_the_sale_opens() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let site = &shop.site;

@@ -38,7 +38,8 @@ async fn available(shop: &Shop, sale: &Value) -> Value {
 }
 
 #[tokio::test]
-async fn a_next_drop_request_becomes_a_reminder_when_a_public_drop_is_published() {
+async fn a_subscription_to_a_products_next_sale_becomes_a_reminder_when_a_public_sale_is_published()
+{
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
@@ -144,7 +145,8 @@ async fn discarding_a_draft_sale_also_removes_the_units_added_to_it_after_its_cr
 }
 
 #[tokio::test]
-async fn an_expired_order_paid_late_can_take_a_unit_only_from_an_open_sale_with_nobody_waiting() {
+async fn a_late_paid_order_can_use_another_sales_stock_only_if_that_sale_is_open_with_nobody_waiting()
+ {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
@@ -295,7 +297,7 @@ async fn one_edit_of_a_sale_sends_its_entrants_one_mail() {
 }
 
 #[tokio::test]
-async fn an_overpayment_made_before_the_upgrade_is_offset_only_against_the_first_refund() {
+async fn an_overpayment_recorded_at_feature_level_5_is_offset_only_against_the_first_refund() {
     let shop = Shop::at(Level::FIFTH).await;
     let ann = shop.person("ann").await;
     let order = ann.order(&[line_of(&shop.lamp(json!({})).await, 1)]).await;

@@ -50,7 +50,7 @@ fn costs(order: &Value, [subtotal, shipping, tax, total]: [i64; 4]) {
 }
 
 #[tokio::test]
-async fn the_fee_follows_the_country_and_the_tax_is_rounded_once_per_rate() {
+async fn the_shipping_fee_depends_on_the_country_and_tax_is_rounded_once_per_tax_rate() {
     let shop = Sneakers::start().await;
     let runner = shop.shoe(50).await;
     let paid = async |reply: Reply| {
@@ -90,7 +90,7 @@ async fn the_fee_follows_the_country_and_the_tax_is_rounded_once_per_rate() {
 }
 
 #[tokio::test]
-async fn a_new_address_changes_the_fee_only_before_the_payment() {
+async fn changing_an_orders_address_changes_its_shipping_fee_only_while_it_is_unpaid() {
     let shop = Sneakers::start().await;
     shop.set_rules().await;
     let order = shop.order(&shop.shoe(5).await, 1, json!({ "address_later": true })).await.is(201);

@@ -40,7 +40,7 @@ impl Sneakers {
 }
 
 #[tokio::test]
-async fn a_variant_keeps_its_own_pictures_and_otherwise_follows_its_parent() {
+async fn a_variant_shows_its_own_pictures_or_inherits_those_of_its_parent_product() {
     let shop = Sneakers::start().await;
     let old = shop.picture(1).await;
     let new = shop.picture(2).await;

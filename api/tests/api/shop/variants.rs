@@ -266,7 +266,7 @@ async fn variants_skus_drafts_and_sale_only_stock_are_unavailable_at_level_1() {
 }
 
 #[tokio::test]
-async fn units_of_a_discontinued_size_do_not_keep_a_sale_open() {
+async fn a_sale_is_sold_out_when_only_units_of_a_discontinued_size_remain() {
     let shop = Sneakers::start().await;
     let sale = shop.drop_of(1, 2).await;
     let size = json!({ "id": sale["variants"][2]["product_id"] });

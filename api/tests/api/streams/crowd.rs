@@ -94,7 +94,7 @@ async fn idle_connections_are_evicted_to_admit_a_buyer() {
 }
 
 #[tokio::test]
-async fn a_node_that_refuses_connections_is_not_ready() {
+async fn a_node_at_its_connection_limit_fails_the_readiness_check() {
     let site = small_site().await;
     let unfinished = "POST /v1/auth/login HTTP/1.1\r\nhost: x\r\ncontent-length: 99\r\n\r\n{";
     let mut busy = Vec::new();

@@ -11,7 +11,7 @@ use crate::site::Site;
 use crate::support::listener::Listener;
 
 #[tokio::test]
-async fn buyers_hear_when_a_sale_sells_out_and_has_units_again() {
+async fn the_sale_event_stream_reports_when_a_sale_sells_out_and_when_units_are_available_again() {
     let site = Site::start().await;
     let sale = site.sale(1, 1).await;
     let at = path(&sale, "/v1/sales", "/events");

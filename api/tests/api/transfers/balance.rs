@@ -112,7 +112,7 @@ async fn a_reinstated_order_is_paid_with_the_late_transfer_for_its_expired_order
 }
 
 #[tokio::test]
-async fn a_part_payment_is_rebooked_when_the_orders_tax_country_changes() {
+async fn changing_the_tax_country_of_a_partly_paid_order_adds_correction_transactions() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -165,7 +165,7 @@ async fn undoing_a_mistaken_transfer_removes_it_from_the_monthly_summary_and_can
 }
 
 #[tokio::test]
-async fn every_request_that_changes_an_order_accepts_its_etag() {
+async fn every_endpoint_that_changes_an_order_supports_if_match_with_the_orders_etag() {
     for level in [Level::FOURTH, Level::KNOWN] {
         let shop = Shop::at(level).await;
         let ann = shop.person("ann").await;
@@ -250,7 +250,8 @@ async fn the_monthly_summary_matches_the_transactions_from_before_and_after_an_u
 }
 
 #[tokio::test]
-async fn the_amount_and_date_of_a_transfer_are_corrected_in_one_step_also_after_shipping() {
+async fn staff_can_correct_the_amount_or_date_of_a_bank_transfer_even_after_the_order_has_shipped()
+{
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -274,7 +275,7 @@ async fn the_amount_and_date_of_a_transfer_are_corrected_in_one_step_also_after_
 }
 
 #[tokio::test]
-async fn a_part_payment_moves_to_the_reinstated_order_with_its_date() {
+async fn reinstating_an_expired_order_carries_over_its_partial_payment_and_the_payment_date() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

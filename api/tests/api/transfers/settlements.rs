@@ -47,8 +47,7 @@ async fn settle(shop: &Shop, order: &Value, amount: i64) -> Value {
 }
 
 #[tokio::test]
-async fn the_paid_event_includes_an_overpayment_via_the_settlements_endpoint_but_not_via_transfers()
-{
+async fn the_paid_events_amount_includes_an_overpayment_for_a_settlement_but_not_for_a_transfer() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -171,7 +171,7 @@ impl Week {
 }
 
 #[tokio::test]
-async fn no_money_is_recorded_twice_or_for_the_wrong_order() {
+async fn random_bank_statement_imports_never_record_money_twice_or_for_the_wrong_order() {
     let mut seen = BTreeSet::new();
     for seed in 0..12 {
         let mut week = Week::new(seed).await;

@@ -171,7 +171,7 @@ async fn a_transfer_that_quotes_an_expired_orders_number_pays_the_reinstated_ord
 }
 
 #[tokio::test]
-async fn two_people_who_import_one_file_at_once_record_it_once() {
+async fn two_concurrent_imports_of_the_same_bank_statement_record_each_transfer_once() {
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 8).await;
     let lines: Vec<_> = orders.iter().map(|order| (number(order), 18_000)).collect();
@@ -229,7 +229,8 @@ async fn the_list_of_orders_awaiting_a_bank_transfer_is_paginated() {
 }
 
 #[tokio::test]
-async fn a_recorded_statement_line_with_a_respelled_payer_is_flagged_as_a_possible_duplicate() {
+async fn a_statement_line_reimported_with_a_different_payer_name_is_flagged_as_a_possible_duplicate()
+ {
     let shop = bank_shop().await;
     let orders = unpaid_orders(&shop, &shop.lamp(json!({})).await, 3).await;
     let [quoted, meant, reversed] = [0, 1, 2].map(|at| number(&orders[at]));

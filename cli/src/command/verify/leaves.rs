@@ -104,7 +104,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaf_list_longer_than_its_expected_entry_count_allows_is_refused() {
+    fn a_draw_hash_list_that_is_too_long_for_the_expected_number_of_entries_is_refused() {
         let two = format!("{0}\n{0}\n", "00".repeat(32));
         for text in [two, "\n".repeat(200)] {
             let refusal = read(&[text.as_bytes()], 1).unwrap_err();

@@ -32,7 +32,7 @@ fn address_lines_are_ordered_by_the_postal_convention_of_the_country() {
 }
 
 #[test]
-fn a_missing_field_leaves_no_separator_and_no_empty_line() {
+fn a_formatted_address_has_no_stray_separator_or_empty_line_for_a_missing_field() {
     assert_eq!(lines("US", ["10001", "", "NYC"], None), "Kim|Street 1|Flat 2|NYC 10001");
     assert_eq!(lines("US", ["", "NY", ""], None), "Kim|Street 1|Flat 2|NY");
     assert_eq!(lines("KR", ["", "", ""], None), "Street 1|Flat 2|Kim");

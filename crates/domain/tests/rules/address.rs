@@ -94,7 +94,7 @@ fn an_address_change_with_a_stale_version_is_refused() {
 }
 
 #[test]
-fn the_default_address_changes_in_one_log_entry() {
+fn changing_the_default_address_updates_the_old_and_the_new_default_atomically() {
     let mut shop = Shop::empty();
     for id in 1..=3 {
         shop.done(customer(1), save(id, 3));
@@ -121,7 +121,7 @@ fn a_retry_with_the_same_idempotency_key_saves_no_second_address() {
 }
 
 #[test]
-fn an_order_keeps_the_address_as_it_was() {
+fn editing_or_deleting_a_saved_address_does_not_change_the_address_of_existing_orders() {
     let mut shop = Shop::with_sale(2);
     shop.done(customer(1), save(1, 3));
     shop.done(customer(1), wish(P, 1));
@@ -137,7 +137,7 @@ fn an_order_keeps_the_address_as_it_was() {
 
 /// The address is a named row: checked after the targets, before what depends on stock and time.
 #[test]
-fn an_order_reports_an_unknown_address_after_an_unknown_product_but_before_sold_out() {
+fn order_validation_checks_the_product_first_then_the_address_then_the_stock() {
     let mut shop = Shop::with_sale(0);
     let nobodys = |lines: &[_]| to_saved(order_of(1, lines), 9);
     let absent = Refusal::NotFound(Kind::Address);

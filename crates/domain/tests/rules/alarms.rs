@@ -61,7 +61,7 @@ fn an_alarm_that_ends_sends_one_resolved_mail_and_is_not_mailed_again_that_day()
 }
 
 #[test]
-fn at_most_256_mailed_alarms_are_remembered_and_only_a_node_may_report_one() {
+fn at_most_256_mailed_alarms_are_remembered_and_users_cannot_report_alarms() {
     let mut shop = Shop::empty();
     for node in 0..300 {
         report(&mut shop, raised("disk_low", &format!("n{node}")));

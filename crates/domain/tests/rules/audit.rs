@@ -47,7 +47,7 @@ fn the_audit_log_records_staff_actions_but_not_customer_actions() {
 }
 
 #[test]
-fn only_a_node_may_log_an_automatic_cluster_change_and_it_may_not_log_a_manual_one() {
+fn users_cannot_log_automatic_cluster_changes_and_nodes_cannot_log_manual_ones() {
     let mut shop = Shop::with_sale(3);
     let change = |request| Action::ClusterChange(ClusterChange { request });
     let moved = || change(ClusterRequest::Automatic(AutomaticChange::Move(2)));
@@ -165,7 +165,7 @@ fn entry(memory: &Memory, seq: u64) -> AuditEntry {
 }
 
 #[test]
-fn audit_chain_detects_edit() {
+fn editing_any_field_of_an_audit_entry_breaks_the_hash_chain() {
     assert!(!broken(|_| ()));
     let last = busy().all::<AuditEntry>().count() as u64;
     let edits: [fn(&mut AuditEntry); 8] = [

@@ -22,7 +22,7 @@ use crate::shop::*;
 
 /// Rule D1.
 #[test]
-fn one_log_entry_writes_an_order_its_stock_change_its_limit_usage_and_its_receipt() {
+fn placing_an_order_writes_the_order_stock_limit_usage_and_idempotency_receipt_atomically() {
     let mut shop = Shop::with_sale(1);
     let decision = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
     let changes = &decision.changes;
@@ -71,7 +71,7 @@ fn repeated_order_requests_from_one_buyer_take_no_additional_stock() {
 
 /// Rule D4.
 #[test]
-fn a_refused_command_gets_an_error_code_and_a_log_position_and_stores_only_its_receipt() {
+fn a_refused_command_has_an_error_code_and_a_log_index_and_stores_only_its_idempotency_receipt() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let asked = [
@@ -201,14 +201,14 @@ fn a_buyers_overdue_hold_expires_before_their_next_order_despite_an_expiry_backl
 }
 
 #[test]
-fn a_pool_short_of_stock_expires_its_overdue_orders_despite_an_expiry_backlog() {
+fn a_new_order_gets_the_stock_of_an_overdue_unpaid_order_despite_an_expiry_backlog() {
     let mut shop = with_other_backlog();
     assert_eq!(shop.code(customer(2), order_of(2, &[(S, 1)])), "done");
     assert_eq!(shop.row(1).status, Status::Expired);
 }
 
 #[test]
-fn a_pool_short_of_stock_expires_only_as_many_overdue_orders_as_needed() {
+fn a_new_order_that_needs_stock_expires_only_as_many_overdue_orders_as_necessary() {
     let mut shop = with_other_backlog();
     let allot = SaleAllot { id: SALE, allotment: Allotment::UpFromNew, quantity: 1, note: None };
     shop.now = 1;
@@ -238,14 +238,14 @@ fn with_overdue(products: u128) -> (Shop, Vec<PoolId>) {
 /// Story: all lines of an order shared the overdue holds that one log entry could end, so after an
 /// outage an order for units of several products was refused as sold out, although all were free.
 #[test]
-fn an_order_expires_overdue_holds_in_every_pool_that_it_draws_from() {
+fn an_order_for_several_products_frees_the_stock_of_overdue_orders_for_each_of_them() {
     let (mut shop, pools) = with_overdue(3);
     let lines: Vec<_> = pools.into_iter().map(|pool| (pool, 60)).collect();
     assert_eq!(shop.code(customer(1), order_of(1, &lines)), "done");
 }
 
 #[test]
-fn an_order_is_refused_as_overloaded_until_its_retries_have_expired_enough_overdue_orders() {
+fn an_order_that_must_first_expire_many_overdue_orders_is_refused_but_succeeds_on_retry() {
     let (mut shop, pools) = with_overdue(20);
     let lines: Vec<_> = pools.into_iter().map(|pool| (pool, 60)).collect();
     let mut ask = || code(&shop.ask_with_key(customer(1), key(1, 1), order_of(1, &lines)));
@@ -305,7 +305,7 @@ fn a_late_capture_does_not_pay_an_overdue_order_even_if_its_expiry_is_still_queu
 
 /// Rule D9.
 #[test]
-fn ledger_rebuilds_every_balance() {
+fn replaying_the_stock_ledger_reproduces_every_stock_balance() {
     let mut shop = Shop::with_sale(4);
     for id in 1..=4 {
         shop.order(id, S, 1);
@@ -360,7 +360,7 @@ fn a_payment_has_the_same_effect_whether_staff_or_a_provider_report_it() {
 
 /// Rule D12.
 #[test]
-fn late_capture_is_refunded() {
+fn a_payment_captured_after_its_order_expired_is_refunded() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.now = PAY_WITHIN;
@@ -536,7 +536,7 @@ fn a_tick_deletes_old_receipts_and_events_in_bounded_steps() {
 }
 
 #[test]
-fn early_refusal_matches_the_refusal_that_the_full_rules_would_give() {
+fn the_order_precheck_refuses_a_sold_out_or_closed_sale_but_leaves_other_cases_to_the_log() {
     let mut shop = Shop::with_sale(1);
     let ask = |id: u128| Command {
         actor: customer(id),
@@ -563,7 +563,7 @@ fn early_refusal_matches_the_refusal_that_the_full_rules_would_give() {
 
 /// Units of a product come back when holds end, and when a sale that is over hands back its rest.
 #[test]
-fn early_refusal_stops_reporting_a_product_as_sold_out_once_an_unpaid_order_is_due_to_expire() {
+fn the_order_precheck_stops_reporting_sold_out_once_an_unpaid_order_is_due_to_expire() {
     let mut shop = Shop::with_product();
     shop.order(1, P, 10);
     let ask = Command::new(customer(2), order_of(2, &[(P, 1)]));
@@ -575,7 +575,7 @@ fn early_refusal_stops_reporting_a_product_as_sold_out_once_an_unpaid_order_is_d
 }
 
 #[test]
-fn early_refusal_reports_sale_closed_from_the_closing_time_on() {
+fn the_order_precheck_reports_sale_closed_from_the_closing_time_on() {
     let mut shop = Shop::with_product();
     let closes_at = Some(Millis::new(MINUTE));
     shop.done(STAFF, Action::SaleCreate(SaleCreate { closes_at, ..sale_of(SALE, 5) }));
@@ -586,7 +586,7 @@ fn early_refusal_reports_sale_closed_from_the_closing_time_on() {
 }
 
 #[test]
-fn early_refusal_applies_only_if_the_quantity_exceeds_the_available_stock() {
+fn the_order_precheck_reports_sold_out_only_if_the_quantity_exceeds_the_available_stock() {
     let shop = Shop::with_product();
     let ask = |quantity| {
         let action = order_of(1, &[(P, quantity)]);
@@ -599,7 +599,7 @@ fn early_refusal_applies_only_if_the_quantity_exceeds_the_available_stock() {
 /// Story: an order that a customer sent back gives its units to the pool of its sale when it is
 /// due, and the early check looked only at orders that were not paid for.
 #[test]
-fn early_refusal_stops_reporting_a_sale_as_sold_out_once_a_return_is_due_to_restock_it() {
+fn the_order_precheck_stops_reporting_sold_out_once_a_return_is_due_to_restock_the_sale() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.deliver(1);
@@ -614,7 +614,7 @@ fn early_refusal_stops_reporting_a_sale_as_sold_out_once_a_return_is_due_to_rest
 /// Story: the timers of yesterday's orders are due while today's sale sells out, and every loser had
 /// to go through the log.
 #[test]
-fn early_refusal_ignores_due_timers_that_cannot_release_units_to_the_sale() {
+fn the_order_precheck_still_reports_sold_out_when_a_due_timer_cannot_free_any_stock() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.done(STAFF, paid_outside(1));
@@ -626,7 +626,7 @@ fn early_refusal_ignores_due_timers_that_cannot_release_units_to_the_sale() {
 
 /// A log entry that decided would be stamped later than the rows are; but a clock ends no sale.
 #[test]
-fn early_refusal_uses_the_later_of_log_time_and_clock_but_only_log_time_closes_a_sale() {
+fn the_order_precheck_reports_sale_closed_by_log_time_but_never_by_the_wall_clock() {
     let mut shop = Shop::with_product();
     let opens_at = Millis::new(MINUTE);
     let closes_at = Some(Millis::new(2 * MINUTE));
@@ -651,7 +651,7 @@ fn early_refusal_uses_the_later_of_log_time_and_clock_but_only_log_time_closes_a
 
 /// Story: a stranger could have 20 invented ids per order written to every log.
 #[test]
-fn early_refusal_rejects_unknown_targets_and_invalid_orders() {
+fn the_order_precheck_refuses_unknown_products_unknown_sales_and_invalid_orders() {
     let shop = Shop::with_sale(1);
     let mut ask = Command::new(customer(2), order_of(2, &[(S, 1)]));
     let mut early = |change: fn(&mut OrderCreate)| {

@@ -81,7 +81,7 @@ fn root_by_proof(leaf: &Hash, mut index: u32, entries: u32, path: &[Hash]) -> Ha
 }
 
 #[test]
-fn roots_and_proofs_follow_rfc_9162_at_every_size() {
+fn merkle_roots_and_inclusion_proofs_match_rfc_9162_for_1_to_35_draw_entries() {
     let mut shop = shop_with(1, fixture::local_draw());
     for entries in 1..=35 {
         assert_eq!(enters(&mut shop, entries.into(), 1), "done");
@@ -119,7 +119,7 @@ fn a_draw_uses_the_first_beacon_round_at_least_six_seconds_after_the_opening() {
 }
 
 #[test]
-fn a_buyer_who_leaves_and_rejoins_a_draw_before_it_opens_keeps_the_same_lot() {
+fn a_buyer_who_leaves_and_rejoins_a_draw_before_it_opens_gets_their_original_entry_back() {
     let mut shop = shop_with(1, fixture::local_draw());
     let settings = Settings { waitlist_cap: 2, ..Settings::default() };
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
@@ -260,7 +260,7 @@ fn skipping_many_withdrawn_draw_entries_is_spread_over_several_log_entries() {
 
 /// Rule W2.
 #[test]
-fn a_missing_draw_leaf_and_a_wrong_entry_count_are_detected() {
+fn the_invariant_check_detects_a_draw_whose_counts_do_not_match_its_entries() {
     let mut shop = shop_with(1, fixture::local_draw());
     enters(&mut shop, 1, 1);
     let right = draw(&shop);

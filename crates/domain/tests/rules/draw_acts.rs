@@ -418,7 +418,7 @@ fn every_staff_command_is_classified_by_whether_it_can_affect_a_draw() {
 }
 
 #[test]
-fn a_pause_at_the_opening_or_units_held_back_until_after_a_draw_are_logged_as_interventions() {
+fn pausing_a_sale_before_its_draw_or_adding_units_only_after_it_is_recorded_in_the_draw_report() {
     let mut drop = collecting();
     drop.shop.done(STAFF, pause(SALE));
     assert_eq!(drop.throw().shop.memory.get::<DrawActs>(SALE).unwrap().total(), 1);
@@ -429,7 +429,7 @@ fn a_pause_at_the_opening_or_units_held_back_until_after_a_draw_are_logged_as_in
 }
 
 #[test]
-fn a_draw_ignores_shipping_edits_for_unshipped_items_and_keeps_at_most_100_interventions() {
+fn a_draw_report_ignores_shipping_edits_for_no_shipping_items_and_caps_staff_actions_at_100() {
     let mut drop = collecting();
     let mut tried = Tried::default();
     tried.with(&mut drop, |it| product(it, |it| it.no_shipping = Some(true)), "item");
@@ -461,7 +461,7 @@ fn a_shipping_edit_that_would_invalidate_draw_entries_is_refused() {
 
 /// The limit of 3 spans both sizes, so one unit of the other size cuts this entrant's share from 3 to 2.
 #[test]
-fn an_order_that_staff_place_for_another_variant_is_reported_as_an_intervention() {
+fn a_staff_order_that_uses_up_part_of_an_entrants_purchase_limit_shows_in_the_draw_report() {
     let mut shop = crate::changed_drop::shop(true);
     let [small, large] = shop.sale().extra.variants[..] else { panic!("two sizes") };
     let units = |allotment, quantity| {

@@ -205,7 +205,7 @@ fn blocking_the_top_entrants_is_reported_even_after_they_are_unblocked() {
 }
 
 #[test]
-fn a_winner_who_is_kept_from_paying_is_reported_as_removed_by_the_shop() {
+fn a_winner_unable_to_pay_after_a_block_or_shipping_change_is_reported_as_removed_by_the_shop() {
     let mut drop = Drop::drawn(2, 3);
     for place in [0, 1] {
         drop.block(place, true);
@@ -243,7 +243,7 @@ fn canceling_refunding_or_failing_a_winners_order_is_reported_as_a_removal() {
 }
 
 #[test]
-fn units_taken_out_of_a_draw_while_entrants_wait_are_reported_and_linked_from_later_draws() {
+fn units_removed_while_entrants_wait_show_in_the_draw_report_and_later_reports_link_to_it() {
     let mut drop = Drop::paused(3, 4);
     let before = SaleId::new(2);
     let after = SaleId::new(3);
@@ -304,7 +304,7 @@ fn the_draw_report_lists_price_limit_deadline_and_shipping_changes_made_while_en
 }
 
 #[test]
-fn an_entrant_removed_by_staff_cannot_reenter_and_the_draw_report_outlives_deleted_entries() {
+fn an_entrant_removed_by_staff_cannot_reenter_and_stays_counted_after_the_entry_is_deleted() {
     let mut drop = Drop::collecting(Shop::empty(), 2, 2);
     assert_eq!(drop.shop.code(customer(1), remove(2)), "permission_denied");
     drop.shop.done(SUPPORT, remove(1));
@@ -323,7 +323,7 @@ fn an_entrant_removed_by_staff_cannot_reenter_and_the_draw_report_outlives_delet
 }
 
 #[test]
-fn only_a_draw_frozen_at_level_3_or_later_has_an_outcome_report() {
+fn a_draw_gets_a_report_only_if_its_entries_closed_at_feature_level_3_or_later() {
     let mut old = Drop::collecting(Shop::at(Level::SECOND), 1, 3).throw();
     old.shop.done(ADMIN, raise_to(3));
     old.honest(remove(old.order[1]));
@@ -341,7 +341,7 @@ fn only_a_draw_frozen_at_level_3_or_later_has_an_outcome_report() {
 }
 
 #[test]
-fn an_entrant_who_buys_another_size_is_reported_as_over_limit_or_as_removed_if_staff_ordered() {
+fn a_draw_entrant_is_reported_as_removed_if_staff_order_another_product_size_for_them() {
     for (is_by_staff, is_paid, fate) in [
         (false, false, Waiting),
         (false, true, OverLimit),

@@ -97,7 +97,7 @@ fn extending_a_sales_payment_deadlines_covers_all_unpaid_orders_across_several_l
 
 /// Regression test: only the first 256 buyers were told, and the others when their old deadline came.
 #[test]
-fn every_buyer_is_told_once_and_at_once_that_a_sale_was_extended() {
+fn extending_a_sales_payment_deadlines_mails_each_of_its_320_buyers_once_without_delay() {
     for (level, told) in [(Level::FIFTH, 256), (Level::SIXTH, 320)] {
         let mut shop = Shop::at(level);
         shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));

@@ -97,7 +97,7 @@ fn with_scheduled_sale() -> Shop {
 }
 
 #[test]
-fn texts_of_a_product_are_bounded() {
+fn an_overlong_or_invalid_product_name_description_or_image_url_is_refused() {
     let mut shop = Shop::with_product();
     for (code, text) in bad_texts(NAME_CHARS_MAX) {
         invalid(&mut shop, product(|p| p.name = text.clone()), "/name", code);
@@ -128,7 +128,7 @@ fn texts_of_a_product_are_bounded() {
 }
 
 #[test]
-fn prices_and_stock_of_a_product_are_bounded() {
+fn an_out_of_range_product_price_stock_or_shipping_date_is_refused() {
     let mut shop = Shop::with_product();
     let never = Some(Date::of(Millis::new(Millis::MAX.get() + DAY)));
     invalid(&mut shop, product(|p| p.extra.ships_from = never), "/ships_from", "out_of_range");
@@ -162,7 +162,7 @@ fn a_product_or_sale_with_zero_units_writes_no_ledger_movement() {
 }
 
 #[test]
-fn fields_of_a_sale_are_bounded() {
+fn a_sale_with_an_invalid_title_or_an_out_of_range_price_time_or_quantity_is_refused() {
     let mut shop = with_scheduled_sale();
     for (code, text) in bad_texts(TITLE_CHARS_MAX) {
         invalid(&mut shop, sale(|s| s.title = text.clone()), "/title", code);
@@ -226,7 +226,7 @@ fn the_price_and_opening_time_of_an_open_sale_cannot_be_changed() {
 }
 
 #[test]
-fn notes_and_references_are_bounded() {
+fn an_overlong_or_invalid_stock_note_payment_reference_or_tracking_number_is_refused() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.order(2, S, 1);
@@ -256,7 +256,7 @@ fn notes_and_references_are_bounded() {
 }
 
 #[test]
-fn fields_of_refunds_and_corrections_are_bounded() {
+fn an_invalid_refund_amount_refund_reason_shipping_address_or_carrier_is_refused() {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     shop.pay(1);
@@ -302,7 +302,7 @@ fn fields_of_refunds_and_corrections_are_bounded() {
 }
 
 #[test]
-fn the_profile_of_the_shop_is_bounded_and_versioned() {
+fn a_shop_profile_update_with_an_invalid_url_or_a_stale_version_is_refused() {
     let mut shop = Shop::empty();
     let at = |url| {
         Action::ShopUpdate(ShopUpdate {
@@ -347,7 +347,7 @@ fn a_payment_provider_report_with_an_invalid_reference_code_or_amount_is_refused
 }
 
 #[test]
-fn a_line_accepts_the_maximum_quantity_and_refuses_more() {
+fn an_order_line_accepts_the_maximum_quantity_and_refuses_more() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 1_000)));
     assert_eq!(shop.code(customer(1), order_of(1, &[(P, LINE_QUANTITY_MAX)])), "done");
@@ -359,7 +359,7 @@ fn a_line_accepts_the_maximum_quantity_and_refuses_more() {
 type Limits = (&'static str, fn(&mut Settings, i64), i64, i64);
 
 #[test]
-fn settings_are_bounded() {
+fn a_setting_accepts_its_minimum_and_maximum_and_refuses_values_outside_them() {
     const HOUR: i64 = 60 * MINUTE;
     let limits: [Limits; 11] = [
         ("pay_within_seconds", |s, ms| s.pay_within_ms = ms, MINUTE, 14 * DAY),

@@ -74,7 +74,7 @@ fn a_sound_state_has_no_violations() {
 
 /// Rule S1.
 #[test]
-fn units_created_out_of_nothing_are_detected() {
+fn a_stock_balance_raised_without_a_ledger_entry_is_detected() {
     let memory = with_pool(|pool| pool.balances.scrapped += 1);
     assert_eq!(rules(&memory), [Rule::S1, Rule::S2]);
 }
@@ -167,7 +167,7 @@ fn oversold_units_are_found() {
 
 /// Rule S9.
 #[test]
-fn a_released_order_that_is_pending_again_is_detected() {
+fn an_order_that_awaits_payment_after_its_units_were_released_is_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 3);
     order.status = Status::PaymentPending;
@@ -229,7 +229,7 @@ fn a_paid_order_with_a_pending_payment_is_detected() {
 
 /// Rule S11.
 #[test]
-fn a_refunded_capture_of_a_sold_order_and_an_unrefunded_duplicate_are_detected() {
+fn refunding_the_only_payment_of_a_paid_order_or_keeping_a_duplicate_payment_is_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
     // Paid outside: no provider has to be asked.
@@ -254,7 +254,7 @@ fn with_a_line() -> Memory {
 
 /// Rule S8.
 #[test]
-fn an_available_unit_while_a_customer_waits_is_detected() {
+fn a_unit_left_available_while_a_customer_is_on_its_waitlist_is_detected() {
     let mut memory = with_a_line();
     let mut pool = *memory.pool(S).unwrap();
     pool.balances.available += 1;
@@ -307,7 +307,7 @@ fn a_parent_of_variants_with_stock_of_its_own_is_detected() {
 
 /// Rule S15.
 #[test]
-fn a_total_that_does_not_add_up_is_found() {
+fn an_order_total_that_differs_from_its_lines_plus_shipping_is_detected() {
     let mut memory = busy();
     let mut unpaid = order(&memory, 1);
     unpaid.extra.shipping.amount = 300;
@@ -329,7 +329,7 @@ fn a_wrong_waitlist_count_and_a_duplicate_entry_are_detected() {
 
 /// Rule E1.
 #[test]
-fn a_missing_or_needless_provider_call_is_detected() {
+fn a_missing_or_needless_payment_provider_call_in_the_outbox_is_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
     order.payment.has_news = true;

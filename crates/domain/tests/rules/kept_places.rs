@@ -60,7 +60,7 @@ fn update(shop: &mut Shop, change: impl FnOnce(&mut SaleUpdate)) -> &'static str
 }
 
 #[test]
-fn entries_above_a_lowered_limit_are_served_up_to_it() {
+fn after_the_purchase_limit_is_lowered_draw_winners_get_only_as_many_units_as_it_allows() {
     let mut shop = draw_of(4, false);
     (1..=8).for_each(|id| enters(&mut shop, id, 2));
     assert_eq!(update(&mut shop, |it| it.per_customer_limit = Some(1)), "done");
@@ -72,7 +72,7 @@ fn entries_above_a_lowered_limit_are_served_up_to_it() {
 }
 
 #[test]
-fn a_single_unit_is_held_for_a_draw_entrant_who_wants_two_for_one_payment_period_only() {
+fn the_last_unit_is_held_for_an_entrant_who_wants_two_until_one_payment_period_has_passed() {
     let mut shop = draw_of(1, false);
     enters(&mut shop, 1, 2);
     throw(&mut shop);

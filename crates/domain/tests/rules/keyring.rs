@@ -67,7 +67,7 @@ fn creating_a_second_keyring_leaves_the_first_unchanged() {
 }
 
 #[test]
-fn a_keyring_without_versions_or_keys_or_with_foreign_keys_is_refused() {
+fn creating_a_keyring_with_missing_malformed_or_mismatched_versions_or_keys_is_refused() {
     let create = |versions: &[u32], keys| {
         let versions = versions.iter().copied().map(version).collect();
         Action::KeyringCreate(KeyringCreate { node: 1, versions, keys })
@@ -208,7 +208,7 @@ fn a_master_key_version_can_be_retired_only_ten_minutes_after_it_stopped_being_a
 
 /// A node that lags behind may still seal with it.
 #[test]
-fn nothing_new_is_sealed_with_a_retired_version() {
+fn an_address_encrypted_with_a_retired_master_key_version_is_refused() {
     let mut shop = with_two_versions();
     shop.done(ADMIN, activate(2, &[1, 2, 3]));
     let body = |version: u8| Sealed(vec![1, 1, 0, 0, 0, version, 9, 9]);
@@ -250,7 +250,7 @@ fn the_keyring_refuses_more_than_256_master_key_versions() {
 }
 
 #[test]
-fn a_keyring_of_an_earlier_release_gets_the_keys_it_lacks() {
+fn creating_a_keyring_again_adds_its_missing_keys_and_keeps_the_existing_ones() {
     let mut shop = Shop::empty();
     let create = |keys: Vec<ClusterKey>| {
         let versions = vec![version(1), version(2)];

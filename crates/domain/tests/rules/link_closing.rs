@@ -56,7 +56,7 @@ fn holds_after(shop: &mut Shop, minutes: i64) -> bool {
 }
 
 #[test]
-fn the_timeout_for_closing_a_link_starts_at_the_first_attempt_not_while_it_is_queued() {
+fn the_timeout_for_closing_a_payment_link_starts_at_the_first_attempt_not_when_queued() {
     let mut shop = closing_at(Level::NEWEST);
     assert!(holds_after(&mut shop, 90));
     report(&mut shop, 0, Attempt::Begun);
@@ -78,13 +78,13 @@ fn a_payment_link_that_is_closed_late_is_still_checked_once_more_for_a_payment()
 }
 
 #[test]
-fn a_hold_still_expires_if_attempts_to_close_its_link_fail_before_sending() {
+fn reserved_units_are_released_even_if_the_request_to_close_the_payment_link_is_never_sent() {
     let mut shop = closing_at(Level::NEWEST);
     report(&mut shop, 0, failure());
     assert!(!holds_after(&mut shop, 15));
 }
 
 #[test]
-fn below_level_7_the_link_closing_timeout_starts_when_the_order_ends() {
+fn below_feature_level_7_the_timeout_for_closing_a_payment_link_runs_even_before_an_attempt() {
     assert!(!holds_after(&mut closing_at(Level::SIXTH), 15));
 }

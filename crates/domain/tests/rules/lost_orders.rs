@@ -88,7 +88,7 @@ fn reentering_a_lost_order_after_a_restore_respects_stock_and_the_purchase_limit
 }
 
 #[test]
-fn reentering_a_lost_order_bypasses_the_waitlist_and_removes_the_buyer_from_it_unless_undone() {
+fn reentering_a_lost_order_removes_its_buyer_from_the_waitlist_unless_the_order_is_canceled() {
     for (is_undone, waiting) in [(false, 1), (true, 2)] {
         let mut shop = sold_out(1);
         shop.done(customer(10), join(10, S, 1));
@@ -119,7 +119,7 @@ fn a_reentered_order_of_a_closed_sale_uses_general_stock_even_after_the_shop_reo
 }
 
 #[test]
-fn the_buyer_of_a_lost_order_is_not_asked_to_pay_here_or_in_the_other_shop() {
+fn reentering_a_lost_order_sends_no_payment_instructions_and_uses_no_external_checkout() {
     let mut shop = Shop::with_sale(3);
     shop.sign_up(1);
     let profile = Profile { payment_instructions: Some("IBAN".into()), ..Profile::default() };
@@ -179,7 +179,7 @@ fn a_lost_order_entered_by_mistake_and_undone_before_the_shop_reopens_sends_no_m
 }
 
 #[test]
-fn a_canceled_lost_order_is_still_mailed_about_if_money_is_owed_or_the_shop_is_open() {
+fn the_buyer_of_a_canceled_reentered_order_is_mailed_if_a_refund_is_due_or_the_shop_is_open() {
     let (mut shop, number) = shop_with_lost_number();
     shop.done(ADMIN, numbered(2, number));
     shop.done(ADMIN, cancellation(2));
@@ -194,7 +194,7 @@ fn a_canceled_lost_order_is_still_mailed_about_if_money_is_owed_or_the_shop_is_o
 }
 
 #[test]
-fn the_number_of_a_wrongly_reentered_order_is_reusable_only_after_its_transfers_are_undone() {
+fn a_canceled_reentered_orders_number_is_reusable_only_once_its_bank_transfers_are_reversed() {
     let (mut shop, number) = shop_with_lost_number();
     shop.done(ADMIN, numbered(2, number));
     let Action::TransferAdd(whole) = transfer(&shop, 2) else { panic!("a transfer") };

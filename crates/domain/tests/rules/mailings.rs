@@ -115,7 +115,7 @@ fn a_mailing_is_queued_in_bounded_steps_and_pauses_while_the_outbox_is_full() {
 }
 
 #[test]
-fn a_message_goes_to_the_recipients_at_the_time_it_was_created() {
+fn a_staff_mailing_goes_to_those_who_were_in_its_audience_when_it_was_created() {
     let mut shop = crowd(3, 6);
     shop.pay(1);
     shop.done(customer(6), leave(6));
@@ -149,7 +149,7 @@ fn all_mailings_share_one_daily_mail_quota_and_resume_when_it_frees_up() {
 }
 
 #[test]
-fn a_newer_notice_supersedes_the_unsent_mails_of_an_earlier_one() {
+fn changing_the_purchase_limit_again_mid_mailing_restarts_the_mailing_for_all_recipients() {
     let mut shop = crowd(0, 100);
     let id = Content::Terms.notice_id(S);
     set_limit(&mut shop, 2);

@@ -56,7 +56,7 @@ fn fail(shop: &mut Shop, cause: FailureCause) -> i64 {
 }
 
 #[test]
-fn the_legacy_single_certificate_is_migrated_into_the_list_of_names_once() {
+fn a_legacy_tls_certificate_is_migrated_into_the_list_of_domain_names_only_once() {
     for (configured, all) in
         [(OLD, vec![OLD, "www.shop.example"]), (NEW, vec![NEW, OLD, "www.new.example"])]
     {

@@ -153,7 +153,7 @@ fn committing_a_stale_or_invalid_archive_file_removes_nothing() {
 }
 
 #[test]
-fn only_the_owner_and_staff_learn_that_an_order_is_archived() {
+fn an_archived_order_is_reported_as_archived_to_its_buyer_and_staff_but_not_found_to_others() {
     let mut shop = with_old_orders();
     archive(&mut shop);
     let id = oid(1);

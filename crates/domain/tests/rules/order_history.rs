@@ -272,7 +272,7 @@ fn random_order_histories_keep_the_invariants_and_match_the_offered_actions_and_
 
 /// The rules of level 5 record a transfer for a free reservation, and then a capture of 0.
 #[test]
-fn random_histories_reproduce_the_known_level_5_bug_of_a_zero_capture() {
+fn random_histories_at_feature_level_5_reproduce_its_known_bug_of_a_zero_amount_payment() {
     let breaks_s13 = |seed| {
         let mut history = History::new(seed, Level::FIFTH);
         for _ in 0..STEPS {

@@ -78,7 +78,7 @@ fn a_pre_order_is_not_marked_as_packed_before_its_shipping_date() {
 }
 
 #[test]
-fn a_cancellation_request_for_a_packed_order_waits_for_staff_and_shipping_rejects_it() {
+fn a_request_to_cancel_a_packed_order_stays_open_and_is_rejected_when_the_order_ships() {
     let mut shop = with_paid_order(Shop::with_product());
     shop.done(ADMIN, pack(oid(1)));
     assert_eq!(facts(&shop.ask(customer(1), ask(oid(1)))), ["order.cancellation_requested"]);
@@ -111,7 +111,7 @@ fn after_staff_reject_a_cancellation_request_only_staff_can_cancel_the_order() {
 }
 
 #[test]
-fn a_draw_winner_whose_cancellation_request_is_granted_is_reported_as_left_not_as_removed() {
+fn a_draw_winner_who_asks_staff_to_cancel_is_reported_as_having_left_not_as_removed() {
     for is_refund in [false, true] {
         let mut drop = Drop::drawn(1, 3);
         let order = drop.won(0);
@@ -130,7 +130,7 @@ fn a_draw_winner_whose_cancellation_request_is_granted_is_reported_as_left_not_a
 }
 
 #[test]
-fn an_export_leaves_the_packed_mark_of_an_order_with_a_cancellation_request_unchanged() {
+fn an_export_does_not_mark_an_order_as_packed_while_its_cancellation_request_is_open() {
     for is_unpacked in [false, true] {
         let mut shop = with_paid_order(Shop::with_product());
         let reject = CancellationReject { id: oid(1), reason: "It is made to order.".into() };

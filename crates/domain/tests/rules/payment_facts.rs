@@ -209,7 +209,7 @@ fn a_provider_that_permanently_refused_an_order_cannot_be_chosen_for_it_again() 
 }
 
 #[test]
-fn a_refund_is_pending_until_confirmed_and_may_fail_after_that() {
+fn a_refund_is_pending_until_the_provider_confirms_it_and_can_still_fail_afterwards() {
     let mut shop = paid();
     shop.cancel(1);
     assert_eq!(next_call(&shop), Some(Call::Refund { capture: 0 }));
@@ -282,7 +282,7 @@ fn a_cancellation_refunds_only_the_amount_not_yet_refunded() {
 }
 
 #[test]
-fn a_dispute_holds_back_shipping_and_a_lost_one_leaves_nothing_owed() {
+fn an_open_payment_dispute_blocks_shipping_and_after_a_lost_dispute_no_refund_is_owed() {
     let mut shop = paid();
     shop.done(Actor::Node, report(1, disputed(DisputeStatus::Open)));
     assert_eq!(shop.code(STAFF, ship()), "payment_under_review");
@@ -299,7 +299,7 @@ fn a_dispute_holds_back_shipping_and_a_lost_one_leaves_nothing_owed() {
 }
 
 #[test]
-fn a_refund_of_level_1_keeps_its_id_and_can_fail_after_the_upgrade() {
+fn a_refund_made_at_feature_level_1_keeps_its_id_and_can_still_fail_after_an_upgrade() {
     let mut shop = Shop::at(Level::FIRST).and_sale(2);
     shop.order(1, S, 1);
     shop.captured(1, "pi_1", PRICE);

@@ -86,7 +86,7 @@ fn beginning_a_payment_extends_the_payment_deadline_by_at_most_120_seconds() {
 }
 
 #[test]
-fn a_confirmation_call_must_start_at_least_25_seconds_before_the_hold_ends() {
+fn a_payment_confirmation_call_must_start_at_least_25_seconds_before_the_order_expires() {
     let mut shop = shop_at(Level::FIRST, Provider::Sandbox);
     shop.now = PAY_WITHIN - 1;
     shop.done(customer(1), begin(1, PRICE));
@@ -156,7 +156,7 @@ fn an_unknown_payment_outcome_is_still_looked_up_after_the_order_expires() {
 }
 
 #[test]
-fn refund_never_exceeds_capture() {
+fn a_refund_report_for_an_unknown_already_refunded_or_still_needed_payment_is_ignored() {
     let mut shop = shop_with(Provider::Sandbox);
     shop.captured(1, "first", PRICE);
     shop.captured(1, "second", PRICE);
@@ -212,7 +212,7 @@ fn switching_to_another_provider_voids_the_first_payment() {
 }
 
 #[test]
-fn provider_callbacks_trigger_one_lookup_and_change_no_status() {
+fn repeated_provider_callbacks_queue_one_payment_lookup_and_leave_the_order_status_unchanged() {
     let mut shop = shop_at(Level::FIRST, Provider::Toss);
     let before = shop.row(1);
     for _ in 0..3 {

@@ -27,7 +27,7 @@ fn shop_with(opens_at: i64, admission: Admission) -> Shop {
 }
 
 #[test]
-fn canceling_an_order_frees_the_original_persons_limit_even_if_the_account_changed_identity() {
+fn canceling_an_order_frees_the_purchase_limit_of_the_identity_that_it_was_placed_under() {
     let mut shop = shop_with(0, Admission { limit_by: BY_CLAIM, ..Admission::default() });
     shop.done(customer(1), order_with(1, person(1)));
     let refusal = shop.refused(customer(2), order_with(2, person(1)));
@@ -40,7 +40,7 @@ fn canceling_an_order_frees_the_original_persons_limit_even_if_the_account_chang
 }
 
 #[test]
-fn erasing_an_account_allows_no_second_draw_entry_and_closing_the_sale_deletes_identities() {
+fn a_person_cannot_enter_a_draw_twice_by_erasing_their_account_and_using_another() {
     let mut shop = shop_with(MINUTE, Admission { limit_by: BY_CLAIM, ..fixture::local_draw() });
     for id in 1..=40 {
         shop.done(customer(id.into()), enter(id.into(), S, 1, person(id)));
@@ -65,7 +65,7 @@ fn erasing_an_account_allows_no_second_draw_entry_and_closing_the_sale_deletes_i
 }
 
 #[test]
-fn an_access_code_use_passes_from_entry_to_order_and_is_released_when_the_order_ends() {
+fn a_single_use_access_code_stays_taken_from_draw_entry_until_its_order_expires_or_is_canceled() {
     let mut shop = shop_with(MINUTE, Admission { needs_code: true, ..fixture::local_draw() });
     assert_eq!(shop.code(customer(1), enter(1, S, 1, CODE)), "access_code_invalid");
     shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(SALE, 1)));

@@ -80,7 +80,7 @@ fn a_resized_file_needs_all_chunks_and_is_deleted_with_its_picture() {
 }
 
 #[test]
-fn a_large_picture_whose_resize_was_abandoned_is_retried_once_at_level_7() {
+fn an_abandoned_resize_of_a_large_picture_is_retried_once_after_upgrading_to_feature_level_7() {
     let mut shop = Shop::at(Level::SIXTH);
     shop.done(STAFF, Action::ImageChunkPut(ImageChunkPut { chunk: chunk(PICTURE) }));
     let add =

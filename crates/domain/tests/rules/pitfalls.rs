@@ -187,7 +187,7 @@ fn a_state_rebuilt_from_stored_rows_keeps_the_reservations_of_unpaid_orders() {
 }
 
 #[test]
-fn a_late_payment_never_revives_an_order() {
+fn a_payment_for_an_expired_canceled_or_failed_order_is_refunded_and_does_not_reopen_it() {
     for end in ["expired", "canceled", "declined"] {
         let mut shop = Shop::with_sale(1);
         shop.order(1, S, 1);
@@ -260,7 +260,7 @@ fn a_quantity_below_one_is_refused() {
 }
 
 #[test]
-fn double_cancel_releases_once() {
+fn canceling_an_order_twice_releases_its_units_only_once() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.pay(1);
@@ -271,7 +271,7 @@ fn double_cancel_releases_once() {
 }
 
 #[test]
-fn an_order_of_several_lines_is_all_or_nothing() {
+fn an_order_with_one_sold_out_line_is_refused_and_reserves_none_of_its_other_lines() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let before = shop.memory.clone();
@@ -360,7 +360,7 @@ fn after_a_long_outage_timers_still_move_an_order_through_each_status_in_turn() 
 }
 
 #[test]
-fn tick_reads_only_due_rows() {
+fn a_timer_tick_reads_only_the_orders_whose_timers_are_due() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 1_000)));
     for id in 1..=3 {
@@ -450,7 +450,7 @@ fn a_discontinued_product_cannot_be_bought() {
 }
 
 #[test]
-fn an_unexpected_total_is_refused() {
+fn an_order_is_refused_if_its_total_differs_from_the_total_that_the_buyer_expected() {
     let mut shop = Shop::with_product();
     let seen = |total| match order_of(1, &[(P, 2)]) {
         Action::OrderCreate(ask) => {
@@ -509,7 +509,7 @@ fn cancellations_and_returns_are_refunded() {
 }
 
 #[test]
-fn an_order_is_paid_once_with_the_exact_amount() {
+fn a_payment_of_the_wrong_amount_or_a_second_payment_for_an_order_is_refunded() {
     let mut shop = Shop::with_sale(3);
     for id in 1..=3 {
         shop.order(id, S, 1);
@@ -567,7 +567,7 @@ fn the_purchase_limit_counts_the_units_of_orders_that_are_not_canceled() {
 }
 
 #[test]
-fn unpaid_orders_of_one_customer_are_bounded() {
+fn a_customer_with_ten_unpaid_orders_cannot_place_another() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 1_000)));
     for id in 1..=10 {
@@ -597,7 +597,7 @@ fn a_sale_is_sold_out_at_zero_units_and_open_again_when_one_is_released() {
 }
 
 #[test]
-fn the_phase_of_a_sale_follows_from_its_window_flags_and_stock() {
+fn a_sales_phase_depends_on_its_opening_times_its_stock_and_whether_it_is_paused_or_closed() {
     let mut shop = Shop::with_product();
     let ask = SaleCreate {
         opens_at: Millis::new(10),
@@ -755,7 +755,7 @@ fn an_order_that_fails_several_checks_is_refused_by_the_documented_precedence() 
 }
 
 #[test]
-fn orders_in_two_currencies_are_refused() {
+fn an_order_that_mixes_two_currencies_is_refused() {
     let mut shop = Shop::with_product();
     let euro = firstcome_domain::value::Money {
         amount: 5,

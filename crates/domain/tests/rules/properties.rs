@@ -106,7 +106,7 @@ fn replaying_the_same_commands_gives_the_same_decisions_and_state() {
 
 /// Rule P2.
 #[test]
-fn a_repeated_command_gets_the_first_outcome() {
+fn a_command_repeated_with_the_same_idempotency_key_gets_the_first_outcome() {
     try_histories(|steps| {
         let mut run = Run::new();
         for (place, step) in steps.iter().enumerate() {
@@ -245,7 +245,7 @@ fn no_undersell(memory: &Memory, outcome: &Outcome, entry: &Entry) -> Verdict {
 
 /// Rule P5.
 #[test]
-fn after_any_history_enough_buyers_can_buy_every_available_unit() {
+fn after_any_command_sequence_every_available_unit_can_still_be_bought() {
     let sold = RefCell::new(0u64);
     try_histories(|steps| {
         let mut run = Run::of(steps);
@@ -506,7 +506,7 @@ pub(crate) fn enough(met: &BTreeMap<&str, u32>, wanted: &[(&str, u32)]) {
 }
 
 #[test]
-fn early_refusals_agree_with_the_rules_when_nothing_is_due() {
+fn an_order_refused_by_the_precheck_gets_the_same_refusal_from_the_full_rules() {
     let refused = RefCell::new(0u32);
     try_histories(|steps| {
         let mut run = Run::of(steps);

@@ -15,7 +15,7 @@ fn row(done: Done) -> Reconciliation {
 }
 
 #[test]
-fn a_reconciliation_request_stays_open_until_a_run_that_began_after_it_reports() {
+fn a_reconciliation_request_is_completed_only_by_a_run_that_started_after_the_request() {
     let mut shop = Shop::with_sale(1);
     shop.now = DAY + 5;
     let asked = row(shop.done(ADMIN, reconcile(1)));
@@ -27,7 +27,7 @@ fn a_reconciliation_request_stays_open_until_a_run_that_began_after_it_reports()
 }
 
 #[test]
-fn requesting_a_reconciliation_needs_permission_and_a_day_that_has_begun() {
+fn a_reconciliation_request_from_a_non_admin_or_for_a_future_day_is_refused() {
     let mut shop = Shop::with_sale(1);
     for actor in [customer(1), SUPPORT, STAFF] {
         assert_eq!(shop.code(actor, reconcile(0)), "permission_denied");

@@ -308,7 +308,7 @@ fn ids_and_names_of_tables_are_unique_and_indexes_start_at_1000() {
 }
 
 #[test]
-fn keys_are_as_wide_as_their_declarations_say() {
+fn every_table_and_index_key_has_its_declared_length_in_bytes() {
     let memory = one_of_each();
     let mut met = BTreeSet::new();
     for table in TABLES {

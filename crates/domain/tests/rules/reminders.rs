@@ -99,7 +99,7 @@ fn a_buyer_gets_at_most_three_reminders_per_sale_even_after_canceling_and_rebook
 }
 
 #[test]
-fn a_reminder_step_planned_before_a_postponement_sends_no_mail() {
+fn after_a_sale_is_postponed_a_reminder_job_for_the_old_opening_time_sends_no_mail() {
     let mut shop = shop_of(1, scheduled(Admission::default()));
     book(&mut shop, 1);
     move_opening(&mut shop, 2 * OPENING);
@@ -146,7 +146,7 @@ fn entrants_of_a_draw_and_buyers_of_a_called_off_sale_get_no_reminder() {
 }
 
 #[test]
-fn a_sale_that_staff_open_early_is_still_announced() {
+fn booked_reminders_are_still_sent_when_staff_open_a_sale_early() {
     let mut shop = shop_of(1, scheduled(Admission::default()));
     book(&mut shop, 1);
     shop.now = DAY;
@@ -206,7 +206,7 @@ fn erasing_a_buyer_deletes_their_reminders() {
 }
 
 #[test]
-fn reminders_need_level_5() {
+fn booking_a_sale_reminder_is_refused_below_feature_level_5() {
     let mut shop = Shop::at(Level::FOURTH).and_product();
     shop.done(STAFF, Action::SaleCreate(scheduled(Admission::default())));
     assert_eq!(shop.code(customer(1), booking(None)), "feature_unavailable");
@@ -290,7 +290,7 @@ fn serve_requests(shop: &mut Shop, per_day: Option<u32>) -> Vec<u128> {
 }
 
 #[test]
-fn next_drop_requests_are_mailed_in_order_up_to_the_daily_limit_and_dropped_at_sell_out() {
+fn next_sale_alerts_are_mailed_in_order_up_to_the_daily_limit_and_discarded_at_sell_out() {
     let mut shop = with_requests(5);
     let next = SaleId::new(2);
     quickly(&mut shop, STAFF, Action::SaleCreate(sale_of(next, 1)));

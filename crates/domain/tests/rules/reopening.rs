@@ -51,7 +51,7 @@ fn close(is_returned: bool) -> Action {
 }
 
 #[test]
-fn only_one_reopening_attempt_runs_at_a_time_and_only_while_the_shop_is_on_hold() {
+fn only_one_attempt_to_reopen_a_restored_shop_runs_at_a_time_and_none_once_it_is_open() {
     assert!(!takes(&mut Shop::at(Level::NEWEST), 1, Begin));
     let mut shop = on_hold(Level::NEWEST);
     assert!(takes(&mut shop, 1, Begin) && takes(&mut shop, 1, Renew));

@@ -32,7 +32,7 @@ fn units_from_a_sale_closed_after_a_restore_cannot_be_bought_until_the_shop_reop
 }
 
 #[test]
-fn below_level_6_units_of_expired_holds_reach_the_waitlist_only_when_the_shop_reopens() {
+fn below_feature_level_6_units_of_expired_orders_go_to_the_waitlist_only_on_reopening() {
     let mut shop = sold_out_at(Level::FIFTH, 2);
     shop.done(customer(10), join(10, S, 1));
     // They are due already when the shop is restored.
@@ -137,7 +137,7 @@ fn reopening_resumes_only_the_sales_that_this_restore_paused() {
 }
 
 #[test]
-fn a_draw_of_a_paused_sale_does_not_run_if_its_opening_fell_in_the_time_lost_by_a_restore() {
+fn a_draw_that_was_due_during_the_period_lost_in_a_restore_waits_until_its_sale_is_resumed() {
     let mut shop = Shop::with_sale(1);
     shop.done(RESTORE, pause(SALE));
     let mut is_held_if_lost_until = |lost_until| {
@@ -167,7 +167,7 @@ fn a_product_discontinued_by_a_restore_and_relisted_before_reopening_sends_no_wa
 }
 
 #[test]
-fn at_level_1_a_restore_does_not_close_the_shop() {
+fn at_feature_level_1_a_restore_does_not_close_the_shop() {
     let mut shop = Shop::at(Level::FIRST).and_sale(10);
     shop.done(RESTORE, HOLD);
     shop.order(1, S, 1);

@@ -65,7 +65,7 @@ fn tick_until_done(shop: &mut Shop) -> usize {
 }
 
 #[test]
-fn receipts_and_events_are_deleted_in_bounded_steps_and_stock_movements_are_kept() {
+fn expired_idempotency_records_and_events_are_deleted_in_batches_but_the_ledger_is_kept() {
     let mut shop = with_many_orders();
     let orders = usize::try_from(ORDERS).unwrap();
     let ledger: Vec<LedgerRow> = shop.memory.ledger().collect();
@@ -175,7 +175,7 @@ fn a_receipt_keeps_its_original_expiry_when_the_retention_is_shortened() {
 
 /// Otherwise every decision without a key would want a Tick for itself.
 #[test]
-fn a_decision_without_a_receipt_does_not_make_a_tick_due() {
+fn a_command_without_an_idempotency_key_schedules_no_cleanup_tick() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.pay(1);

@@ -109,7 +109,7 @@ fn last_audited(shop: &Shop) -> (UserId, String, String) {
 }
 
 #[test]
-fn a_setup_must_be_confirmed_within_30_minutes_with_a_code_from_its_own_secret() {
+fn an_authenticator_setup_must_be_confirmed_within_30_minutes_with_a_code_from_its_secret() {
     let mut shop = with_ann();
     shop.done(own(1), begin_setup(ANN));
     shop.done(Actor::Anyone, open_session(2, 1, 1));

@@ -42,7 +42,7 @@ fn wait(shop: &mut Shop, span_ms: i64) {
 }
 
 #[test]
-fn every_kind_of_commitment_extends_a_short_hold_to_the_full_time_to_pay() {
+fn confirming_or_starting_to_pay_extends_a_short_reservation_to_the_full_payment_deadline() {
     let order = oid(1);
     let transfer = TransferAdd {
         order,
@@ -120,7 +120,7 @@ fn unpaid(shop: &Shop) -> Order {
 }
 
 #[test]
-fn an_order_promoted_from_a_waitlist_has_a_short_hold_of_one_day() {
+fn an_order_created_from_a_waitlist_entry_is_initially_reserved_for_one_day() {
     let mut shop = shop_with(SettingsExtra::default());
     shop.done(STAFF, Action::SaleCreate(SaleCreate { waitlist: true, ..sale_of(SALE, 1) }));
     shop.order(1, S, 1);
@@ -131,7 +131,7 @@ fn an_order_promoted_from_a_waitlist_has_a_short_hold_of_one_day() {
 }
 
 #[test]
-fn draw_winners_get_the_full_time_to_pay_and_a_blocked_winner_counts_as_removed() {
+fn blocking_a_draw_winner_passes_the_unit_to_the_next_entrant_with_the_full_time_to_pay() {
     let mut shop = shop_with(SettingsExtra::default());
     let opens_at = Millis::new(MINUTE);
     let admission = fixture::local_draw();
@@ -154,7 +154,7 @@ fn draw_winners_get_the_full_time_to_pay_and_a_blocked_winner_counts_as_removed(
 }
 
 #[test]
-fn blocking_a_buyer_ends_only_their_reservations() {
+fn blocking_a_buyer_cancels_their_non_binding_reservations_but_not_their_binding_orders() {
     let mut shop = shop_with(SettingsExtra::default());
     hold(&mut shop, 1);
     shop.done(customer(1), order_of(2, &[(P, 3)]));

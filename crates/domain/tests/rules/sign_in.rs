@@ -12,7 +12,7 @@ const fn code_of(number: u8, mac: u8) -> SignInCode {
 }
 
 #[test]
-fn only_a_correct_code_that_would_create_an_account_needs_free_disk_space() {
+fn signing_in_by_email_code_needs_free_disk_space_only_if_it_would_create_an_account() {
     let mut shop = Shop::empty();
     let settings = shop.memory.settings();
     let update = SettingsUpdate { if_version: settings.row.version, settings };

@@ -125,7 +125,7 @@ fn generation(done: Done) -> u32 {
 }
 
 #[test]
-fn sign_up_needs_confirmed_code() {
+fn sign_up_is_refused_until_the_email_address_is_verified_with_a_code() {
     let mut shop = Shop::empty();
     assert_eq!(shop.refused(Actor::Anyone, sign_up(1, 0)), Refusal::EmailUnverified);
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
@@ -190,7 +190,7 @@ fn an_email_code_is_invalid_after_one_use_ten_minutes_or_five_wrong_tries() {
 }
 
 #[test]
-fn codes_are_sent_once_a_minute_and_five_times_an_hour() {
+fn an_address_gets_at_most_one_email_code_a_minute_and_five_an_hour() {
     let mut shop = Shop::empty();
     for mac in 1..=5 {
         shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, mac));
@@ -357,7 +357,7 @@ fn a_session_ends_after_thirty_days_even_if_it_is_refreshed_regularly() {
 }
 
 #[test]
-fn a_refresh_token_has_a_limited_lifetime() {
+fn by_default_a_refresh_token_lasts_seven_idle_days_and_thirty_days_in_total() {
     let settings = firstcome_domain::settings::Settings::default();
     assert_eq!(settings.refresh_idle_ms, 7 * DAY);
     assert_eq!(settings.refresh_absolute_ms, 30 * DAY);
@@ -458,7 +458,7 @@ fn changing_the_email_address_invalidates_codes_sent_to_the_old_and_the_new_addr
 }
 
 #[test]
-fn erasure_waits_for_owed_money_from_level_2_on() {
+fn from_feature_level_2_a_user_who_is_owed_a_refund_cannot_be_erased() {
     for (mut shop, code) in [(with_user_at(Level::FIRST), "done"), (with_user(), "orders_open")] {
         shop.done(in_session(1, 1), order_of(1, &[(P, 1)]));
         shop.pay(1);
@@ -488,7 +488,7 @@ fn reusing_an_old_refresh_token_closes_the_session() {
 }
 
 #[test]
-fn a_logout_verifies_its_token_and_can_be_repeated() {
+fn a_logout_ends_only_the_session_of_the_matching_user_and_repeating_it_changes_nothing() {
     let mut shop = with_user();
     shop.done(Actor::Anyone, log_in(2, 1));
     shop.done(Actor::Anyone, log_out(1, 2));
@@ -501,7 +501,7 @@ fn a_logout_verifies_its_token_and_can_be_repeated() {
 }
 
 #[test]
-fn users_end_their_own_sessions_only() {
+fn a_customer_can_end_their_own_sessions_but_not_those_of_other_users() {
     let mut shop = with_user();
     join(&mut shop, 2);
     shop.done(Actor::Anyone, log_in(2, 2));
@@ -589,7 +589,7 @@ fn wrong_passwords_from_unknown_devices_do_not_throttle_a_known_device() {
 }
 
 #[test]
-fn wrong_passwords_are_forgotten_after_a_day_without_any() {
+fn the_failed_login_count_resets_a_day_after_the_last_wrong_password() {
     let mut shop = Shop::empty();
     for hour in [0, 23, 46] {
         shop.now = hour * 60 * MINUTE;
@@ -673,7 +673,7 @@ fn a_login_is_refused_if_the_password_changed_after_it_was_checked() {
 }
 
 #[test]
-fn a_new_password_ends_the_other_sessions() {
+fn changing_the_password_ends_all_of_the_users_other_sessions() {
     let mut shop = with_user();
     shop.done(Actor::Anyone, log_in(2, 1));
     let refusal = shop.refused(in_session(2, 1), new_password(2, Some(2)));
@@ -713,7 +713,7 @@ fn a_password_reset_requires_a_valid_link_and_ends_every_session() {
 }
 
 #[test]
-fn a_reset_for_an_unknown_address_leaves_no_trace() {
+fn a_password_reset_request_for_an_unknown_email_address_is_accepted_but_stores_nothing() {
     let mut shop = with_user();
     let step = shop.ask(Actor::Anyone, send_code(CodePurpose::PasswordReset, 2, 5));
     assert_eq!((step.outcome, step.changes.len()), (Outcome::Done(Done::Accepted), 0));
@@ -824,7 +824,7 @@ fn an_admin_issued_session_never_gains_staff_rights_and_ends_when_the_password_c
 }
 
 #[test]
-fn the_oldest_issued_session_is_ended_when_a_user_has_more_than_100() {
+fn issuing_more_than_100_sessions_for_a_user_ends_the_oldest_one() {
     let mut shop = Shop::with_product();
     for id in 1..=101 {
         let ask = SessionIssue { id: SessionId::new(id), user: uid(7), life_ms: HOUR };
@@ -834,7 +834,7 @@ fn the_oldest_issued_session_is_ended_when_a_user_has_more_than_100() {
 }
 
 #[test]
-fn admins_end_the_sessions_of_others() {
+fn only_an_admin_can_end_another_users_session() {
     let mut shop = with_user();
     for actor in [STAFF, SUPPORT, customer(7)] {
         assert_eq!(shop.refused(actor, log_out(1, 1)), Refusal::NotFound(Kind::Session));
@@ -1011,7 +1011,7 @@ fn a_profile_update_is_refused_if_it_is_too_large_or_its_version_is_stale() {
 }
 
 #[test]
-fn reusing_an_effect_id_is_refused() {
+fn a_mail_whose_id_is_already_in_the_outbox_is_refused() {
     let mut shop = Shop::empty();
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 5));
     assert_eq!(shop.refused(Actor::Anyone, send_code(CodePurpose::SignUp, 2, 5)), Refusal::IdInUse);

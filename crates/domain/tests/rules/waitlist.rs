@@ -59,7 +59,7 @@ fn add(shop: &mut Shop, pool: PoolId, quantity: u64) {
 
 /// Rule D10.
 #[test]
-fn promotion_rechecks_the_buyer_the_purchase_limit_and_the_state_of_the_sale() {
+fn serving_the_waitlist_skips_blocked_buyers_applies_the_current_limit_and_needs_an_open_sale() {
     let mut shop = sold_out(1);
     for id in 10..=16 {
         shop.done(customer(id), join(id, S, if id == 12 { 2 } else { 1 }));
@@ -151,7 +151,7 @@ fn any_freed_unit_promotes_the_next_waitlist_entry_in_the_same_log_entry() {
 }
 
 #[test]
-fn whoever_joined_first_is_served_first() {
+fn the_customer_who_joined_the_waitlist_first_is_served_first() {
     let mut shop = sold_out(1);
     shop.done(customer(10), join(10, S, 2));
     shop.done(customer(11), join(11, S, 1));
@@ -246,7 +246,7 @@ fn closing_a_sale_ends_a_long_waitlist_in_batches_of_256_entries() {
 }
 
 #[test]
-fn joining_is_refused_in_the_documented_order() {
+fn each_invalid_request_to_join_a_waitlist_is_refused_with_its_own_error_code() {
     let mut shop = sold_out(1);
     let off = SaleId::new(5);
     shop.done(STAFF, Action::SaleCreate(sale_of(off, 0)));
@@ -300,7 +300,7 @@ fn buying_an_item_removes_the_buyer_from_its_waitlist() {
 }
 
 #[test]
-fn a_promoted_customer_is_told_by_mail_if_they_have_an_account() {
+fn a_customer_whose_waitlist_entry_becomes_an_order_is_mailed_if_they_have_an_account() {
     let mut shop = sold_out(1);
     let user = UserId::new(700);
     let admin = AdminBootstrap {
@@ -366,7 +366,7 @@ fn a_purchase_reads_and_writes_no_waitlist_rows_when_nobody_waits() {
 }
 
 #[test]
-fn a_new_buyer_is_not_refused_early_if_units_will_remain_after_serving_the_waitlist() {
+fn the_sold_out_precheck_admits_a_new_buyer_if_units_will_remain_after_serving_the_waitlist() {
     let mut shop = sold_out(1);
     for id in 100..=169 {
         shop.done(customer(id), join(id, S, 1));

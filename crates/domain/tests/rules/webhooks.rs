@@ -157,7 +157,7 @@ fn failed_deliveries_back_off_and_three_days_of_failures_disable_the_webhook() {
 }
 
 #[test]
-fn only_recent_delivery_attempts_the_last_failure_and_the_last_missed_range_are_kept() {
+fn the_delivery_history_keeps_only_the_recent_attempts_and_the_last_failure() {
     let mut shop = shop();
     let before = progress(&shop).after;
     let failure = attempt(100, Some("timeout"));

@@ -228,7 +228,7 @@ fn a_wishlist_with_more_items_than_the_order_line_limit_cannot_be_ordered() {
 }
 
 #[test]
-fn a_wishlist_order_expires_an_overdue_hold_to_free_its_unit_despite_a_backlog() {
+fn ordering_a_wishlist_gets_the_unit_of_an_overdue_order_even_when_expiry_timers_lag() {
     let mut shop = Shop::with_sale(1);
     for id in 100..140 {
         shop.done(STAFF, Action::ProductCreate(product_of(ProductId::new(id), 1)));
@@ -260,7 +260,7 @@ fn a_direct_order_removes_its_items_from_the_wishlist() {
 }
 
 #[test]
-fn a_wishlist_command_is_refused_early_only_for_an_unknown_product_or_sale() {
+fn the_precheck_refuses_a_wishlist_command_only_for_an_unknown_product_or_sale() {
     let mut shop = Shop::with_sale(0);
     shop.done(customer(1), wish(S, 1));
     let early = |action| {

@@ -77,7 +77,7 @@ fn credit(day: &str, money: &str, words: &str) -> (Date, Money, String) {
 }
 
 #[test]
-fn the_sample_export_of_each_bank_yields_its_one_credit() {
+fn each_banks_sample_statement_parses_to_its_one_incoming_payment() {
     for (bank, money, file) in BANKS {
         let statement =
             read_with(file.as_bytes(), context()).unwrap_or_else(|why| panic!("{bank}: {why}"));
@@ -174,7 +174,7 @@ fn camt(entries: &str) -> String {
 }
 
 #[test]
-fn a_camt_file_has_a_credit_for_each_transaction_of_a_booked_entry() {
+fn a_camt_statement_yields_one_incoming_payment_per_transaction_of_a_booked_credit_entry() {
     let entry = |direction: &str, status: &str, details: &str| {
         format!(
             "<Ntry><Amt Ccy=\"EUR\">000049.80</Amt><CdtDbtInd>{direction}</CdtDbtInd><Sts>\n{status}\n</Sts>\

@@ -54,7 +54,7 @@ fn korean_encoding_is_detected_from_a_single_word() {
 }
 
 #[test]
-fn western_text_is_not_taken_for_korean() {
+fn windows_1252_text_is_not_misdetected_as_a_korean_encoding() {
     let names = "Größe|GRÖßE|café|Äpfel|Öl|ÄÖ|ÄÖÜ äöüß|Crème brûlée à l’orange|PROMOÇÃO|coração|\
                  ¡Jalapeño!|Blåbær|cœur|12,50 €|€12|£5|40°C|Ø 8 cm|2 m²|½ l|5 µm|LEGO® Set™|\
                  “Moon” – lamp…|„Mond“|«\u{a0}été\u{a0}»|1\u{a0}000|10×20|Nº 5|McCafé|Ann´s|© Ann";

@@ -38,7 +38,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lagging_node_does_not_lower_the_number_sold() {
+    fn a_report_from_a_lagging_node_does_not_lower_the_displayed_number_of_units_sold() {
         let mut status = SaleStatus::default();
         let shown = [report(90, 30, 5), report(40, 10, 8), report(95, 33, 2)].map(|report| {
             status.update(report);
@@ -48,7 +48,7 @@ mod tests {
     }
 
     #[test]
-    fn a_lagging_node_can_report_that_the_leader_is_gone() {
+    fn a_report_without_a_leader_clears_the_displayed_leader_even_if_its_node_is_lagging() {
         let mut status = SaleStatus { leader: Some("n1".to_owned()), ..report(90, 30, 5) };
         status.update(report(89, 29, 6));
         assert_eq!(status.leader, None);

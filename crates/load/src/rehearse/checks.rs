@@ -280,7 +280,7 @@ mod tests {
     }
 
     #[test]
-    fn a_refused_page_request_of_a_winner_is_detected() {
+    fn a_page_request_that_was_refused_to_a_successful_buyer_is_reported() {
         finds("pages", "2 requests: 503 overloaded", |e| {
             e.pages.as_mut().unwrap().winner_refusals = [("503 overloaded".to_owned(), 2)].into();
         });

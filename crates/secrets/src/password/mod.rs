@@ -76,7 +76,7 @@ mod tests {
     }
 
     #[test]
-    fn eight_to_128_characters_of_any_kind_are_a_password() {
+    fn a_password_must_have_8_to_128_characters_and_any_character_is_allowed() {
         let short = Some("too_short".to_owned());
         let long = Some("too_long".to_owned());
         for (one, least) in [

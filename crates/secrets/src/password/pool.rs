@@ -222,7 +222,7 @@ mod tests {
     const WRONG: Verified = Verified { ok: false, rehashed: None };
 
     #[tokio::test]
-    async fn the_right_password_verifies_and_no_other() {
+    async fn a_password_hash_verifies_the_correct_password_and_rejects_near_misses() {
         let pool = PasswordPool::default();
         let phc = pool.hash(password("vXq9-kfz")).await.unwrap();
         let head = format!("$argon2id$v=19$m={MEMORY_KIB},t={PASSES},p={LANES}$");
@@ -354,7 +354,7 @@ mod tests {
     }
 
     #[tokio::test]
-    async fn work_that_panics_gives_its_slot_back() {
+    async fn a_job_that_panics_releases_its_slot_in_the_hashing_pool() {
         let pool = PasswordPool::with_slots(1);
         let panicked = pool.run(|| panic!("as the test wants")).await.unwrap_err();
         assert_eq!(panicked, HashError::Failed);

@@ -65,7 +65,7 @@ fn a_data_key_cannot_be_unwrapped_for_another_user() {
 }
 
 #[test]
-fn a_wrapped_key_does_not_unwrap_under_another_number_master_key_or_purpose() {
+fn a_wrapped_key_fails_to_unwrap_if_its_key_number_master_key_version_or_purpose_differs() {
     let keys = keys();
     let version = keys.signer().unwrap();
     let wrapped = wrap(version, Purpose::RequestFingerprint, 1, &[9; 32]).unwrap();
@@ -80,7 +80,7 @@ fn a_wrapped_key_does_not_unwrap_under_another_number_master_key_or_purpose() {
 }
 
 #[test]
-fn no_plain_personal_data_in_the_sealed_bytes() {
+fn an_encrypted_address_contains_none_of_its_fields_in_plain_text() {
     let sealed = alice().seal_address(&address()).unwrap();
     let text = String::from_utf8_lossy(&sealed.0).into_owned();
     for secret in ["Kim", "010-1234-5678", "Sejong", "04524", "home", "Seoul"] {

@@ -64,7 +64,7 @@ mod tests {
     use crate::keys::MasterKey;
 
     #[test]
-    fn a_sealed_form_opens_on_any_node_of_its_cluster_but_only_for_its_own_action() {
+    fn an_encrypted_form_decrypts_on_any_node_of_its_cluster_but_only_for_the_same_action_url() {
         let master = MasterKey::generate().unwrap();
         let [here, there] = [(); 2].map(|()| Keys::new(&master).unwrap());
         let sealed = seal_form(&here, "/login", b"form").unwrap();

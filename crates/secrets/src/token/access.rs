@@ -339,7 +339,7 @@ mod tests {
     }
 
     #[test]
-    fn a_minted_token_names_its_user_and_role() {
+    fn verifying_a_minted_token_returns_its_user_and_role() {
         let keys = keys();
         let token = mint_at(&keys, USER, Role::Support, NOW, 600);
         assert_eq!(
@@ -473,7 +473,7 @@ mod tests {
     }
 
     #[test]
-    fn a_changed_token_is_refused() {
+    fn a_tampered_or_malformed_access_token_is_rejected() {
         let keys = keys();
         let token = mint_at(&keys, USER, Role::Customer, NOW, 600);
         let parts: Vec<&str> = token.split('.').collect();

@@ -133,7 +133,7 @@ mod tests {
     const SESSION: &str = "ses_01JDZ3M5QK7V8XABCDEFGHJKMN";
 
     #[test]
-    fn a_token_names_its_session_and_generation() {
+    fn a_refresh_token_parses_back_to_its_session_id_and_generation_number() {
         let token = refresh_token(mac(&[1; 32]), SESSION, 7);
         assert!(token.starts_with("rft_01JDZ3M5QK7V8XABCDEFGHJKMN.7."), "{token}");
         assert_eq!(token, refresh_token(mac(&[1; 32]), &SESSION[4..], 7));

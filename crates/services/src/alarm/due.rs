@@ -68,7 +68,7 @@ mod tests {
     use crate::alarm::CHECKS;
 
     #[test]
-    fn an_alarm_is_due_after_lasting_for_its_delay_and_resets_when_it_clears() {
+    fn an_alarm_fires_only_after_its_condition_lasts_for_the_delay_and_resets_when_it_clears() {
         let check = CHECKS.iter().find(|it| it.name == "member_down").unwrap();
         let down = [Raised { check, node: Some("n2".to_owned()), detail: "silent".to_owned() }];
         let mut first_seen = FirstSeen::new();

@@ -216,7 +216,7 @@ mod tests {
     }
 
     #[test]
-    fn only_recent_elections_count_towards_the_alarm() {
+    fn the_leader_changes_alarm_counts_only_elections_of_the_last_ten_minutes() {
         let with_first = |ago_ms: i64, is_transfer| {
             let election = LeaderChange {
                 at: NOW,

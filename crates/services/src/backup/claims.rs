@@ -171,7 +171,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_cluster_history_is_current_superseded_or_unclaimed_according_to_the_buckets_claims() {
+    fn a_cluster_is_current_if_it_claimed_the_bucket_last_and_superseded_if_a_later_restore_did() {
         let state = |own, incarnations: &[u32]| {
             let mut claims = Claims::default();
             for incarnation in incarnations {

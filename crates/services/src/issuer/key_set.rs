@@ -217,7 +217,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_verifies_the_algorithm_of_its_type_and_no_other() {
+    fn an_issuer_key_is_selected_only_for_the_signing_algorithm_that_matches_its_key_type() {
         let ring = parse(&json!([rs256_jwk("r"), es256_jwk("e"), ed25519_jwk("d")])).unwrap();
         for (kid, own) in [
             ("r", IssuerAlgorithm::Rs256),
@@ -288,7 +288,7 @@ mod tests {
     }
 
     #[test]
-    fn a_key_of_an_algorithm_that_is_not_configured_is_not_kept() {
+    fn parsing_a_key_set_drops_keys_whose_algorithm_is_not_configured() {
         let set = json!({ "keys": [rs256_jwk("r"), es256_jwk("e")] }).to_string();
         let ring = IssuerKeys::parse_jwks(set.as_bytes(), &[IssuerAlgorithm::Rs256]).unwrap();
         assert_eq!(ring.key_count(), 1);
@@ -296,7 +296,7 @@ mod tests {
     }
 
     #[test]
-    fn a_set_that_is_empty_huge_or_of_the_wrong_type_is_refused() {
+    fn an_empty_oversized_or_malformed_key_set_is_refused() {
         for wrong in [
             "",
             "null",

@@ -114,7 +114,7 @@ fn a_cached_token_is_refused_once_it_expires_or_its_key_is_replaced() {
 
 /// What the documents say about the id, computed by another program.
 #[test]
-fn the_user_id_is_the_documented_hash() {
+fn the_user_id_is_the_documented_hash_of_the_tokens_issuer_and_subject() {
     assert_eq!(user_id(SHOP, "alice").to_string(), "usr_0651DA7N9WHKH8KRPKGSAMDZ35");
     assert_eq!(
         user_id(SHOP, "\u{ae40}\u{bbfc}\u{c218}").to_string(),
@@ -220,7 +220,7 @@ fn a_token_whose_nbf_iat_or_exp_claim_is_not_a_valid_number_is_rejected() {
 }
 
 #[test]
-fn times_are_checked_with_a_leeway_of_5_seconds() {
+fn the_exp_nbf_and_iat_claims_are_checked_with_a_leeway_of_5_seconds() {
     let until = |exp: u64| judge(&with(claims(), "exp", json!(exp)));
     assert!(until(NOW - 4).is_ok());
     assert_eq!(until(NOW - 5), Err(Refusal::Expired));
@@ -331,7 +331,7 @@ fn clerk_session_tokens_of_the_listed_origins_are_accepted() {
 }
 
 #[test]
-fn an_rsa_key_with_leading_zeros_verifies() {
+fn an_rsa_key_whose_modulus_or_exponent_has_a_leading_zero_still_verifies_tokens() {
     use base64::Engine as _;
     use base64::engine::general_purpose::URL_SAFE_NO_PAD;
 
@@ -349,7 +349,7 @@ fn an_rsa_key_with_leading_zeros_verifies() {
 }
 
 #[test]
-fn the_subject_is_text_of_1_to_255_bytes() {
+fn a_token_is_rejected_unless_its_sub_claim_is_a_string_of_1_to_255_bytes() {
     for (sub, fits) in [
         (json!("a"), true),
         (json!("x".repeat(255)), true),
@@ -450,7 +450,7 @@ fn an_issuer_without_keys_rejects_every_token() {
 
 /// RFC 9864 renames `EdDSA`, in tokens and in key sets.
 #[test]
-fn ed25519_is_another_name_of_eddsa() {
+fn ed25519_is_accepted_as_an_alias_of_eddsa_in_the_alg_field_of_tokens_and_keys() {
     let algorithm = IssuerAlgorithm::EdDsa;
     let mut keys = all_keys();
     for key in keys["keys"].as_array_mut().unwrap().iter_mut().filter(|it| it["kty"] == "OKP") {
@@ -626,7 +626,7 @@ async fn unknown_kids_cause_one_fetch_a_minute_at_most() {
 }
 
 #[tokio::test(start_paused = true)]
-async fn keys_of_an_earlier_run_are_used_while_the_url_cannot_be_reached() {
+async fn after_a_restart_keys_cached_on_disk_are_used_while_the_jwks_url_is_unreachable() {
     let dir = tempfile::tempdir().unwrap();
     let kept = dir.path().join("kept");
     let url = Url::answering([Some(json!({ "keys": [ed25519_jwk("d")] }))]);

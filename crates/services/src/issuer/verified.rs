@@ -40,7 +40,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_recent_valid_tokens_are_remembered() {
+    fn the_token_cache_keeps_only_the_most_recently_verified_tokens_and_never_an_invalid_one() {
         let verified = Verified::default();
         let is_known = |n: usize| verified.check(&n.to_string(), || false);
         assert!(!is_known(0));

@@ -181,7 +181,7 @@ mod tests {
     }
 
     #[test]
-    fn logo_and_legal_links_need_the_shops_url() {
+    fn a_mail_includes_the_logo_and_legal_links_only_if_the_shop_url_is_set() {
         let mut profile = Profile {
             name: Some("Lux".into()),
             logo: Some(ImageId::new(1)),

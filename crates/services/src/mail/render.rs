@@ -262,7 +262,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_appears_in_the_subject_and_body_and_a_reset_link_in_the_body() {
+    fn a_verification_code_appears_in_the_subject_and_body_and_a_password_reset_link_in_the_body() {
         for language in languages() {
             let [code, _, reset, ..] = all();
             let code = render(&letter(language, code), &options());
@@ -324,7 +324,7 @@ mod tests {
     }
 
     #[test]
-    fn the_debug_output_of_a_letter_shows_only_its_template_name() {
+    fn the_debug_output_of_a_mail_shows_only_its_template_name() {
         let [code, ..] = all();
         assert_eq!(format!("{:?}", letter(Language::English, code)), "Letter(sign_up_code)");
     }

@@ -165,7 +165,7 @@ mod tests {
     }
 
     #[test]
-    fn an_account_level_refusal_is_a_setup_error_at_every_smtp_step() {
+    fn a_reply_that_rejects_the_shops_smtp_account_is_a_configuration_error_at_every_smtp_step() {
         for (line, code) in [
             ("554 Message rejected: Email address is not verified.", "smtp_account"),
             ("554 Access denied: User arn is not authorized to perform it", "smtp_account"),

@@ -67,7 +67,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn senders_are_addresses_with_or_without_a_name() {
+    fn a_sender_parses_only_if_it_is_one_valid_address_with_an_optional_display_name() {
         for text in [
             "firstcome <no-reply@localhost>",
             "no-reply@shop.example",

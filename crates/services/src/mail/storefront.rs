@@ -230,7 +230,8 @@ mod tests {
     }
 
     #[test]
-    fn without_a_profile_the_shop_url_is_derived_only_from_the_built_in_reset_url() {
+    fn without_a_profile_the_shop_url_is_taken_from_a_reset_url_only_if_that_has_the_built_in_path()
+    {
         let ours = links("http://shop.example:8080/password/{token}", None);
         assert_eq!(ours, both("http://shop.example:8080"));
         assert_eq!(links("", None), [None, None]);

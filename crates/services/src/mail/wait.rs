@@ -103,7 +103,8 @@ mod tests {
     use super::*;
 
     #[test]
-    fn wait_is_estimated_from_the_drain_rate_or_the_age_of_a_stalled_queue() {
+    fn the_mail_delay_is_estimated_from_the_send_rate_or_if_the_queue_is_stuck_from_its_oldest_mail()
+     {
         let mut estimate = Estimate::default();
         let waits = [
             (2, 10_000, 0, 2),

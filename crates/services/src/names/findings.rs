@@ -89,8 +89,7 @@ mod tests {
     }
 
     #[test]
-    fn an_ip_address_in_dns_raises_an_alarm_only_if_this_node_can_tell_it_does_not_serve_the_shop()
-    {
+    fn a_dns_record_raises_an_alarm_only_if_its_ip_address_is_known_not_to_serve_the_shop() {
         let fault = |what: &str| (Some(format!("shop.example: 203.0.113.1 {what}")), 0);
         let this = "203.0.113.1";
         let another = "203.0.113.2";

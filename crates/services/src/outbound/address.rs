@@ -103,7 +103,7 @@ mod tests {
     }
 
     #[test]
-    fn neighbours_of_private_ranges_are_public() {
+    fn ip_addresses_just_outside_the_private_ranges_are_classified_as_public() {
         for address in [
             "1.1.1.1",
             "9.255.255.255",

@@ -321,7 +321,7 @@ mod tests {
     }
 
     #[test]
-    fn an_abandoned_probe_lets_the_next_probe_through() {
+    fn a_half_open_breaker_admits_another_probe_at_once_if_the_first_ends_without_a_result() {
         let now = Instant::now();
         let mut breaker = open(now);
         let then = now + PAUSE_MIN;

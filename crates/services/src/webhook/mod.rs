@@ -288,7 +288,7 @@ mod tests {
 
     /// From the tests of the reference libraries: <https://github.com/standard-webhooks/standard-webhooks>.
     #[test]
-    fn signatures_are_those_of_standard_webhooks() {
+    fn a_webhook_signature_matches_the_standard_webhooks_test_vector() {
         let secret = STANDARD.decode("MfKQ9r8GKYqrTwjUPD8ILPZIo2LaLaSw").unwrap();
         let body = br#"{"test": 2432232314}"#;
         let made = signing::signature(&secret, "msg_p5jXN8AQM9LWM0D4loKWxJek", "1614265330", body);

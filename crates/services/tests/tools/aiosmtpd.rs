@@ -55,7 +55,7 @@ fn pem(label: &str, der: &[u8]) -> String {
 }
 
 #[tokio::test]
-async fn aiosmtpd_takes_mail_over_starttls_and_its_refusals_are_understood() {
+async fn mail_is_delivered_to_aiosmtpd_over_starttls_and_its_error_replies_are_classified() {
     let here = tempfile::tempdir().unwrap();
     let succeeds = |program: &str, arguments: &[&str]| {
         let output = Command::new(program).args(arguments).current_dir(here.path()).output();

@@ -302,7 +302,7 @@ mod tests {
     }
 
     #[test]
-    fn nested_fields_get_dotted_names() {
+    fn nested_json_fields_are_printed_with_dot_separated_names() {
         let sale =
             json!({"id": "sal_1", "object": "sale", "stock": {"held": 3, "object": "stock"}});
         assert_eq!(object(&sale), "id          sal_1\nstock.held  3\n");

@@ -98,7 +98,7 @@ mod tests {
     const IBAN: &str = "DE89370400440532013000";
 
     #[test]
-    fn account_holder_and_bank_numbers_are_copied_without_their_labels() {
+    fn the_copyable_values_in_bank_details_are_the_account_holder_and_numbers_without_labels() {
         let german = ["Nordkick GmbH", IBAN, "COBADEFFXXX"];
         for (text, expected) in [
             ("Nordkick GmbH\nIBAN DE89 3704 0044 0532 0130 00\nBIC COBADEFFXXX", &german[..]),

@@ -49,7 +49,7 @@ fn every_fuzz_targets_corpus_has_both_accepted_and_refused_inputs() {
 
 /// A new kind of row or command is not fuzzed before it has a seed.
 #[test]
-fn every_command_and_every_table_has_a_seed() {
+fn the_fuzz_corpus_has_a_seed_input_for_every_command_and_every_table() {
     let seeds = |target| corpus(target).into_iter().map(|file| fs::read(file).unwrap());
     let commands = seeds("command_bytes").filter_map(|bytes| decode_command(&bytes).ok());
     let tags: BTreeSet<u16> = commands.map(|command| command.action.tag()).collect();

@@ -249,7 +249,7 @@ mod tests {
 
     /// Except those of access codes, which no workload sends.
     #[test]
-    fn the_rate_limits_lifted_for_namespace_runs_match_those_in_the_example_config() {
+    fn network_namespace_runs_lift_the_same_rate_limits_that_the_example_config_lists() {
         let limits: Vec<&str> = include_str!("../../../../cluster.toml")
             .lines()
             .filter_map(|line| line.strip_prefix("limits.")?.split_once(" = "))

@@ -142,7 +142,7 @@ mod tests {
     }
 
     #[test]
-    fn each_partition_of_five_nodes_leaves_the_expected_number_reachable() {
+    fn in_each_partition_of_five_nodes_every_node_reaches_the_expected_number_of_nodes() {
         // The leader, index 1, and its neighbour are the smaller part.
         assert_eq!(hears(Cut::Split, 5), [3, 2, 2, 3, 3]);
         assert_eq!(hears(Cut::Bridge, 5), [5, 3, 3, 3, 3]);

@@ -147,7 +147,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn buyers_pause_then_click_together_and_then_at_staggered_times() {
+    fn the_click_schedule_has_a_pause_then_one_simultaneous_purchase_then_staggered_purchases() {
         let clicks = |buyer| {
             let next = |ms: &u64| Some(next_click_ms(buyer, *ms));
             std::iter::successors(Some(offset_ms(buyer)), next).take(4).collect::<Vec<_>>()

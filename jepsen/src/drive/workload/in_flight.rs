@@ -148,7 +148,7 @@ mod tests {
     }
 
     #[test]
-    fn an_early_refusal_is_final_unless_an_earlier_attempt_may_have_executed() {
+    fn a_refusal_that_bypassed_the_log_is_retried_only_if_an_earlier_attempt_may_have_executed() {
         let early = refused(true);
         let decided = refused(false);
         for policy in [RetryPolicy::Once, RetryPolicy::Limited, RetryPolicy::UntilKnown] {

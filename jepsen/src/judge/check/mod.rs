@@ -461,7 +461,7 @@ mod tests {
     }
 
     #[test]
-    fn a_finding_counts_every_check_but_limits_its_notes() {
+    fn a_checker_result_counts_every_checked_item_but_caps_the_number_of_messages() {
         let mut finding = Finding::new("x");
         for at in [7, 5, 6] {
             finding.count();

@@ -111,7 +111,7 @@ fn a_request_that_succeeds_after_its_session_was_logged_out_fails_the_check() {
 }
 
 #[test]
-fn a_session_reuse_or_token_revoked_refusal_counts_as_the_end_of_the_session() {
+fn using_a_session_after_a_session_reuse_or_token_revoked_error_must_not_succeed() {
     let mut asked = of("ses_1");
     asked["generation"] = json!(0);
     for code in ["session_reuse", "token_revoked"] {
@@ -209,7 +209,7 @@ fn next(generation: u64, refresh: &str) -> Response {
 }
 
 #[test]
-fn reusing_a_refresh_token_must_return_the_same_successor() {
+fn two_refreshes_with_the_same_refresh_token_must_return_the_same_new_token() {
     let two = |other| [renew(0, next(1, "b"), (1, 5)), renew(0, other, (2, 6))];
     says("renewal", &two(next(1, "b")), True, "");
     says("renewal", &two(next(1, "c")), False, "another successor than at 1 ns");
@@ -275,7 +275,7 @@ fn two_accounts_for_one_email_address_fail_the_check() {
 }
 
 #[test]
-fn a_user_who_signed_up_can_log_in() {
+fn refusing_a_login_with_the_current_password_fails_the_check_unless_the_user_is_blocked() {
     let refused = |password: u64, at| {
         ("login", json!({"email": "a@x", "password": password}), Refused("login_refused"), at)
     };

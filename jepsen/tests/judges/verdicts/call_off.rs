@@ -65,7 +65,7 @@ fn canceling_a_sale_must_refund_each_of_its_payments_once_and_none_of_other_sale
 }
 
 #[test]
-fn each_affected_buyer_must_get_exactly_one_notice() {
+fn each_buyer_of_a_canceled_sale_must_get_exactly_one_cancellation_mail() {
     is_false("usr_paid has 2 notices", |run| mail(run, "sal_1", "usr_paid"));
     is_false("usr_other has a notice", |run| mail(run, "sal_1", "usr_other"));
     is_false("sal_0 is called off", |run| mail(run, "sal_0", "usr_other"));
@@ -88,7 +88,7 @@ fn a_cancellation_mail_may_be_lost_in_a_disk_wipe_but_must_have_been_queued() {
 }
 
 #[test]
-fn a_notice_is_optional_for_a_buyer_whose_waitlist_response_was_lost() {
+fn a_cancellation_mail_is_optional_for_a_buyer_whose_waitlist_request_has_an_unknown_outcome() {
     let lost = |run: &mut Evidence| run.history.attempts[0].end = End::Info { value: Value::Null };
     is_true(lost);
     is_true(|run| {
@@ -100,7 +100,7 @@ fn a_notice_is_optional_for_a_buyer_whose_waitlist_response_was_lost() {
 }
 
 #[test]
-fn a_finished_call_off_must_leave_no_open_order_or_waitlist_entry() {
+fn canceling_a_sale_must_leave_it_with_no_open_order_or_waitlist_entry() {
     let status = |run: &mut Evidence, order: &str, status: &str| {
         run.effects.orders.get_mut(order).expect("an order").status = status.into();
     };

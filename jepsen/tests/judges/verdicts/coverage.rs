@@ -213,7 +213,7 @@ fn shortfall(finding: &Finding, floor: &str) -> Option<(u64, u64)> {
 }
 
 #[test]
-fn a_missed_coverage_minimum_makes_the_verdict_unknown() {
+fn a_run_below_any_required_coverage_minimum_gets_an_unknown_verdict() {
     for (at, (change, floor, expected)) in FLOORS.iter().enumerate() {
         let mut run = Run::correct();
         change(&mut run);

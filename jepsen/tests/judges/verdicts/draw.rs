@@ -65,7 +65,7 @@ fn all_reads_must_agree_on_the_merkle_root_randomness_and_draw_order() {
 }
 
 #[test]
-fn the_draw_list_must_contain_exactly_those_who_entered_before_the_freeze() {
+fn a_draw_must_include_exactly_the_buyers_who_entered_before_entries_closed() {
     is_false("not in the list", |run| answer(run, "enter", 11)["draw"]["index"] = json!(4));
     is_false("not its own", |run| answer(run, "enter", 11)["draw"]["salt"] = json!("00"));
     is_false("got no leaf", |run| answer(run, "enter", 11)["draw"] = Value::Null);
@@ -109,7 +109,7 @@ fn an_order_placed_ahead_of_an_earlier_draw_or_waitlist_entry_fails_the_check() 
 }
 
 #[test]
-fn sold_out_with_free_units_is_valid_only_while_the_draw_or_waitlist_claims_them() {
+fn a_sold_out_response_while_units_are_free_is_valid_only_if_a_waiting_entrant_is_due_them() {
     let refuse = |run: &mut Evidence| {
         let End::Ok { rev, .. } = &mut attempt(run, "order", 21).end else { unreachable!() };
         *rev = 26;
@@ -136,7 +136,7 @@ fn finalize(run: &mut Evidence, at_ms: u64) {
 }
 
 #[test]
-fn from_level_3_on_later_orders_must_not_overtake_an_entry_that_wants_more_units_than_are_free() {
+fn from_feature_level_3_later_orders_must_not_overtake_an_entrant_waiting_for_more_stock() {
     is_false("ord_late was placed at revision 24, before wle_2", |run| finalize(run, 20));
     is_false("ord_direct was placed at revision 26, before wle_2", |run| finalize(run, 20));
     assert_eq!(judged(draw::check, |run| finalize(run, 30)).verdict, Verdict::True);
@@ -152,7 +152,7 @@ fn from_level_3_on_later_orders_must_not_overtake_an_entry_that_wants_more_units
 }
 
 #[test]
-fn from_level_3_on_units_kept_for_a_waiting_entry_are_not_an_undersell() {
+fn from_feature_level_3_units_set_aside_for_a_waiting_entrant_do_not_count_as_undersold() {
     let verdicts = |finalized_ms: Option<u64>, is_waiting: bool| {
         [draw::check, undersell::check].map(|check| {
             let finding = judged(check, |run| {

@@ -26,7 +26,7 @@ fn judged(customer: &str, sale: &str, paid_at: u64) -> Verdict {
 }
 
 #[test]
-fn an_entry_is_passed_over_only_while_its_owner_has_an_unpaid_order_of_the_sale() {
+fn a_waitlist_entry_may_be_skipped_only_while_its_buyer_has_an_unpaid_order_in_the_same_sale() {
     assert_eq!(judged("usr_a", "sal_a", 31), True);
     assert_eq!(judged("usr_a", "sal_a", 29), False);
     assert_eq!(judged("usr_a", "sal_other", 31), False);

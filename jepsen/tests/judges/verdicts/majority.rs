@@ -107,6 +107,6 @@ const CASES: &[Case] = &[
 ];
 
 #[test]
-fn each_node_of_a_healthy_majority_must_sell_within_the_time_limit() {
+fn a_node_in_a_healthy_majority_that_accepts_no_order_for_too_long_fails_the_check() {
     check_from(steady, "availability", CASES);
 }

@@ -80,7 +80,7 @@ fn a_correct_run_passes_every_applicable_checker() {
 }
 
 #[test]
-fn a_checker_applies_only_to_runs_it_can_judge() {
+fn each_workload_selects_exactly_the_expected_checkers() {
     let asked = |workload: &str| -> Vec<&str> {
         let test = RunMetadata { workload: workload.into(), ..RunMetadata::default() };
         CHECKERS.iter().filter(|c| (c.applies)(&test)).map(|c| c.name).collect()
@@ -152,7 +152,7 @@ fn a_checker_failure_is_timestamped_with_the_offending_write_not_with_an_earlier
 }
 
 #[test]
-fn an_unknown_operation_is_rejected() {
+fn reading_a_history_fails_if_it_contains_an_unknown_operation_type() {
     let mut run = Run::correct();
     run.keyed(90, "time", "", Value::Null, json!({"now": "2026-01-01T00:00:00.000Z"}), 30);
     run.evidence();

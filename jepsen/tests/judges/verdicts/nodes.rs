@@ -187,6 +187,6 @@ fn a_response_that_violates_the_api_contract_fails_the_check() {
 }
 
 #[test]
-fn an_alarming_log_line_is_allowed_only_if_a_fault_was_injected() {
+fn a_node_log_line_about_damaged_data_fails_the_check_unless_an_injected_fault_explains_it() {
     check("log_scan", LOG_SCAN);
 }

@@ -53,19 +53,19 @@ fn a_correct_signed_draw_report_passes_the_check() {
 }
 
 #[test]
-fn the_signature_covers_every_field() {
+fn a_draw_report_with_a_field_added_or_changed_after_signing_fails_the_check() {
     is_false("signature", |run| answer(run, "outcome", 24)["later"] = json!(1));
     is_false("signature", |run| answer(run, "outcome", 24)["terms"]["price"]["amount"] = json!(1));
     is_false("another key", |run| answer(run, "draw", 22)["public_key"] = json!("00"));
 }
 
 #[test]
-fn all_nodes_must_report_the_same_outcome_at_the_same_revision() {
+fn all_nodes_must_return_the_same_draw_report_at_the_same_revision() {
     is_false("on n2 differs", |run| sign(run, 23, |it| it["terms"]["price"]["amount"] = json!(1)));
 }
 
 #[test]
-fn a_signed_outcome_must_add_up_and_match_its_list_of_places() {
+fn a_draw_report_whose_totals_do_not_add_up_or_contradict_its_ranking_fails_the_check() {
     let is_false_with = |note, path: &str, value: Value| {
         is_false(note, |run| sign(run, 24, |it| *it.pointer_mut(path).expect("a field") = value));
     };
@@ -94,7 +94,7 @@ fn a_draw_report_that_differs_from_a_recount_at_its_revision_fails_the_check() {
 }
 
 #[test]
-fn a_staff_intervention_counts_even_if_its_response_was_lost() {
+fn a_draw_report_that_lists_a_staff_action_whose_response_was_lost_passes_the_check() {
     is_true(|run| {
         attempt(run, "cancel", 24).end = End::Info { value: Value::Null };
         attempt(run, "remove", 15).end = End::Info { value: Value::Null };
@@ -116,7 +116,7 @@ fn an_outdated_draw_report_passes_the_check_only_before_the_sale_sells_out() {
 }
 
 #[test]
-fn a_draw_must_have_an_outcome_only_if_it_was_frozen_at_level_3_or_later() {
+fn a_draw_report_is_required_only_for_a_draw_whose_entries_closed_at_feature_level_3_or_later() {
     let lose = |run: &mut Evidence| *answer(run, "outcome", 30) = json!({"refused": "not_found"});
     let finalize = |run: &mut Evidence, at_ms: u64| {
         run.metadata.feature_level = 2;
@@ -133,7 +133,7 @@ fn a_draw_must_have_an_outcome_only_if_it_was_frozen_at_level_3_or_later() {
 }
 
 #[test]
-fn a_removed_entrant_must_not_wait_or_enter_again() {
+fn an_entrant_removed_from_a_draw_who_is_still_waiting_or_enters_again_fails_the_check() {
     is_false("after its removal", |run| answer(run, "remove", 15)["status"] = json!("waiting"));
     is_false("wle_1 entered again", |run| {
         *answer(run, "enter", 16) = answer(run, "enter", 13).clone();
@@ -141,7 +141,7 @@ fn a_removed_entrant_must_not_wait_or_enter_again() {
 }
 
 #[test]
-fn coverage_requires_an_outcome_that_shows_a_removed_winner() {
+fn the_coverage_check_requires_a_draw_report_that_shows_a_winner_removed_by_staff() {
     let lacks = |what: &str, change: fn(&mut Evidence)| {
         judged(coverage::check, change).notes.iter().any(|it| it.contains(&format!("{what}: 0")))
     };

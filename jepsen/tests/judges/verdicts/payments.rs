@@ -118,7 +118,7 @@ fn the_refunds_of_each_order_must_match_the_providers_records() {
 }
 
 #[test]
-fn a_run_without_a_failed_refund_gets_an_unknown_verdict() {
+fn a_run_that_never_exercised_a_failed_refund_gets_an_unknown_verdict() {
     let nothing_failed = |run: &mut Run| {
         books(run).pop();
         run.each_dump(|dump| drop(dump.orders.pop()));

@@ -114,7 +114,7 @@ fn a_refund_response_that_differs_from_the_models_prediction_fails_the_check() {
 }
 
 #[test]
-fn from_level_3_on_refunding_the_remaining_money_leaves_other_units_with_the_buyer() {
+fn from_feature_level_3_refunding_all_money_for_some_units_must_leave_the_rest_with_the_buyer() {
     /// One of two units goes back with all the money, and then the other without any.
     fn one_by_one(run: &mut Run, level: u64) {
         refunded(run);

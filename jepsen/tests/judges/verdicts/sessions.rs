@@ -112,6 +112,6 @@ fn a_client_that_does_not_read_its_own_writes_fails_the_check() {
 }
 
 #[test]
-fn an_acknowledged_order_is_in_every_later_list() {
+fn an_acknowledged_order_that_is_missing_from_a_later_order_list_fails_the_check() {
     check("set_full", SET_FULL);
 }

@@ -15,7 +15,7 @@ fn verdict(change: impl FnOnce(&mut Evidence)) -> Verdict {
 }
 
 #[test]
-fn order_status_and_refunds_must_match_the_withdrawal_response() {
+fn after_a_buyer_withdraws_the_order_status_and_refunds_must_match_the_response_they_got() {
     assert_eq!(verdict(|_| {}), True);
     let status = |run: &mut Evidence, id: &str, status: &str| {
         run.effects.orders.get_mut(id).expect("an order").status = status.into();
@@ -28,7 +28,7 @@ fn order_status_and_refunds_must_match_the_withdrawal_response() {
 }
 
 #[test]
-fn responses_must_match_recorded_withdrawals_and_every_race_must_occur() {
+fn a_mismatch_between_withdrawal_responses_and_recorded_withdrawal_events_fails_the_check() {
     assert_eq!(verdict(|run| _ = run.effects.events.as_mut().expect("events").pop_last()), False);
     assert_eq!(verdict(|run| _ = run.history.attempts.remove(0)), False);
     let none_unpaid = |run: &mut Evidence| {

@@ -29,7 +29,7 @@ fn membership(index: u64, members: &[u64]) -> EntryResponder<TypeConfig> {
 /// Story: only the last membership of a chunk was looked at, so the id of a member that came and
 /// went within one was handed out again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_id_of_a_member_added_and_removed_in_one_chunk_is_not_reused() {
+async fn the_id_of_a_member_added_and_removed_in_one_batch_of_log_entries_is_not_reused() {
     let (_dir, _log, mut machine) = OnDisk::real().build().await.unwrap();
     let chunk = [membership(1, &[1]), membership(2, &[1, 7]), membership(3, &[1])];
     machine.apply(futures_util::stream::iter(chunk.map(Ok))).await.unwrap();

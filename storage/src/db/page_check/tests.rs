@@ -127,7 +127,7 @@ fn a_write_to_a_damaged_page_fails_instead_of_giving_it_a_valid_checksum() {
 }
 
 #[test]
-fn pages_may_be_freed_and_used_again_during_the_check() {
+fn freeing_and_reusing_pages_during_the_integrity_check_causes_no_false_corruption_error() {
     let check = PageCheck::default();
     let db = open(&crashed(), &check).unwrap();
     let txn = begin_durable(&db, path()).unwrap();

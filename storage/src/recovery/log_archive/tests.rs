@@ -40,7 +40,7 @@ fn read(dir: &Path, revision: u64) -> Result<Vec<Bytes>, Error> {
 }
 
 #[test]
-fn a_log_gap_is_filled_from_another_nodes_files_but_not_from_another_cluster_incarnations() {
+fn a_log_gap_is_filled_from_another_nodes_files_only_if_they_have_the_same_cluster_history() {
     let here = tempfile::tempdir().unwrap();
     node(here.path(), "n1", 1, &[(1, 2), (6, 7)]);
     node(here.path(), "n1", 10, &[(1, 9)]);
@@ -72,7 +72,7 @@ fn any_truncation_or_bit_flip_is_detected_and_an_intact_copy_is_used_instead() {
 }
 
 #[test]
-fn reading_continues_past_gaps_and_damaged_files_and_later_incarnations_are_listed() {
+fn reading_the_archive_skips_gaps_reports_a_damaged_file_and_continues_with_later_files() {
     let here = tempfile::tempdir().unwrap();
     let writer = node(here.path(), "n1", 2, &[(1, 2), (5, 6), (7, 8), (9, 9)]);
     node(here.path(), "n2", 2, &[(2, 3)]);
@@ -101,7 +101,7 @@ fn archive_files_with_overlapping_revision_ranges_are_read_without_gaps_or_dupli
 }
 
 #[test]
-fn old_files_are_removed_but_never_the_newest() {
+fn pruning_deletes_archive_files_older_than_the_cutoff_but_always_keeps_the_newest() {
     let here = tempfile::tempdir().unwrap();
     let writer = node(here.path(), "n1", 1, &[(1, 2), (3, 4), (5, 6)]);
     writer.prune(Millis::new(4)).unwrap();
@@ -111,7 +111,7 @@ fn old_files_are_removed_but_never_the_newest() {
 }
 
 #[test]
-fn a_later_writer_supersedes_an_earlier_writers_files_from_its_first_revision_on() {
+fn if_two_writers_archived_overlapping_revisions_the_later_writers_entries_are_read() {
     firstcome_fault::install_for_prove();
     let here = tempfile::tempdir().unwrap();
     let folder = here.path().join("c.1.log");

@@ -262,7 +262,7 @@ fn a_checkpoint_saves_nothing_from_a_failed_apply() {
 /// Story: apply had checked that the state was not poisoned, but was not waiting yet. It missed the
 /// notification and waited until the node stopped.
 #[test]
-fn a_state_failure_just_before_apply_starts_waiting_still_wakes_it() {
+fn the_apply_thread_is_woken_by_a_storage_failure_that_occurs_just_before_it_starts_waiting() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let state = State::open_inline(&dir, OPTIONS, log).unwrap();
@@ -288,7 +288,7 @@ fn a_state_failure_just_before_apply_starts_waiting_still_wakes_it() {
 /// Story: a start decoded the whole journal for its receipts, though retention had dropped those of
 /// all but the last day.
 #[test]
-fn startup_skips_journal_rows_whose_receipts_have_expired() {
+fn startup_does_not_decode_journal_rows_whose_idempotency_records_have_expired() {
     let dir = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let open = || State::open_inline(&dir, OPTIONS, log.clone());

@@ -50,37 +50,37 @@ fn compare(name: &str, values: &Values) {
 }
 
 #[test]
-fn values_at_level_1_are_byte_for_byte_what_they_were() {
+fn values_at_feature_level_1_encode_to_the_bytes_in_the_golden_file() {
     compare("v1/values.hex", &values::all(Level::FIRST));
 }
 
 #[test]
-fn values_at_level_2_are_byte_for_byte_what_they_were() {
+fn values_at_feature_level_2_encode_to_the_bytes_in_the_golden_file() {
     compare("v2/values.hex", &level2::all(Level::SECOND));
 }
 
 #[test]
-fn values_at_level_3_are_byte_for_byte_what_they_were() {
+fn values_at_feature_level_3_encode_to_the_bytes_in_the_golden_file() {
     compare("v3/values.hex", &level3::all(Level::THIRD));
 }
 
 #[test]
-fn values_at_level_4_are_byte_for_byte_what_they_were() {
+fn values_at_feature_level_4_encode_to_the_bytes_in_the_golden_file() {
     compare("v4/values.hex", &level4::all(Level::FOURTH));
 }
 
 #[test]
-fn values_at_level_5_are_byte_for_byte_what_they_were() {
+fn values_at_feature_level_5_encode_to_the_bytes_in_the_golden_file() {
     compare("v5/values.hex", &level5::all(Level::FIFTH));
 }
 
 #[test]
-fn values_at_level_6_are_byte_for_byte_what_they_were() {
+fn values_at_feature_level_6_encode_to_the_bytes_in_the_golden_file() {
     compare("v6/values.hex", &level6::all(Level::SIXTH));
 }
 
 #[test]
-fn values_at_level_7_are_byte_for_byte_what_they_were() {
+fn values_at_feature_level_7_encode_to_the_bytes_in_the_golden_file() {
     compare("v7/values.hex", &level7::all());
 }
 
@@ -247,7 +247,7 @@ fn an_order_archive_file_is_rebuilt_byte_for_byte_whichever_level_wrote_it() {
 }
 
 #[test]
-fn a_directory_of_version_1_opens_and_reaches_the_recorded_hash() {
+fn a_version_1_data_directory_opens_with_the_recorded_state_hash() {
     let home = Home::copy_of("v1/node");
     let path = home.path();
     let hash = std::fs::read_to_string(golden("v1/node.hash")).unwrap();

@@ -330,7 +330,7 @@ async fn every_checkout_flow_has_exactly_one_button_that_makes_the_order_binding
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_commits_only_to_the_total_that_they_saw() {
+async fn a_buyer_must_confirm_the_order_again_if_its_total_changed_after_the_page_was_loaded() {
     let site = nordkick().await;
     set_profile(&site, json!({ "payment_instructions": IBAN, "delivery_time": "2 to 4 days" }))
         .await;
@@ -367,7 +367,7 @@ async fn a_buyer_commits_only_to_the_total_that_they_saw() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_reservation_that_expires_or_is_reinstated_asks_for_no_money() {
+async fn an_expired_or_reinstated_reservation_shows_no_payment_instructions() {
     let site = nordkick().await;
     set_profile(&site, json!({ "payment_instructions": IBAN })).await;
     let mut ann = Buyer::new(&site, "ann").await;
@@ -387,7 +387,7 @@ async fn a_reservation_that_expires_or_is_reinstated_asks_for_no_money() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_whose_money_came_before_their_address_is_asked_only_for_the_address() {
+async fn a_buyer_who_paid_by_transfer_before_giving_an_address_is_asked_only_for_the_address() {
     let site = nordkick().await;
     set_profile(&site, json!({ "payment_instructions": IBAN })).await;
     let mut ann = Buyer::new(&site, "ann").await;
@@ -404,7 +404,7 @@ async fn a_buyer_whose_money_came_before_their_address_is_asked_only_for_the_add
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_page_offers_either_cancellation_or_withdrawal() {
+async fn an_order_page_offers_cancellation_or_legal_withdrawal_but_never_both() {
     let site = nordkick().await;
     set_profile(&site, json!({ "withdrawal": true })).await;
     save_address(&site, 1, "DE").await;

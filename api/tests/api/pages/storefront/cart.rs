@@ -120,7 +120,8 @@ async fn without_a_payment_provider_the_order_page_shows_bank_details_or_the_sel
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_cart_orders_only_what_its_page_shows_and_is_refilled_after_a_cancellation() {
+async fn ordering_a_cart_changed_in_another_tab_needs_confirmation_and_canceling_refills_the_cart()
+{
     let site = nordkick().await;
     let shoe = runner(&site, 3, json!({})).await;
     let lamp = runner(&site, 3, json!({})).await;
@@ -157,7 +158,7 @@ async fn the_cart_orders_only_what_its_page_shows_and_is_refilled_after_a_cancel
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn adding_to_the_cart_before_login_counts_once_and_reports_a_price_change() {
+async fn an_item_added_to_the_cart_before_login_is_added_once_and_a_price_change_is_shown() {
     let site = nordkick().await;
     let shoe = runner(&site, 3, json!({})).await;
     let mut browser = Browser::new(&site);

@@ -189,7 +189,8 @@ async fn approved(site: &Site, toss: &Provider<Toss>, number: u32) -> (String, S
 
 /// Story: a bank's app returned to another browser, and the payment expired behind a login page.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_payment_that_returns_to_another_browser_is_finished_without_a_login() {
+async fn a_buyer_redirected_from_the_provider_into_another_browser_completes_payment_without_a_login()
+ {
     let toss = Provider::toss().await;
     let site = shop_with(&toss.options()).await;
     for (number, mut other) in [(1, Browser::new(&site)), (2, Browser::of_customer(&site, 9))] {

@@ -166,7 +166,7 @@ async fn a_link_preview_has_price_and_date_and_structured_data_is_escaped() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_sitemap_has_no_draft_and_nothing_that_needs_a_code() {
+async fn the_sitemap_omits_drafts_closed_sales_and_sales_that_need_an_access_code() {
     let site = nordkick().await;
     let plain = runner(&site, 9, json!({})).await;
     let draft = runner(&site, 9, json!({ "draft": true })).await;

@@ -40,7 +40,8 @@ async fn an_implausible_address_gets_a_warning_and_is_accepted_when_resubmitted(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn after_choosing_a_transfer_its_details_come_first_and_can_be_copied() {
+async fn after_choosing_bank_transfer_the_order_page_shows_the_bank_details_first_with_copy_buttons()
+ {
     let site = nordkick().await;
     let instructions = "Nordkick <GmbH>\nIBAN DE89 3704 0044 0532 0130 00";
     set_profile(&site, json!({ "payment_instructions": instructions, "languages": ["de"] })).await;
@@ -70,7 +71,7 @@ async fn after_choosing_a_transfer_its_details_come_first_and_can_be_copied() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_size_without_units_cannot_be_entered_and_joining_a_waitlist_is_confirmed() {
+async fn a_draw_page_omits_sizes_without_stock_and_joining_a_waitlist_shows_a_confirmation() {
     let site = nordkick().await;
     let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
     let variants = [(0, 1), (1, 0)]

@@ -13,7 +13,7 @@ async fn upload(site: &Site, seed: u8) -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_page_has_the_profile_and_links_the_legal_pages_that_are_set() {
+async fn every_page_shows_the_shops_name_and_logo_and_links_only_to_legal_pages_that_exist() {
     let site = nordkick().await;
     let icon = site.get("/favicon.ico").send().await;
     assert_eq!((icon.header("content-type"), icon.body.len()), (Some("image/x-icon"), 326));

@@ -107,7 +107,7 @@ async fn in_the_last_hour_before_a_sale_opens_its_page_offers_a_login_instead_of
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn pages_and_the_calendar_file_label_a_draws_start_time_entries_close_instead_of_opens() {
+async fn pages_and_the_calendar_file_show_a_draws_opening_time_as_the_deadline_for_entries() {
     let site = nordkick().await;
     let sale = sale_in(&site, 48 * HOUR_MS, json!({ "opening": { "mode": "draw" } })).await;
     let page = format!("/sales/{}", id(&sale));

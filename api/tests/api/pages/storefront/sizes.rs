@@ -22,7 +22,7 @@ async fn drop_of(site: &Site, title: &str, opens_at: &str) -> (Value, Vec<String
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_gets_one_size_and_is_refused_a_second() {
+async fn a_buyer_cannot_order_a_second_size_in_a_sale_limited_to_one_unit_per_customer() {
     let site = nordkick().await;
     let (sale, sizes) = drop_of(&site, "Drop", &site.instant(-1000)).await;
     let page = path(&sale, "/sales", "");
@@ -123,7 +123,7 @@ async fn the_page_of_an_upcoming_sale_lists_what_the_buyer_still_needs_and_remem
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_calendar_file_is_escaped_and_folded() {
+async fn the_ics_calendar_file_escapes_special_characters_and_folds_lines_at_75_bytes() {
     let site = nordkick().await;
     let title = format!("A, B; C\\ {}", "운동화".repeat(20));
     let (sale, _) = drop_of(&site, &title, "2099-07-03T08:00:00Z").await;

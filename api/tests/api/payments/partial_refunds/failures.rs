@@ -47,7 +47,8 @@ async fn failed<'s>(shop: &'s Shop, provider: &str, is_late: bool) -> Buyer<'s> 
 }
 
 #[tokio::test]
-async fn a_failed_partial_refund_is_owed_until_a_retry_or_a_cancellation() {
+async fn a_failed_partial_refund_stays_owed_to_the_buyer_until_staff_retry_it_or_cancel_the_order()
+{
     for (provider, is_late) in [("stripe", false), ("toss", false), ("stripe", true)] {
         let shop = Shop::start().await;
         for is_new_refund in [false, true] {
@@ -177,7 +178,7 @@ async fn a_partial_refund_that_toss_refuses_can_be_settled_manually_or_by_a_full
 }
 
 #[tokio::test]
-async fn an_amount_with_more_decimals_than_stripe_takes_is_refused_at_once() {
+async fn a_refund_amount_with_more_decimals_than_stripe_supports_is_refused_with_422() {
     let shop = Shop::start().await;
     let mut buyer = shop.buyer_at(5_120, "KWD").await;
     buyer.choose("stripe").await.is(201);

@@ -119,7 +119,7 @@ async fn partial_refunds_add_up_and_a_cancellation_or_return_refunds_the_remaind
 
 /// Each refund after the first waited like a call that had failed, and twice as long as the last.
 #[tokio::test]
-async fn refunds_of_the_same_amount_that_are_pending_together_are_all_made_without_backoff() {
+async fn five_concurrent_refunds_of_the_same_amount_all_complete_without_retry_backoff() {
     for provider in REAL {
         let shop = Shop::start().await;
         let buyer = shop.paid(provider).await;
@@ -172,7 +172,8 @@ async fn a_refund_whose_response_was_lost_is_made_once() {
 }
 
 #[tokio::test]
-async fn a_refund_is_not_repeated_when_the_provider_has_forgotten_its_key() {
+async fn a_refund_with_a_lost_response_is_not_repeated_after_the_providers_idempotency_key_expires()
+{
     for provider in REAL {
         let shop = Shop::start().await;
         let buyer = shop.paid(provider).await;
@@ -252,7 +253,7 @@ async fn a_refund_is_reduced_to_the_amount_remaining_after_a_dashboard_refund() 
 }
 
 #[tokio::test]
-async fn the_callbacks_of_our_partial_refunds_open_no_review() {
+async fn provider_webhooks_for_the_shops_own_partial_refunds_do_not_flag_the_payment_for_review() {
     let shop = Shop::start().await;
     let buyers = [shop.paid("stripe").await, shop.paid("toss").await];
     let calls = || shop.stripe.calls().len() + shop.toss.calls().len();

@@ -8,7 +8,7 @@ use firstcome_domain::value::{EmailIndex, Sealed};
 use firstcome_domain::{Action, Refusal, UserId, unavailable};
 
 #[test]
-fn a_language_keeps_any_well_formed_tag() {
+fn a_well_formed_language_tag_is_preserved_and_a_malformed_one_is_rejected() {
     for tag in ["en", "ko", "fr", "es-419", "abcdefgh-1234567"] {
         assert_eq!(Language::from_tag(tag).unwrap().tag(), tag);
     }

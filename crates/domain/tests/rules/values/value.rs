@@ -3,7 +3,7 @@
 use firstcome_domain::kernel::value::*;
 
 #[test]
-fn text_is_trimmed_normalised_and_bounded() {
+fn text_is_trimmed_and_normalised_and_is_rejected_if_blank_or_too_long() {
     assert_eq!(clean_text("\u{3000} a \u{a0}", 10, false).as_deref(), Some("a"));
     assert_eq!(clean_text("  caf\u{65}\u{301} ", 10, false).as_deref(), Some("caf\u{e9}"));
     assert_eq!(clean_text("   ", 10, false), None);
@@ -42,7 +42,7 @@ fn the_text_length_limit_counts_korean_characters_not_bytes() {
 }
 
 #[test]
-fn currencies_are_three_capitals() {
+fn a_currency_code_must_be_three_uppercase_letters() {
     assert!(Currency::new("KRW").is_some());
     for bad in ["krw", "KR", "KRWX", "K1W", ""] {
         assert!(Currency::new(bad).is_none(), "{bad}");

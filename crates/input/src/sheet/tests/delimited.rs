@@ -95,7 +95,7 @@ fn unbalanced_quotes_and_shifted_cells_are_reported_with_their_line_number() {
 }
 
 #[test]
-fn a_wrong_header_or_format_says_what_is_expected() {
+fn the_error_for_a_wrong_header_row_or_file_format_names_the_problem() {
     for (file, fault) in [
         (b"".as_slice(), "1 -: must name the columns: name, price, stock, note, sku"),
         (b"\na,1,2\n", "2 -: must name the columns"),

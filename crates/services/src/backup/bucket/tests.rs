@@ -19,7 +19,7 @@ fn small() -> Chunks {
 }
 
 #[tokio::test]
-async fn a_backup_of_several_parts_arrives_whole_in_a_bucket_with_object_lock() {
+async fn a_multipart_upload_resends_a_corrupted_part_and_stores_the_backup_intact() {
     let (bucket, server) = bucket(&[(Operation::UploadPart, Fault::Damaged)]);
     let chunks: Vec<Vec<u8>> = (0..3).map(|byte| vec![byte; PART_BYTES / 3 + 9]).collect();
     bucket.put("a", Box::new(chunks.clone().into_iter().map(Ok))).await.unwrap();

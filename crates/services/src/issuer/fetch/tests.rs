@@ -150,7 +150,7 @@ async fn an_untrusted_certificate_or_a_host_name_mismatch_fails_the_key_set_fetc
 }
 
 #[tokio::test]
-async fn a_closed_port_and_an_unknown_name_are_errors() {
+async fn a_closed_port_or_an_unresolvable_host_name_fails_the_key_set_fetch() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();
     let port = listener.local_addr().unwrap().port();
     drop(listener);

@@ -159,7 +159,7 @@ fn eventful(status: Status) -> OrderFacts {
 }
 
 #[test]
-fn every_mail_has_the_number_and_a_link_in_every_language_and_shows_typed_text_as_text() {
+fn every_mail_in_every_language_has_the_order_number_and_link_and_escapes_user_input() {
     let url = format!("https://lux.example/orders/{}", OrderId::new(1));
     for (topic, status) in topics() {
         for locale in Locale::all() {
@@ -235,7 +235,7 @@ https://lux.example/orders/ord_00000000000000000000000001
 }
 
 #[test]
-fn shipping_is_not_called_free_while_it_depends_on_a_missing_address() {
+fn a_mail_does_not_show_shipping_as_free_if_the_fee_is_unknown_for_lack_of_an_address() {
     let mut facts = facts(Status::PaymentPending);
     facts.order.address = None;
     facts.says(Topic::Promoted, &["Shipping: Free"], &["tax"]);
@@ -276,7 +276,7 @@ fn every_mail_names_the_product_and_shows_its_picture() {
 }
 
 #[test]
-fn a_promotion_mail_says_you_won_only_for_an_order_from_a_draw() {
+fn an_order_mail_says_you_won_for_a_draw_winner_but_not_for_a_buyer_from_the_waitlist() {
     let mut facts = facts(Status::PaymentPending);
     facts.says(Topic::Promoted, &["You got one!"], &["won"]);
     facts.order.lines[0].extra.draw_place = Some(0);
@@ -329,7 +329,7 @@ fn the_confirmation_mentions_returns_cancellation_and_shipping_only_if_they_appl
 }
 
 #[test]
-fn a_mail_does_not_claim_shipping_or_delivery_that_a_timer_may_have_assumed() {
+fn a_mail_does_not_say_shipped_or_delivered_if_the_order_got_that_status_automatically() {
     let claims = ["shipped", "on its way", "arrived", "delivered"];
     for (status, claim) in [(Status::Shipping, "shipped"), (Status::Delivered, "delivered")] {
         let mut facts = facts(status);
@@ -374,7 +374,7 @@ fn the_mail_about_a_partial_refund_reflects_its_current_status() {
 }
 
 #[test]
-fn no_refund_is_promised_for_money_that_was_not_taken() {
+fn the_mail_about_a_canceled_or_expired_order_promises_no_refund_if_nothing_was_paid() {
     for status in [Status::Canceled, Status::Expired] {
         let mut facts = facts(status);
         let topic = Topic::Entered(status);

@@ -170,7 +170,7 @@ async fn a_connection_that_reaches_the_servers_mail_limit_is_replaced_at_once() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn delivery_is_retried_at_least_every_30_seconds_while_mail_is_held() {
+async fn after_repeated_send_failures_the_circuit_breaker_still_allows_a_retry_within_30_seconds() {
     let here = tempfile::tempdir().unwrap();
     std::fs::write(here.path().join("mail"), "not a folder").unwrap();
     let mailer = Mailer::new(&MailOptions::default(), here.path()).unwrap();
@@ -237,7 +237,7 @@ async fn a_retried_mail_keeps_its_message_id() {
 }
 
 #[tokio::test]
-async fn the_breaker_opens_while_the_server_is_away_and_closes_when_it_is_back() {
+async fn the_circuit_breaker_opens_while_the_smtp_server_is_down_and_closes_when_it_recovers() {
     let away = Script { greeting: Greeting::Away, ..Script::default() };
     let server = Server::start(away).await;
     let mut mailer = mailer(&plain(&server));
@@ -266,7 +266,7 @@ async fn the_breaker_opens_while_the_server_is_away_and_closes_when_it_is_back()
 }
 
 #[tokio::test]
-async fn an_open_breaker_answers_without_asking_the_server() {
+async fn sending_fails_without_connecting_to_the_smtp_server_while_the_circuit_breaker_is_open() {
     let server = Server::start(Script { greeting: Greeting::Busy, ..Script::default() }).await;
     let mailer = mailer(&plain(&server));
     for _ in 0..3 {
@@ -309,7 +309,7 @@ async fn a_refused_connection_is_reported_as_a_temporary_smtp_unreachable_error(
 }
 
 #[tokio::test]
-async fn starttls_is_required() {
+async fn in_starttls_mode_no_password_or_mail_is_sent_to_a_server_that_does_not_offer_starttls() {
     let here = tempfile::tempdir().unwrap();
     let server = Server::start(Script { extensions: &["AUTH PLAIN"], ..Script::default() }).await;
     let mut options = encrypted(&server, SmtpTls::StartTls, here.path());
@@ -321,7 +321,7 @@ async fn starttls_is_required() {
 }
 
 #[tokio::test]
-async fn mail_and_password_go_over_tls() {
+async fn smtp_login_and_sending_succeed_over_both_starttls_and_implicit_tls() {
     let here = tempfile::tempdir().unwrap();
     for (tls, before) in [(SmtpTls::StartTls, 2), (SmtpTls::Implicit, 0)] {
         let script = Script { extensions: &["STARTTLS", "AUTH PLAIN"], ..Script::default() };
@@ -339,7 +339,7 @@ async fn mail_and_password_go_over_tls() {
 }
 
 #[tokio::test]
-async fn a_certificate_that_is_not_trusted_or_of_another_name_is_refused() {
+async fn an_smtp_server_certificate_that_is_untrusted_or_for_another_hostname_is_refused() {
     let here = tempfile::tempdir().unwrap();
     for tls in [SmtpTls::StartTls, SmtpTls::Implicit] {
         let script = Script { extensions: &["STARTTLS"], ..Script::default() };
@@ -402,7 +402,7 @@ async fn a_non_ascii_domain_is_sent_as_punycode_and_a_non_ascii_local_part_requi
 }
 
 #[tokio::test]
-async fn a_recipient_cannot_add_commands_or_headers() {
+async fn a_recipient_address_that_would_inject_smtp_commands_or_headers_is_rejected() {
     let server = Server::start(Script::default()).await;
     let mailer = mailer(&plain(&server));
     for recipient in [

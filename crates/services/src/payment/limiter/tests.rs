@@ -38,7 +38,7 @@ fn throughput_reaches_90_percent_of_a_configured_rate_limit_without_exceeding_it
 
 /// Story: under load each request left some 10 ms late, and Stripe was called at 0.75 of its limit.
 #[test]
-fn late_wake_ups_barely_lower_the_rate_and_cause_no_burst() {
+fn timers_that_fire_late_barely_lower_the_request_rate_and_cause_no_burst() {
     let start = Instant::now();
     let mut pace = Pace::new(25, start);
     let mut now = start;
@@ -63,7 +63,7 @@ fn the_limiter_adapts_to_a_providers_lower_rate_limit_after_429_responses() {
 }
 
 #[test]
-fn the_rate_recovers_up_to_the_limit() {
+fn after_a_slowdown_the_request_rate_recovers_to_just_below_the_configured_limit() {
     let now = Instant::now();
     let mut pace = Pace::new(100, now);
     pace.slow_down(now, REST.0);
@@ -72,7 +72,7 @@ fn the_rate_recovers_up_to_the_limit() {
 }
 
 #[test]
-fn background_calls_leave_half_of_the_concurrency_to_buyers() {
+fn refunds_and_status_checks_leave_half_of_the_concurrency_limit_free_for_buyers_payments() {
     let limiter = Limiter::new(ProviderLimits { concurrency: 8, rate: 0, total_rate: 0 }, SECOND);
     let fill = |kind| (0..limiter.room(kind)).map(|_| limiter.permit(kind)).collect::<Vec<_>>();
     let permits = [CallKind::Refund, CallKind::Check, CallKind::Void, CallKind::Confirm].map(fill);

@@ -202,7 +202,7 @@ mod tests {
     }
 
     #[test]
-    fn a_datagram_reaches_the_node_of_its_mac_address_after_half_a_round_trip() {
+    fn the_relay_forwards_a_datagram_by_mac_address_and_delays_it_by_half_the_round_trip_time() {
         let [socket, first, second] = [(); 3].map(|()| UdpSocket::bind("127.0.0.1:0").unwrap());
         let address = socket.local_addr().unwrap();
         let tunnels = [&first, &second].map(|it| it.local_addr().unwrap());

@@ -128,7 +128,7 @@ fn a_plan_never_destroys_the_disks_of_a_majority_at_once() {
 }
 
 #[test]
-fn a_plan_lists_missing_capabilities_and_chaos_skips_the_faults_that_need_them() {
+fn a_plan_reports_missing_host_capabilities_and_a_chaos_plan_omits_faults_that_need_them() {
     let plain =
         |nemesis| PlanRequest { capabilities: Capabilities::default(), ..request(nemesis, 60, 1) };
     let power = draw(&plain(Nemesis::Power));

@@ -116,7 +116,7 @@ mod tests {
     }
 
     #[test]
-    fn chaos_coverage_requires_most_fault_kinds_to_take_effect_in_any_mode() {
+    fn a_chaos_run_passes_the_coverage_check_only_if_most_kinds_of_fault_took_effect() {
         let required = ["kill", "link", "stop", "pause"].map(str::to_owned).to_vec();
         let test = RunMetadata {
             nemesis: "chaos".into(),

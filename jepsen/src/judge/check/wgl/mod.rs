@@ -439,7 +439,8 @@ mod tests {
     }
 
     #[test]
-    fn the_wgl_verdict_attributes_a_revision_order_failure_to_a_wrong_revision_or_a_wrong_result() {
+    fn if_replay_in_revision_order_fails_the_wgl_result_says_whether_revisions_or_results_are_wrong()
+     {
         let given = |witness, wgl| {
             let finding = |checker: &str, verdict| Finding { verdict, ..Finding::new(checker) };
             let findings = vec![finding("witness", witness), finding("wgl", wgl)];

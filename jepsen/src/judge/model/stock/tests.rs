@@ -47,7 +47,7 @@ fn the_first_buyer_gets_the_last_unit_and_the_second_gets_sold_out() {
 }
 
 #[test]
-fn already_holding_and_limit_reached_take_precedence_over_sold_out() {
+fn a_buyer_with_an_unpaid_order_or_at_the_purchase_limit_gets_that_error_instead_of_sold_out() {
     let mut model = sale(2, 2);
     order(&mut model, "a", 2, "o1");
     refused(&order(&mut model, "a", 1, "o2"), "already_holding");
@@ -71,7 +71,7 @@ fn canceled_and_expired_orders_give_their_units_back_once() {
 }
 
 #[test]
-fn committing_to_an_order_leaves_stock_unchanged_and_is_refused_after_the_order_expires() {
+fn making_a_reservation_binding_leaves_stock_unchanged_and_is_refused_once_it_has_expired() {
     let mut model = sale(2, 1);
     order(&mut model, "a", 1, "o1");
     let commit = Call::Commit { order: "o1".into() };

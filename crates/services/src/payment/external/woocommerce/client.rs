@@ -319,7 +319,7 @@ mod tests {
     }
 
     #[test]
-    fn no_json_is_taken_from_a_page_or_from_a_document_that_was_cut_short() {
+    fn no_json_is_extracted_from_an_html_response_or_a_truncated_json_response() {
         for body in
             ["", "<script>var all = [];</script>", "[{\"id\":1,\"meta_data\":[]", "Oh [{\"a\":{}"]
         {

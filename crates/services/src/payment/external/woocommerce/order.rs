@@ -152,7 +152,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn the_order_page_is_derived_from_the_pay_page() {
+    fn the_order_received_url_is_derived_from_the_order_pay_url() {
         for (pay, order) in [
             (
                 "/checkout/order-pay/7/?pay_for_order=true&key=k",
