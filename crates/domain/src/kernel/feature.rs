@@ -316,6 +316,9 @@ features! {
     /// When staff refund an overpayment from before feature level 6, the amount is not owed to the buyer
     /// a second time. Pictures that release 0.5.0 found too large are resized.
     Level5Remainders,
+    /// A refund that was made directly at the payment provider is booked with its tax, even if it was
+    /// pending at first.
+    PendingRefundTax,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

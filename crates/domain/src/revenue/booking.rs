@@ -2,6 +2,7 @@
 
 use super::transaction::{Transaction, TransactionKind};
 use crate::kernel::value::Millis;
+use crate::kernel::version::Level;
 use crate::order::row::Order;
 use crate::order::tax::{ByRate, Taxed, split};
 use crate::payment::balance::{Balance, TransferStatus};
@@ -53,8 +54,13 @@ impl Booking {
     /// changed from `before` (`None` if it is new) to `order`. They add up to the change in the order's
     /// revenue. They include corrections that move its tax to a new date of payment, or its bank
     /// transfers to a new tax country.
-    pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
-        let others = Transaction::between(before, order, now).into_iter();
+    pub(super) fn between(
+        before: Option<&Order>,
+        order: &Order,
+        now: Millis,
+        level: Level,
+    ) -> Vec<Self> {
+        let others = Transaction::between(before, order, now, level).into_iter();
         // If the order was already paid, a new payment is a duplicate, so it must get no breakdown by
         // tax rate. `Self::of` cannot tell that from the payment's timestamp, which may equal that of
         // the first payment.

@@ -3,7 +3,9 @@
 use std::collections::BTreeMap;
 
 use super::transaction::{Transaction, TransactionKind};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::{Millis, Stamp};
+use crate::kernel::version::Level;
 use crate::order::row::Order;
 use crate::payment::facts::{RefundEntry, RefundReason, RefundStatus};
 use crate::payment::refunds;
@@ -64,7 +66,12 @@ impl Transaction {
     /// Returns the payments, refunds, chargebacks and reversals caused by an order's change from
     /// `before` (`None` if it is new) to `order`. Incoming bank transfers that staff recorded are booked
     /// separately.
-    pub(super) fn between(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Self> {
+    pub(super) fn between(
+        before: Option<&Order>,
+        order: &Order,
+        now: Millis,
+        level: Level,
+    ) -> Vec<Self> {
         let known = before.map_or(0, |it| it.payment.captures.len());
         let captures =
             (0u32..).zip(&order.payment.captures).skip(known).map(|(position, _)| position);
@@ -98,6 +105,14 @@ impl Transaction {
             }
             rest = rest.saturating_sub(part);
         }
+        if let Some(before) = before
+            && level.has(Feature::PendingRefundTax)
+        {
+            for late in Self::late_refunds(before, order, now, rest) {
+                rest = rest.saturating_add(late.amount);
+                all.push(late);
+            }
+        }
         let kind = match rest {
             // The refunds explain the whole change.
             0 => return all,
@@ -113,6 +128,39 @@ impl Transaction {
             _ => TransactionKind::Refund,
         };
         all.push(Self::new(order, 0, kind, now, rest.saturating_neg()));
+        all
+    }
+
+    /// Attributes up to `rest`, a change in outgoing money, to the refunds that were made directly at the
+    /// provider and were pending in `before`.
+    ///
+    /// The shop does not owe such a refund, so it is not booked when it is first reported. It counts as
+    /// outgoing once it succeeds, or while the whole payment is being refunded.
+    fn late_refunds(before: &Order, order: &Order, now: Millis, mut rest: i64) -> Vec<Self> {
+        let was_pending = |refund: &&RefundEntry| {
+            let earlier = before.payment.extra.refunds.iter().find(|it| it.id == refund.id);
+            refund.reason == RefundReason::AtProvider
+                && earlier.is_some_and(|it| it.status == RefundStatus::Pending)
+        };
+        let mut refunds: Vec<_> = order.payment.extra.refunds.iter().filter(was_pending).collect();
+        // The money belongs to a refund that has just succeeded, rather than to one that still waits.
+        refunds.sort_by_key(|it| it.status != RefundStatus::Succeeded);
+        let has_dispute_moved_money =
+            order.payment.charged_back_in_all() != before.payment.charged_back_in_all();
+        let mut all = Vec::new();
+        for refund in refunds {
+            let part = match refund.status {
+                RefundStatus::Succeeded => rest.min(refund.amount).max(0),
+                RefundStatus::Pending if !has_dispute_moved_money => {
+                    rest.min(refund.amount).max(refund.amount.saturating_neg())
+                }
+                RefundStatus::Pending | RefundStatus::Failed => 0,
+            };
+            if part != 0 {
+                all.push(Self::refund(order, refund, now, part));
+            }
+            rest = rest.saturating_sub(part);
+        }
         all
     }
 

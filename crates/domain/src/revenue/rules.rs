@@ -48,7 +48,7 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         }
         // Count money on the day of its transaction, which for a bank transfer may be before the day it
         // was recorded.
-        for booking in Booking::between(before, order, now) {
+        for booking in Booking::between(before, order, now, draft.level()) {
             let Transaction { kind, at, amount, .. } = booking.transaction;
             let is_income = matches!(kind, TransactionKind::Payment | TransactionKind::Correction);
             let (paid, refunded) =
