@@ -10,7 +10,7 @@ use crate::draft::Draft;
 use crate::effect::row::{Effect, Mail};
 use crate::effect::rules as effect;
 use crate::email_code::command::EmailCodeRequest;
-use crate::email_code::request::request;
+use crate::email_code::request::{is_repeat, request};
 use crate::email_code::row::CodePurpose;
 use crate::email_code::rules as email_code;
 use crate::email_code::typed::TypedCode;
@@ -55,8 +55,13 @@ impl Rule for EmailChangeRequest {
             effect: self.effect,
             letter: self.letter.clone(),
         };
+        // A repeated request issues no code, so it must not push a real one off the user's short list.
+        let is_repeated =
+            is_repeat(&draft.after(), (code.purpose, self.email), self.email, draft.now());
         let done = request(draft, &code)?;
-        note_address_request(draft, user.id, (self.email, self.mac));
+        if !is_repeated {
+            note_address_request(draft, user.id, (self.email, self.mac));
+        }
         Ok(done)
     }
 }

@@ -1,5 +1,5 @@
-//! Which sessions, codes and mails each change of an account invalidates. `docs/operate/accounts.md` has
-//! the same table.
+//! Which sessions, codes and mails each change of an account invalidates.
+//! `docs/reference/account-rules.md` has the same table.
 
 use std::sync::Arc;
 
