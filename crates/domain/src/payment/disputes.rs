@@ -36,14 +36,32 @@ pub(super) fn record_all(
     charge: &str,
     cases: &[DisputeCase],
 ) {
+    rename_placeholder(order, charge, cases);
     for case in cases {
         record(draft, order, capture, case);
     }
-    // While the shop's API key lacked permission to read disputes, a placeholder dispute was stored
-    // under the charge's id. Drop it once a real dispute is reported.
+    // A placeholder that is still left stood for a dispute that was already recorded.
     if cases.iter().any(|case| case.dispute.provider_ref != charge) {
         let extra = &mut order.payment.extra;
         extra.dispute_cases.retain(|(_, case)| case.dispute.provider_ref != charge);
+    }
+}
+
+/// Gives an open placeholder dispute the id of the first new dispute in `reported`, so that this dispute
+/// is not announced a second time. A placeholder is stored under the charge's id while the shop's API key
+/// lacks permission to read disputes.
+fn rename_placeholder(order: &mut Order, charge: &str, reported: &[DisputeCase]) {
+    let mut known = order.payment.disputes();
+    let is_known = |id: &str| known.iter().any(|(_, case)| case.dispute.provider_ref == id);
+    let Some(new) = reported.iter().find(|case| !is_known(&case.dispute.provider_ref)) else {
+        return;
+    };
+    let placeholder = known.iter_mut().find(|(_, case)| case.dispute.provider_ref == charge);
+    if let Some((_, placeholder)) = placeholder
+        && placeholder.dispute.status == DisputeStatus::Open
+    {
+        placeholder.dispute.provider_ref.clone_from(&new.dispute.provider_ref);
+        order.payment.extra.dispute_cases = known;
     }
 }
 
