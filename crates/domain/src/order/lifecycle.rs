@@ -86,7 +86,8 @@ pub(crate) fn pay(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
         change_usage(draft, &order, line, 0);
         places::settle(draft, line, PlaceStatus::Paid);
     }
-    if order.extra.kept_number.is_some() && ShopMode::after(draft).sells() {
+    // If staff re-entered this order after a restore, its buyer may still be on the waitlist.
+    if ShopMode::after(draft).sells() {
         reentry::end_served(draft, Some(order.id));
     }
     transition(draft, order, Status::Paid)
