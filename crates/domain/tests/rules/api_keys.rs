@@ -2,9 +2,10 @@
 
 use std::net::{IpAddr, Ipv4Addr};
 
-use firstcome_domain::api_key::{ApiKey, Network};
+use firstcome_domain::api_key::{ApiKey, Network, keys_of};
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::*;
+use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::outcome::Kind;
 use firstcome_domain::user::User;
 use firstcome_domain::{ApiKeyId, Millis, Refusal, UserId, View as _};
@@ -154,4 +155,51 @@ fn an_api_key_with_invalid_scopes_or_too_long_a_lifetime_is_refused() {
     assert_eq!(shop.refused(STAFF, Action::ApiKeyCreate(all.clone())), Refusal::PermissionDenied);
     shop.done(ADMIN, Action::ApiKeyCreate(all));
     assert_eq!(shop.refused(ADMIN, Action::ApiKeyCreate(right)), Refusal::IdInUse);
+}
+
+#[test]
+fn a_shop_with_1000_api_keys_refuses_another_until_one_is_revoked() {
+    let mut shop = shop_of(Role::Operator);
+    let add = |id| Action::ApiKeyCreate(create(id, &[Permission::OrdersRead]));
+    shop.done(ADMIN, add(1));
+    let first = shop.memory.get::<ApiKey>(ApiKeyId::new(1)).unwrap();
+    for id in 2..=999 {
+        shop.memory.put(ApiKey { id: ApiKeyId::new(id), ..(*first).clone() });
+    }
+    shop.done(ADMIN, add(1_000));
+    let too_many = Refusal::InvalidField { pointer: String::new(), code: "too_many".into() };
+    assert_eq!(shop.refused(ADMIN, add(1_001)), too_many);
+    shop.done(ADMIN, Action::ApiKeyRevoke(ApiKeyRevoke { id: first.id }));
+    shop.done(ADMIN, add(1_001));
+}
+
+#[test]
+fn the_owner_of_a_new_api_key_is_mailed_about_it_from_feature_level_7_on() {
+    let notice = Notice::ApiKeyCreated(ApiKeyId::new(1));
+    let mail = Work::Mail(Mail::Notice { user: OWNER, notice });
+    for (level, is_mailed) in [(Level::SIXTH, false), (Level::NEWEST, true)] {
+        let mut shop = Shop::at(level);
+        let account = Some(account(7));
+        shop.memory.put(User { role: Role::Operator, account, ..User::unknown(OWNER) });
+        shop.done(ADMIN, Action::ApiKeyCreate(create(1, &[Permission::OrdersRead])));
+        let is_queued = shop.memory.all::<Effect>().any(|effect| effect.work == mail);
+        assert_eq!(is_queued, is_mailed, "{level:?}");
+    }
+}
+
+#[test]
+fn the_list_of_a_users_api_keys_has_only_their_own_unexpired_keys_oldest_first() {
+    let mut shop = shop_of(Role::Operator);
+    let colleague = UserId::new(8);
+    let account = Some(account(8));
+    shop.memory.put(User { role: Role::Operator, account, ..User::unknown(colleague) });
+    for (id, owner, life_ms) in [(3, OWNER, DAY), (2, colleague, DAY), (1, OWNER, 2 * DAY)] {
+        let key = ApiKeyCreate { owner, life_ms, ..create(id, &[Permission::OrdersRead]) };
+        shop.done(ADMIN, Action::ApiKeyCreate(key));
+    }
+    let listed_at = |now| -> Vec<u128> {
+        keys_of(&shop.memory, OWNER, Millis::new(now)).iter().map(|key| key.id.get()).collect()
+    };
+    assert_eq!(listed_at(DAY - 1), [3, 1]);
+    assert_eq!(listed_at(DAY), [1]);
 }

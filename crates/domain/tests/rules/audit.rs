@@ -95,6 +95,14 @@ fn a_member_removed_by_staff_is_distinguished_from_one_removed_for_repair() {
 }
 
 #[test]
+fn a_staff_request_to_remove_a_member_counts_for_up_to_a_minute_before_its_repair() {
+    let removal = &ClusterRequest::RemoveMember(3);
+    let repair = &ClusterRequest::Automatic(AutomaticChange::RemoveDamaged(3));
+    assert!(is_removed_after(&[(1, removal), (61, repair)]));
+    assert!(!is_removed_after(&[(1, removal), (62, repair)]));
+}
+
+#[test]
 fn revealing_personal_data_writes_only_an_audit_entry_with_the_reason() {
     let mut shop = Shop::with_sale(3);
     let order = shop.order(1, S, 1);

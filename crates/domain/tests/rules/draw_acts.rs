@@ -481,3 +481,29 @@ fn a_staff_order_that_uses_up_part_of_an_entrants_purchase_limit_shows_in_the_dr
     let acts = shop.memory.get::<DrawActs>(small).unwrap();
     assert_eq!(acts.acts.first().map(|it| it.kind.as_str()), Some("order"));
 }
+
+#[test]
+fn closing_a_draw_before_it_opens_is_not_reported_as_a_staff_action() {
+    let mut drop = collecting();
+    drop.shop.done(STAFF, close(SALE));
+    assert_eq!(drop.shop.memory.get::<DrawActs>(SALE), None);
+}
+
+#[test]
+fn restocking_scrapped_units_is_reported_as_a_staff_action_only_after_entries_have_closed() {
+    let mut tried = Tried::default();
+    let mut drop = Drop::collecting(Shop::empty(), 3, 4);
+    drop.shop.done(STAFF, adjust(Adjustment::Scrap, 2));
+    tried.is(&mut drop, adjust(Adjustment::Unscrap, 1), "");
+    tried.is(&mut drop.throw(), adjust(Adjustment::Unscrap, 1), "units_held_back");
+}
+
+#[test]
+fn changing_the_role_of_a_blocked_entrant_is_reported_as_a_staff_action() {
+    let mut drop = collecting();
+    drop.shop.done(ADMIN, block(&drop.shop.memory, 1, true));
+    let id = UserId::new(1);
+    let if_version = drop.shop.memory.get::<User>(id).unwrap().row.version;
+    let promote = UserManage { id, if_version, role: Some(Role::Support), blocked: None };
+    Tried::default().is(&mut drop, Action::UserManage(promote), "account");
+}

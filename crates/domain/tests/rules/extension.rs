@@ -172,3 +172,19 @@ fn short_outages_and_outages_without_unpaid_orders_extend_no_deadline() {
     assert_eq!(shop.row(1).status, Status::Expired);
     assert_eq!(pay_by(&shop, 2), since - 1 + PAY_WITHIN + 2 * 60 * MINUTE);
 }
+
+#[test]
+fn reopening_a_shop_records_an_extension_only_if_time_has_passed_and_an_order_is_unpaid() {
+    for (is_paid, closed_ms, extensions) in [(false, MINUTE, 1), (false, 0, 0), (true, MINUTE, 0)] {
+        let mut shop = Shop::with_sale(5);
+        shop.order(1, S, 1);
+        if is_paid {
+            shop.pay(1);
+        }
+        shop.done(ADMIN, Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }));
+        shop.now += closed_ms;
+        shop.done(ADMIN, Action::EffectsRelease(EffectsRelease { is_forced: true }));
+        let recorded = shop.memory.all::<Extension>().count();
+        assert_eq!(recorded, extensions, "paid: {is_paid}, closed for {closed_ms} ms");
+    }
+}

@@ -8,6 +8,7 @@ use firstcome_domain::sale::Admission;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::WaitlistEntry;
+use firstcome_domain::waitlist::position::{Ahead, ahead_in_draw};
 use firstcome_domain::{Millis, ProductId, View as _, WaitlistEntryId};
 use firstcome_testing::fixture;
 
@@ -197,4 +198,74 @@ fn an_access_code_is_freed_by_canceling_its_order_but_not_by_leaving_a_draw_befo
     shop.done(STAFF, Action::AccessCodesRevoke(revoke));
     shop.cancel(3);
     assert_eq!(shop.code(customer(4), order_with(4, CODE)), "access_code_invalid");
+}
+
+/// Returns a draw whose two entrants want two units each. Its only unit was held for them until the
+/// hold expired, and has just gone to customer 3. Customer 4 is next.
+fn after_an_expired_hold() -> Shop {
+    let mut shop = draw_of(1, false);
+    enters(&mut shop, 1, 2);
+    enters(&mut shop, 2, 2);
+    throw(&mut shop);
+    enters(&mut shop, 3, 1);
+    enters(&mut shop, 4, 1);
+    shop.now += PAY_WITHIN - 1;
+    // This order of general stock has nothing to do with the draw.
+    shop.order(9, P, 1);
+    shop.now += 1;
+    shop.tick();
+    assert_eq!(turn(&shop, 3).status, Status::PaymentPending);
+    shop
+}
+
+#[test]
+fn a_unit_added_after_an_earlier_hold_has_ended_is_held_for_the_draws_entrants_too() {
+    let mut shop = after_an_expired_hold();
+    shop.pay(turn(&shop, 3).id.get());
+    add_unit(&mut shop, SALE);
+    shop.now += PAY_WITHIN - 1;
+    shop.tick();
+    assert!(waits(&shop, 4));
+    shop.now += 1;
+    shop.tick();
+    assert_eq!(turn(&shop, 4).status, Status::PaymentPending);
+}
+
+#[test]
+fn a_unit_is_not_held_for_a_draw_again_when_an_older_unrelated_order_expires_along_with_it() {
+    let mut shop = after_an_expired_hold();
+    shop.now += PAY_WITHIN;
+    shop.tick();
+    assert_eq!(shop.row(9).status, Status::Expired);
+    assert_eq!(turn(&shop, 4).status, Status::PaymentPending);
+}
+
+#[test]
+fn a_unit_is_not_held_for_a_draw_again_after_an_entrant_was_served_with_other_units() {
+    let mut shop = after_an_expired_hold();
+    let allotment = Allotment::UpFromGeneral;
+    shop.done(STAFF, Action::SaleAllot(SaleAllot { id: SALE, allotment, quantity: 2, note: None }));
+    assert_eq!(shop.units(S), [0, 3, 0]);
+    shop.done(customer(3), Action::OrderCancel(OrderCancel { id: turn(&shop, 3).id }));
+    assert_eq!(turn(&shop, 4).status, Status::PaymentPending);
+}
+
+#[test]
+fn after_a_draw_entrants_are_counted_in_drawn_order_and_a_latecomer_is_behind_all_of_them() {
+    let mut shop = draw_of(1, false);
+    (1..=4).for_each(|id| enters(&mut shop, id, 1));
+    throw(&mut shop);
+    enters(&mut shop, 5, 1);
+
+    let draw = shop.memory.get::<Draw>(SALE).unwrap();
+    let shuffle = draw.shuffle().unwrap();
+    let ahead = |id: u32, place| {
+        let entry = shop.memory.get::<WaitlistEntry>(WaitlistEntryId::new(id.into())).unwrap();
+        ahead_in_draw(&shop.memory, &draw, &entry, place, 100)
+    };
+    let exactly = |at_most| Some(Ahead { at_most, is_exact: true });
+    // The winner has an order, and no longer waits.
+    let drawn = [0, 1, 2, 3].map(|place| ahead(shuffle.index_at(place) + 1, Some(place)));
+    assert_eq!(drawn, [None, exactly(0), exactly(1), exactly(2)]);
+    assert_eq!(ahead(5, None), exactly(3));
 }

@@ -1,12 +1,15 @@
 //! The keyring: versions of the master key become known, active, known again, and retired.
 
 use firstcome_domain::command::*;
+use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::kernel::identity::Pass;
-use firstcome_domain::keyring::{ClusterKey, KeyState, Keyring, MasterState, Purpose};
+use firstcome_domain::keyring::{
+    ClusterKey, KeyState, Keyring, MasterState, Purpose, versions_in_use,
+};
 use firstcome_domain::outcome::{Done, Kind};
 use firstcome_domain::user::User;
 use firstcome_domain::value::Sealed;
-use firstcome_domain::{AddressId, Millis, OrderId, Refusal, UserId};
+use firstcome_domain::{AddressId, EffectId, Millis, OrderId, Refusal, UserId, View as _};
 
 use crate::shop::*;
 
@@ -360,4 +363,45 @@ fn an_old_email_index_key_is_kept_until_every_account_is_rekeyed() {
         "invalid_field",
         "not the active version"
     );
+}
+
+#[test]
+fn a_password_reset_link_still_works_after_its_account_is_rekeyed() {
+    let mut shop = with_two_versions();
+    shop.sign_up(1);
+    shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 1, 5));
+    shop.done(ADMIN, rotate(Purpose::EmailIndex, 2, 0));
+    step(&mut shop);
+    let user = UserId::new(1);
+    let if_version = shop.memory.get::<User>(user).unwrap().row.version;
+    shop.done(Actor::Node, rekey(1, if_version, 1, 2));
+    let rekeyed = shop.memory.get::<User>(user).unwrap();
+    assert_eq!(rekeyed.account.as_ref().unwrap().email_key, 2);
+
+    let reset = PasswordReset { user, secret: [5; 32], password: Sealed(vec![8; 66]) };
+    assert_eq!(shop.code(Actor::Anyone, Action::PasswordReset(reset)), "done");
+}
+
+#[test]
+fn a_replaced_master_key_version_is_in_use_until_the_mail_encrypted_with_it_is_sent() {
+    let in_use = |shop: &Shop| -> Vec<u32> {
+        versions_in_use(&shop.memory).iter().map(|version| version.number).collect()
+    };
+    let mut shop = with_two_versions();
+    assert_eq!(in_use(&shop), [1]);
+    let id = EffectId::new(5);
+    let request = EmailCodeRequest {
+        purpose: CodePurpose::SignUp,
+        email: email(1),
+        mac: [5; 32],
+        effect: id,
+        // The header names version 1.
+        letter: Sealed(vec![1, 1, 0, 0, 0, 1, 9, 9]),
+    };
+    shop.done(Actor::Anyone, Action::EmailCodeRequest(request));
+    shop.done(ADMIN, activate(2, &[1, 2, 3]));
+    assert_eq!(in_use(&shop), [1, 2]);
+    let sent = EffectReport { id, attempts: 0, attempt: Attempt::Done };
+    shop.done(Actor::Node, Action::EffectReport(sent));
+    assert_eq!(in_use(&shop), [2]);
 }

@@ -10,6 +10,7 @@ use firstcome_domain::product::Product;
 use firstcome_domain::restore::RestorePoint;
 use firstcome_domain::settings::{Settings, SettingsExtra};
 use firstcome_domain::shop::Profile;
+use firstcome_domain::waitlist::{EntryEnd, WaitlistEntry};
 use firstcome_domain::{Actor, Revision, View as _};
 use firstcome_testing::memory::Lookups as _;
 
@@ -275,4 +276,50 @@ fn a_draw_repeated_after_a_restore_allocates_only_the_units_that_reentered_order
 
     drop.shop.done(ADMIN, call_off(SALE));
     assert_eq!(drop.shop.code(ADMIN, lost_order(9, 92, &[(S, 1)])), "sale_closed");
+}
+
+#[test]
+fn paying_a_reentered_order_after_the_shop_reopens_ends_only_its_own_buyers_waitlist_entry() {
+    let mut shop = sold_out(2);
+    shop.done(customer(10), join(10, S, 1));
+    shop.done(customer(11), join(11, S, 1));
+    restore(&mut shop);
+    shop.cancel(1);
+    shop.cancel(2);
+    shop.done(ADMIN, RELEASE);
+    let present = shop.row(1).number().unwrap();
+    shop.done(ADMIN, numbered(10, OrderNumber { position: 1, ..present }));
+    shop.done(ADMIN, numbered(11, OrderNumber { position: 2, ..present }));
+
+    shop.done(ADMIN, paid_outside(11));
+    let ends: Vec<_> = shop.memory.all::<WaitlistEntry>().map(|it| it.reason).collect();
+    assert_eq!(ends, [None, Some(EntryEnd::Bought)]);
+}
+
+#[test]
+fn paying_an_order_that_was_reentered_without_its_number_also_ends_its_buyers_waitlist_entry() {
+    let mut shop = sold_out(1);
+    shop.done(customer(10), join(10, S, 1));
+    restore(&mut shop);
+    shop.cancel(1);
+    shop.done(ADMIN, RELEASE);
+    shop.done(ADMIN, lost_order(10, 10, &[(S, 1)]));
+
+    shop.done(ADMIN, paid_outside(10));
+    let ends: Vec<_> = shop.memory.all::<WaitlistEntry>().map(|it| it.reason).collect();
+    assert_eq!(ends, [Some(EntryEnd::Bought)]);
+}
+
+#[test]
+fn a_lost_order_paid_while_the_shop_is_closed_ends_its_buyers_waitlist_entry_only_on_reopening() {
+    let mut shop = sold_out(1);
+    shop.done(customer(10), join(10, S, 1));
+    restore(&mut shop);
+    shop.cancel(1);
+    shop.done(ADMIN, lost_order(10, 10, &[(S, 1)]));
+
+    shop.done(ADMIN, paid_outside(10));
+    assert_eq!(shop.memory.pool(S).unwrap().waiting, 1);
+    shop.done(ADMIN, RELEASE);
+    assert_eq!(shop.memory.pool(S).unwrap().waiting, 0);
 }

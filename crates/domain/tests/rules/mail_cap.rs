@@ -6,6 +6,7 @@ use firstcome_domain::effect::row::BuyerMails;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::user::User;
+use firstcome_domain::value::CountryCode;
 use firstcome_domain::{Actor, Role};
 
 use crate::shop::*;
@@ -103,4 +104,28 @@ fn withdrawal_acknowledgements_may_exceed_the_daily_mail_cap_up_to_a_higher_limi
         buyer.shop.done(buyer.actor, Action::OrderWithdraw(withdraw));
     }
     assert_eq!(buyer.mails() - before, 80);
+}
+
+#[test]
+fn address_change_mails_count_towards_the_cap_but_a_mail_about_a_refund_is_always_sent() {
+    let mut buyer = Buyer::at(Level::NEWEST);
+    let settings = SettingsExtra { buyer_mails_per_day: Some(2), ..SettingsExtra::default() };
+    buyer.shop.memory.put(settings);
+    let mut row = firstcome_domain::shop::Shop::default();
+    row.profile.withdrawal = true;
+    buyer.shop.memory.put(row);
+    let id = buyer.order();
+    let customer = buyer.shop.pay(id).customer;
+
+    let before = buyer.mails();
+    for number in 1..=4 {
+        let address = ShipTo::sent(data_key(number), CountryCode::new("DE"));
+        let set = OrderAddressSet { id: oid(id), customer, address, previous: None };
+        buyer.shop.done(buyer.actor, Action::OrderAddressSet(set));
+    }
+    assert_eq!(buyer.mails() - before, 2);
+
+    let withdraw = OrderWithdraw { id: oid(id), name: data_key(1), lines: Vec::new() };
+    buyer.shop.done(buyer.actor, Action::OrderWithdraw(withdraw));
+    assert_eq!(buyer.mails() - before, 3);
 }

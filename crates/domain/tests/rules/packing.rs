@@ -6,7 +6,9 @@ use firstcome_domain::draw::report::row::DrawPlace;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::label::{LabelScope, packed_at};
 use firstcome_domain::order::{Concern, EndReason, Status};
+use firstcome_domain::outcome::Done;
 use firstcome_domain::product::ProductExtra;
+use firstcome_domain::sweep::AHEAD_ROWS_MAX;
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Millis, OrderId, View as _};
 
@@ -24,6 +26,14 @@ fn export() -> Action {
         reason: Sealed(vec![1; 40]),
         extra,
     })
+}
+
+fn export_orders(ids: &[u128]) -> Action {
+    Action::OrdersExport(OrdersExport { ids: ids.iter().copied().map(oid).collect() })
+}
+
+const fn print_slip(id: u128, even_if_packed: bool) -> Action {
+    Action::SlipPrint(SlipPrint { id: oid(id), even_if_packed })
 }
 
 const fn ask(id: OrderId) -> Action {
@@ -145,4 +155,61 @@ fn an_export_does_not_mark_an_order_as_packed_while_its_cancellation_request_is_
         shop.done(ADMIN, export());
         assert!(is_packed(&shop));
     }
+}
+
+#[test]
+fn an_export_leaves_out_unpaid_and_unknown_orders_and_those_that_wait_for_staff() {
+    let mut shop = with_paid_order(Shop::with_product());
+    shop.order(2, P, 1);
+    shop.order(3, P, 1);
+    shop.captured(3, "other", PRICE);
+    shop.done(ADMIN, pack(oid(3)));
+    shop.done(customer(3), ask(oid(3)));
+    shop.now = MINUTE;
+    assert_eq!(shop.done(ADMIN, export_orders(&[1, 2, 3, 4])), Done::Noted(oid(1).to_string()));
+    let exported = [1, 2, 3].map(|id| shop.row(id).extra.exported_at);
+    assert_eq!(exported, [Some(Millis::new(MINUTE)), None, None]);
+}
+
+#[test]
+fn exporting_an_order_again_keeps_the_time_at_which_its_packing_began() {
+    let mut shop = with_paid_order(Shop::with_product());
+    for now in [MINUTE, 2 * MINUTE] {
+        shop.now = now;
+        shop.done(ADMIN, export_orders(&[1]));
+        assert_eq!(packed_at(&shop.memory, &shop.row(1)), Some(Millis::new(MINUTE)));
+    }
+}
+
+#[test]
+fn a_second_packing_slip_is_refused_unless_staff_ask_for_a_copy() {
+    let mut shop = with_paid_order(Shop::with_product());
+    assert_eq!(order_in(shop.done(STAFF, print_slip(1, false))).extra.slips, 1);
+    assert!(is_packed(&shop));
+    assert_eq!(shop.code(STAFF, print_slip(1, false)), "invalid_field");
+    assert_eq!(order_in(shop.done(STAFF, print_slip(1, true))).extra.slips, 2);
+}
+
+#[test]
+fn a_packing_slip_counts_as_a_copy_after_a_manual_packing_mark_but_not_after_an_export() {
+    for (mark, slips) in [(pack(oid(1)), 2), (export_orders(&[1]), 1)] {
+        let mut shop = with_paid_order(Shop::with_product());
+        shop.done(ADMIN, mark);
+        assert_eq!(order_in(shop.done(STAFF, print_slip(1, true))).extra.slips, slips);
+    }
+}
+
+#[test]
+fn an_order_whose_shipping_timer_is_due_gets_no_label_or_slip_even_behind_a_timer_backlog() {
+    let last = u128::try_from(AHEAD_ROWS_MAX).unwrap() + 1;
+    let mut shop = Shop::empty();
+    shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 100)));
+    for id in 1..=last {
+        shop.order(id, P, 1);
+        shop.done(ADMIN, paid_outside(id));
+    }
+    shop.now = DAY;
+    let mut copy = Shop { memory: shop.memory.clone(), now: shop.now };
+    assert_eq!(copy.done(ADMIN, export_orders(&[last])), Done::Noted(String::new()));
+    assert_eq!(shop.code(STAFF, print_slip(last, false)), "wrong_status");
 }

@@ -266,6 +266,40 @@ fn a_refund_made_directly_at_the_provider_blocks_shipping_until_staff_review_the
 }
 
 #[test]
+fn a_pending_refund_that_staff_have_reviewed_needs_no_second_review_when_it_succeeds() {
+    let mut shop = paid();
+    hear(&mut shop, &[("re_1", 300, Pending)]);
+    shop.done(SUPPORT, review());
+    assert_eq!(hear(&mut shop, &[("re_1", 300, Succeeded)]).payment.extra.review, None);
+}
+
+#[test]
+fn a_second_refund_made_at_the_provider_reopens_the_review() {
+    let mut shop = paid();
+    hear(&mut shop, &[("re_1", 300, Succeeded)]);
+    shop.done(SUPPORT, review());
+    let order = hear(&mut shop, &[("re_1", 300, Succeeded), ("re_2", 200, Succeeded)]);
+    assert_eq!(order.payment.extra.review, Some(Review::RefundedAtProvider));
+}
+
+#[test]
+fn a_refund_made_at_the_provider_is_not_owed_to_the_buyer_if_it_fails() {
+    let mut shop = paid();
+    hear(&mut shop, &[("re_1", 300, Pending)]);
+    assert_eq!(hear(&mut shop, &[("re_1", 300, Failed)]).payment.owed(), 0);
+}
+
+#[test]
+fn a_refund_made_at_the_provider_does_not_replace_a_pending_partial_refund_of_equal_amount() {
+    let mut shop = paid();
+    let partial = OrderRefund { amount: Some(300), ..OrderRefund::whole(oid(1)) };
+    shop.done(ADMIN, Action::OrderRefund(partial));
+    let order = hear(&mut shop, &[("re_1", 300, Succeeded)]);
+    assert_eq!(refunds_of(&order), [(300, Pending), (300, Succeeded)]);
+    assert_eq!(order.payment.owed(), 300);
+}
+
+#[test]
 fn a_cancellation_refunds_only_the_amount_not_yet_refunded() {
     for (there, rest) in [(300, vec![(700, Pending)]), (PRICE, vec![])] {
         for is_heard_first in [true, false] {

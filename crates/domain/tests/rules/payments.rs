@@ -3,10 +3,11 @@
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, PaymentCall, Work};
 use firstcome_domain::order::{PaymentStatus, RefundState, Status};
+use firstcome_domain::payment::facts::ACTION_REQUIRED;
 use firstcome_domain::payment::{Call, Provider};
 use firstcome_domain::settings::Settings;
 use firstcome_domain::value::{Currency, Sealed};
-use firstcome_domain::{Millis, Refusal};
+use firstcome_domain::{EffectId, Millis, Refusal};
 
 use crate::shop::*;
 
@@ -93,6 +94,41 @@ fn a_payment_confirmation_call_must_start_at_least_25_seconds_before_the_order_e
     let [PaymentCall { not_after: Some(not_after), .. }] = calls(&shop)[..] else { panic!() };
     let pay_by = shop.row(1).pay_by.unwrap();
     assert_eq!(pay_by.get() - not_after.get(), 25_000);
+}
+
+#[test]
+fn a_confirmation_call_has_no_start_deadline_above_feature_level_1() {
+    let mut shop = shop_with(Provider::Sandbox);
+    shop.done(customer(1), begin(1, PRICE));
+    let [confirm] = calls(&shop)[..] else { panic!("one call") };
+    assert_eq!(confirm.not_after, None);
+}
+
+#[test]
+fn the_lookup_of_an_unknown_outcome_keeps_the_start_time_of_the_confirmation_call() {
+    let mut shop = shop_with(Provider::Sandbox);
+    shop.done(customer(1), begin(1, PRICE));
+    shop.now = MINUTE;
+    let id = EffectId::new(shop.row(1).payment_id().get());
+    let begun = EffectReport { id, attempts: 0, attempt: Attempt::Begun };
+    shop.done(Actor::Node, Action::EffectReport(begun));
+    shop.now = 2 * MINUTE;
+    shop.done(Actor::Node, said(1, Settlement::Unknown { attempt: 1 }));
+    let [lookup] = calls(&shop)[..] else { panic!("one call") };
+    assert_eq!(lookup.call, Call::Lookup);
+    assert_eq!(lookup.begun_at, Some(Millis::new(MINUTE)));
+}
+
+#[test]
+fn the_first_20_abandoned_wallet_dialogs_do_not_count_towards_the_3_payment_attempts() {
+    let mut shop = shop_with(Provider::Sandbox);
+    for attempt in 1..=23 {
+        assert_eq!(shop.row(1).status, Status::PaymentPending, "before attempt {attempt}");
+        shop.done(customer(1), begin(1, PRICE));
+        let code = ACTION_REQUIRED.into();
+        shop.done(Actor::Node, said(1, Settlement::Declined { attempt, code, is_final: false }));
+    }
+    assert_eq!(shop.row(1).status, Status::PaymentFailed);
 }
 
 #[test]

@@ -2,16 +2,20 @@
 
 use firstcome_domain::command::*;
 use firstcome_domain::draw::row::Entrant;
+use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::kernel::identity::{LimitBy, Pass};
 use firstcome_domain::person::row::{PersonCharge, PersonUsage};
+use firstcome_domain::restore::RestorePoint;
 use firstcome_domain::sale::Admission;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Millis, Refusal, SaleId, UserId};
 use firstcome_testing::fixture;
 
+use crate::draw_reports::block;
 use crate::shop::*;
 
 const BY_CLAIM: Option<LimitBy> = Some(LimitBy { mailbox: false, claim: true });
+const BY_MAILBOX: Option<LimitBy> = Some(LimitBy { mailbox: true, claim: false });
 const CODE: Pass = Pass { access_code: Some([1; 16]), claim: None };
 
 const fn person(byte: u8) -> Pass {
@@ -110,4 +114,62 @@ fn reinstatement_is_refused_once_another_buyer_has_taken_the_access_codes_only_u
         extra: SupplyExtra::default(),
     });
     assert_eq!(shop.code(STAFF, again), "access_code_invalid");
+}
+
+/// Gives a customer an account. Accounts with the same `mailbox` have different spellings of one
+/// e-mail address.
+fn sign_up_with_mailbox(shop: &mut Shop, number: u8, mailbox: u8) {
+    shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, number, number));
+    shop.done(Actor::Anyone, confirm_code(number, number, number));
+    let sign_up = UserSignUp {
+        id: UserId::new(number.into()),
+        data_key: data_key(1),
+        account: account(number),
+        proof: [number; 32],
+        address: None,
+        terms_version: None,
+        mailbox: Some([mailbox; 16]),
+    };
+    shop.done(Actor::Anyone, Action::UserSignUp(sign_up));
+}
+
+#[test]
+fn blocking_an_account_bars_others_with_its_mailbox_only_from_sales_that_limit_by_mailbox() {
+    for (limit_by, expected) in [(BY_MAILBOX, "limit_reached"), (None, "done")] {
+        let mut shop = shop_with(0, Admission { limit_by, ..Admission::default() });
+        sign_up_with_mailbox(&mut shop, 1, 7);
+        sign_up_with_mailbox(&mut shop, 2, 7);
+        sign_up_with_mailbox(&mut shop, 3, 8);
+        shop.done(ADMIN, block(&shop.memory, 1, true));
+        assert_eq!(shop.code(customer(2), order_of(2, &[(S, 1)])), expected);
+        assert_eq!(shop.code(customer(3), order_of(3, &[(S, 1)])), "done");
+    }
+}
+
+/// Returns a lost order whose buyer's account, with this mailbox, was lost too.
+fn lost_with_account(number: u8, mailbox: u8, quantity: u32) -> Action {
+    let id = number.into();
+    let Action::OrderReenter(lost) = lost_order(id, id, &[(S, quantity)]) else {
+        panic!("an order")
+    };
+    let account =
+        LostAccount { data_key: data_key(1), account: account(number), mailbox: [mailbox; 16] };
+    Action::OrderReenter(OrderReenter { account: Some(account.into()), ..lost })
+}
+
+#[test]
+fn a_reentered_order_with_a_lost_account_must_fit_the_purchase_limit_of_its_mailbox() {
+    let mut shop = Shop::with_product();
+    let admission = Admission { limit_by: BY_MAILBOX, ..Admission::default() };
+    let sale = SaleCreate { admission, per_customer_limit: 3, ..sale_of(SALE, 10) };
+    shop.done(STAFF, Action::SaleCreate(sale));
+    sign_up_with_mailbox(&mut shop, 1, 7);
+    shop.order(1, S, 2);
+    shop.done(Actor::Node, Action::RestorePointSet(RestorePointSet(RestorePoint::default())));
+
+    let refusal = shop.refused(ADMIN, lost_with_account(2, 7, 2));
+    assert_eq!(refusal, Refusal::LimitReached { limit: 3, used: 0 });
+    shop.done(ADMIN, lost_with_account(2, 7, 1));
+    shop.done(ADMIN, lost_with_account(3, 8, 3));
+    assert_eq!(shop.units(S), [4, 6, 0]);
 }

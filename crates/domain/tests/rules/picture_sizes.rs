@@ -95,3 +95,18 @@ fn an_abandoned_resize_of_a_large_picture_is_retried_once_after_upgrading_to_fea
     shop.done(ADMIN, raise_to(7));
     give_up(&mut shop);
 }
+
+#[test]
+fn a_resize_that_made_no_files_is_retried_only_if_the_picture_has_over_32_megapixels() {
+    for (height, is_retried) in [(4_000, false), (4_001, true)] {
+        let mut shop = Shop::empty();
+        shop.done(STAFF, Action::ImageChunkPut(ImageChunkPut { chunk: chunk(PICTURE) }));
+        let add =
+            ImageAdd { id: PICTURE, format: ImageFormat::Jpeg, bytes: 3, width: 8_000, height };
+        shop.done(STAFF, Action::ImageAdd(add));
+        shop.done(Actor::Node, step(ResizeStep::Begin));
+        shop.done(Actor::Node, step(ResizeStep::Finish(Vec::new())));
+        let is_accepted = shop.code(Actor::Node, step(ResizeStep::Begin)) == "done";
+        assert_eq!(is_accepted, is_retried, "8000 x {height}");
+    }
+}

@@ -6,7 +6,9 @@ use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::product::Product;
 use firstcome_domain::reminder::request::{NextDropList, NextDropRequest};
+use firstcome_domain::reminder::walk::Task;
 use firstcome_domain::reminder::{LEAD_MS, MailStatus, ReminderList, SaleReminder};
 use firstcome_domain::sale::Admission;
 use firstcome_domain::session::Session;
@@ -196,6 +198,60 @@ fn postponing_a_sale_extends_the_sessions_of_buyers_with_reminders_but_not_those
 }
 
 #[test]
+fn reminders_are_mailed_after_the_opening_only_if_it_was_moved_to_less_than_an_hour_ahead() {
+    for (opening, mailed) in [(LEAD_MS - 1, vec![1]), (LEAD_MS, vec![]), (DAY, vec![])] {
+        let mut shop = shop_of(1, scheduled(Admission::default()));
+        book(&mut shop, 1);
+        shop.now = DAY;
+        move_opening(&mut shop, DAY + opening);
+        shop.now = DAY + opening;
+        assert_eq!(work(&mut shop, None), mailed, "{opening} ms ahead");
+    }
+}
+
+#[test]
+fn reminders_are_not_mailed_while_the_product_is_discontinued() {
+    let mut shop = shop_of(1, scheduled(Admission::default()));
+    book(&mut shop, 1);
+    for (discontinued, mailed) in [(true, vec![]), (false, vec![1])] {
+        let if_version = shop.memory.get::<Product>(PRODUCT).unwrap().row.version;
+        let status = ProductSetStatus { id: PRODUCT, if_version, discontinued };
+        shop.done(STAFF, Action::ProductSetStatus(status));
+        assert_eq!(work(&mut shop, None), mailed);
+    }
+}
+
+#[test]
+fn the_leader_mails_a_sales_reminders_then_idles_until_the_opening_and_then_deletes_them() {
+    let tasks = |shop: &Shop| -> Vec<_> {
+        let lists = ReminderList::unfinished(&shop.memory);
+        lists.iter().map(|list| list.task(&shop.memory, Millis::new(shop.now))).collect()
+    };
+    let mut shop = shop_of(1, scheduled(Admission::default()));
+    book(&mut shop, 1);
+    assert_eq!(tasks(&shop), [Some(Task::Mail)]);
+    work(&mut shop, None);
+    assert_eq!(tasks(&shop), [None]);
+    shop.now = OPENING;
+    assert_eq!(tasks(&shop), [Some(Task::Delete)]);
+    work(&mut shop, None);
+    assert_eq!(tasks(&shop), []);
+}
+
+#[test]
+fn a_reminder_keeps_the_variant_that_its_buyer_chose_last() {
+    let mut shop = crate::changed_drop::shop(false);
+    let [small, large] = shop.sale().extra.variants[..] else { panic!("two sizes") };
+    for (sale, chosen) in
+        [(SALE, None), (small, Some(small)), (large, Some(large)), (SALE, Some(large))]
+    {
+        shop.done(customer(1), Action::ReminderBook(ReminderBook { sale, session: None }));
+        let reminder = shop.memory.get::<SaleReminder>((SALE, UserId::new(1))).unwrap();
+        assert_eq!(reminder.variant, chosen);
+    }
+}
+
+#[test]
 fn erasing_a_buyer_deletes_their_reminders() {
     let mut shop = shop_of(2, scheduled(Admission::default()));
     book(&mut shop, 1);
@@ -256,7 +312,7 @@ proptest! {
 }
 
 /// Returns a shop whose first sale is over, and in which `buyers` have asked to hear of the next.
-fn with_requests(buyers: u32) -> Shop {
+pub(crate) fn with_requests(buyers: u32) -> Shop {
     let mut shop = shop_of(buyers, sale_of(SALE, 1));
     quickly(&mut shop, STAFF, close(SALE));
     for buyer in 1..=buyers {
@@ -270,7 +326,7 @@ fn with_requests(buyers: u32) -> Shop {
 }
 
 /// Serves requests until that changes nothing. Returns all buyers who have a mail in the outbox, sorted.
-fn serve_requests(shop: &mut Shop, per_day: Option<u32>) -> Vec<u128> {
+pub(crate) fn serve_requests(shop: &mut Shop, per_day: Option<u32>) -> Vec<u128> {
     loop {
         let before = shop.memory.get::<NextDropList>(PRODUCT);
         quickly(
@@ -337,4 +393,22 @@ fn a_next_sale_alert_survives_a_sale_that_never_opened_but_is_deleted_when_its_b
     shop.done(ADMIN, Action::UserErase(UserErase { id: UserId::new(1), if_version: None }));
     assert_eq!(shop.memory.get::<NextDropList>(PRODUCT).unwrap().requests, 1);
     assert_eq!(shop.memory.all::<NextDropRequest>().count(), 1);
+}
+
+#[test]
+fn reminders_that_were_mailed_stay_done_when_the_next_batch_of_requests_becomes_reminders() {
+    // One step serves 128 requests.
+    let mut shop = with_requests(129);
+    let next = SaleId::new(2);
+    let sale = SaleCreate { id: next, ..scheduled(Admission::default()) };
+    quickly(&mut shop, STAFF, Action::SaleCreate(sale));
+    let serve = NextDropStep { product: PRODUCT, per_day: None };
+    let mail = ReminderStep { sale: next, opens_at: Millis::new(OPENING), per_day: None };
+    quickly(&mut shop, Actor::Node, Action::NextDropStep(serve));
+    for _ in 0..3 {
+        quickly(&mut shop, Actor::Node, Action::ReminderStep(mail));
+    }
+    quickly(&mut shop, Actor::Node, Action::NextDropStep(serve));
+    let list = shop.memory.get::<ReminderList>(next).unwrap();
+    assert_eq!((list.booked, list.pending), (129, 1));
 }

@@ -7,7 +7,7 @@ use firstcome_domain::command::*;
 use firstcome_domain::effect::Effect;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::restore::{Reopening, ReopeningStage};
+use firstcome_domain::restore::{LostPayment, Reopening, ReopeningStage};
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Actor, EffectId, Outcome, View as _};
 
@@ -101,4 +101,55 @@ fn a_refund_after_a_restore_is_recorded_once_and_the_buyer_is_mailed_only_if_it_
     let mut shop = on_hold(Level::SIXTH);
     shop.done(ADMIN, refund());
     assert!(is_told(&shop));
+}
+
+#[test]
+fn the_last_step_ends_an_aborted_or_unchecked_reopening_but_not_a_running_one() {
+    let mut shop = on_hold(Level::NEWEST);
+    assert!(takes(&mut shop, 1, Begin));
+    assert!(!takes(&mut shop, 1, Finish));
+    assert!(takes(&mut shop, 1, Abort));
+    assert!(takes(&mut shop, 1, Finish));
+    assert_eq!(stage(&shop), None);
+
+    shop.done(ADMIN, RELEASE);
+    assert_eq!(stage(&shop), Some(ReopeningStage::Uncompared));
+    assert!(takes(&mut shop, 0, Finish));
+    assert_eq!(stage(&shop), None);
+}
+
+#[test]
+fn refunds_of_different_lost_payments_are_tracked_separately() {
+    let mut shop = on_hold(Level::NEWEST);
+    shop.done(ADMIN, refund());
+    for (provider, reference) in [(Provider::Stripe, "pi_2"), (Provider::Toss, "pi_1")] {
+        let other = UnknownPaymentRefund { provider, provider_ref: reference.into(), letter: None };
+        shop.done(ADMIN, Action::UnknownPaymentRefund(other));
+    }
+    shop.done(Actor::Node, close(true));
+    let mut open: Vec<_> = shop
+        .memory
+        .all::<LostPayment>()
+        .map(|it| (it.provider_ref.as_str(), it.provider))
+        .collect();
+    open.sort_by_key(|(reference, _)| *reference);
+    assert_eq!(open, [("pi_1", Provider::Toss), ("pi_2", Provider::Stripe)]);
+}
+
+#[test]
+fn a_refund_whose_mail_is_encrypted_with_a_retired_master_key_version_is_refused() {
+    let mut shop = on_hold(Level::NEWEST);
+    shop.done(Actor::Node, first_keyring(1, &[1, 2]));
+    let activate = MasterVersionActivate { number: 2, members: vec![1], keys: wrapped_by(2) };
+    shop.done(ADMIN, Action::MasterVersionActivate(activate));
+    shop.now += 10 * MINUTE;
+    shop.done(ADMIN, Action::MasterVersionRetire(MasterVersionRetire { number: 1 }));
+    for (version, expected) in [(1, "key_version_retired"), (2, "done")] {
+        let refund = UnknownPaymentRefund {
+            provider: Provider::Stripe,
+            provider_ref: "pi_1".into(),
+            letter: Some((LETTER, Sealed(vec![1, 1, 0, 0, 0, version, 9, 9]))),
+        };
+        assert_eq!(shop.code(ADMIN, Action::UnknownPaymentRefund(refund)), expected);
+    }
 }

@@ -1,13 +1,19 @@
 //! A restored shop: it sells nothing until it is released, and repeats what was taken away since.
 
+use firstcome_domain::acme::Acme;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::*;
+use firstcome_domain::connection::Service;
 use firstcome_domain::mailing::row::Mailing;
 use firstcome_domain::order::Status;
 use firstcome_domain::product::Product;
-use firstcome_domain::restore::lost_time::{Stopped, is_draw_held};
-use firstcome_domain::restore::{RestorePoint, Restored, next_timer};
-use firstcome_domain::{Actor, Millis, UserId, View as _};
+use firstcome_domain::restore::history::{lost_by_restore, restore_after};
+use firstcome_domain::restore::lost_time::{
+    Stopped, is_draw_held, is_rehearsal, was_bucket_removed,
+};
+use firstcome_domain::restore::{RestorePoint, RestorePurpose, Restored, next_timer};
+use firstcome_domain::value::Sealed;
+use firstcome_domain::{Actor, Millis, Revision, Stamp, UserId, View as _};
 
 use crate::shop::*;
 use crate::waitlist::{sold_out, sold_out_at};
@@ -188,5 +194,106 @@ fn only_a_restore_may_erase_or_block_the_last_admin() {
         shop.done(RESTORE, HOLD);
         assert_eq!(shop.code(ADMIN, action.clone()), "last_admin");
         shop.done(RESTORE, action);
+    }
+}
+
+#[test]
+fn the_leader_waits_for_the_next_payment_deadline_unless_the_shop_is_on_hold() {
+    let mut shop = Shop::with_sale(1);
+    shop.order(1, S, 1);
+    assert_eq!(next_timer(&shop.memory), Some(Millis::new(PAY_WITHIN)));
+    shop.done(RESTORE, HOLD);
+    assert_eq!(next_timer(&shop.memory), None);
+}
+
+#[test]
+fn a_reader_finds_the_first_restore_after_the_revision_that_it_knows() {
+    let mut shop = Shop::with_product();
+    let start = shop.memory.last();
+    let [first, second] = [MINUTE, DAY].map(|now| {
+        shop.now = now;
+        let restore = shop.ask(RESTORE, HOLD).decided;
+        shop.done(ADMIN, RELEASE);
+        restore
+    });
+    assert_eq!(restore_after(&shop.memory, start.revision), Some(first));
+    assert_eq!(restore_after(&shop.memory, first.revision), Some(second));
+    assert_eq!(restore_after(&shop.memory, second.revision), None);
+}
+
+#[test]
+fn the_backup_bucket_counts_as_removed_only_if_staff_disconnected_it_since_the_restore() {
+    let connect = |service| {
+        Action::ConnectionSet(ConnectionSet {
+            service,
+            if_version: 0,
+            sealed: Sealed(vec![1; 40]),
+            is_new_account: false,
+            told: Vec::new(),
+        })
+    };
+    let remove = |service| Action::ConnectionRemove(ConnectionRemove { service, told: Vec::new() });
+    let mut shop = Shop::empty();
+    shop.done(ADMIN, connect(Service::Backup));
+    shop.done(ADMIN, remove(Service::Backup));
+    shop.done(RESTORE, HOLD);
+    shop.done(ADMIN, connect(Service::Backup));
+    shop.done(ADMIN, connect(Service::Smtp));
+    shop.done(ADMIN, remove(Service::Smtp));
+    assert!(!was_bucket_removed(&shop.memory));
+    shop.done(ADMIN, remove(Service::Backup));
+    assert!(was_bucket_removed(&shop.memory));
+}
+
+#[test]
+fn a_copy_that_was_restored_for_a_rehearsal_stays_one_after_it_reopens() {
+    assert!(!is_rehearsal(&Shop::empty().memory));
+    for expected in [true, false] {
+        let mut shop = Shop::empty();
+        shop.done(RESTORE, HOLD);
+        let point = RestorePoint { is_rehearsal: expected, ..RestorePoint::default() };
+        shop.done(Actor::Node, Action::RestorePointSet(RestorePointSet(point)));
+        shop.done(ADMIN, RELEASE);
+        assert_eq!(is_rehearsal(&shop.memory), expected);
+    }
+}
+
+#[test]
+fn at_feature_level_5_the_declared_purpose_of_a_restore_decides_whether_it_is_a_rehearsal() {
+    for (purpose, keeps_connections, expected) in [
+        (RestorePurpose::Rehearsal, false, true),
+        (RestorePurpose::Unstated, false, false),
+        (RestorePurpose::RealShop, true, false),
+    ] {
+        let mut shop = Shop::at(Level::FIFTH);
+        shop.memory.put(Acme::default());
+        shop.done(RESTORE, HOLD);
+        shop.done(RESTORE, Action::CredentialsDrop(CredentialsDrop { keeps_connections }));
+        shop.done(Actor::Node, Action::RestoreDeclare(RestoreDeclare { purpose }));
+        assert_eq!(is_rehearsal(&shop.memory), expected, "{purpose:?}, on hold");
+        shop.done(ADMIN, RELEASE);
+        assert_eq!(is_rehearsal(&shop.memory), expected, "{purpose:?}, reopened");
+    }
+}
+
+#[test]
+fn only_the_revisions_between_a_backup_and_its_restore_count_as_lost() {
+    let mut shop = Shop::with_sale(1);
+    shop.now = MINUTE;
+    shop.order(1, S, 1);
+    let backup = shop.memory.last();
+    // A restored shop continues at a revision far above any that it had reached.
+    shop.memory.apply(Stamp { revision: Revision::new(1_000), ..backup }, &[]);
+    shop.done(RESTORE, HOLD);
+    let last_kept = backup.revision.get();
+    for (revision, went_back_to) in [
+        (0, None),
+        (last_kept, None),
+        (last_kept + 1, Some(MINUTE)),
+        (1_000, Some(MINUTE)),
+        (1_001, None),
+    ] {
+        let lost = lost_by_restore(&shop.memory, Revision::new(revision));
+        assert_eq!(lost, went_back_to.map(Millis::new), "revision {revision}");
     }
 }

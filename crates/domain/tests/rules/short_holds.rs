@@ -1,15 +1,16 @@
 //! Reservations that expire early unless their buyer goes on.
 
-use firstcome_domain::Millis;
-use firstcome_domain::View as _;
 use firstcome_domain::command::*;
 use firstcome_domain::draw::report::PlaceStatus;
 use firstcome_domain::draw::report::row::DrawPlace;
+use firstcome_domain::effect::Effect;
 use firstcome_domain::extension::row::ExtensionLength;
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::payment::Provider;
 use firstcome_domain::settings::row::{Settings, SettingsExtra};
+use firstcome_domain::waitlist::WaitlistEntry;
+use firstcome_domain::{Millis, View as _, WaitlistEntryId};
 use firstcome_testing::fixture;
 
 use crate::draw_reports::block;
@@ -163,4 +164,93 @@ fn blocking_a_buyer_cancels_their_non_binding_reservations_but_not_their_binding
     let statuses = [1, 2, 3].map(|id| shop.row(id).status);
     assert_eq!(statuses, [Status::Canceled, Status::PaymentPending, Status::PaymentPending]);
     assert_eq!(shop.units(P), [6, 4, 0]);
+}
+
+fn commit(id: u128) -> Action {
+    Action::OrderCommit(OrderCommit { id: oid(id), expected_total: None })
+}
+
+#[test]
+fn an_ordinary_order_is_binding_from_its_creation_and_a_reservation_from_its_commitment() {
+    let mut shop = shop_with(SettingsExtra::default());
+    assert_eq!(hold(&mut shop, 1).bound(), None);
+    shop.now = MINUTE;
+    let ordinary = shop.order(2, P, 1);
+    assert_eq!(ordinary.bound(), Some(shop.memory.last()));
+    shop.now = 2 * MINUTE;
+    shop.done(customer(1), commit(1));
+    assert_eq!(shop.row(1).bound(), Some(shop.memory.last()));
+}
+
+#[test]
+fn committing_announces_no_extension_if_staff_have_already_extended_past_the_full_deadline() {
+    let mut shop = shop_with(SettingsExtra::default());
+    shop.done(STAFF, Action::SaleCreate(sale_of(SALE, 1)));
+    let Action::OrderCreate(order) = order_of(1, &[(S, 1)]) else { panic!("an order") };
+    shop.done(customer(1), Action::OrderReserve(Reserve::new(order, true)));
+    let more = ExtensionLength::Until(Millis::new(FULL + DAY));
+    shop.done(
+        ADMIN,
+        Action::OrderExtend(OrderExtend { target: ExtensionTarget::Sale(SALE), more }),
+    );
+    wait(&mut shop, MINUTE);
+    let events = facts(&shop.ask(customer(1), commit(1)));
+    assert!(!events.contains(&"order.extended"), "{events:?}");
+    assert_eq!(pay_by(&shop.row(1)), FULL + DAY);
+}
+
+/// Returns a shop whose sale has one unit and a waitlist, and whose customer 1 has an account.
+fn shop_with_waitlist() -> Shop {
+    let mut shop = shop_with(SettingsExtra::default());
+    shop.done(STAFF, Action::SaleCreate(SaleCreate { waitlist: true, ..sale_of(SALE, 1) }));
+    shop.sign_up(1);
+    shop
+}
+
+/// Lets customer 1 get the sale's unit from its waitlist. `id` is used for their entry, and for the
+/// customer and the order that hold the unit until then.
+fn take_turn(shop: &mut Shop, id: u128) -> Order {
+    shop.order(id, S, 1);
+    let Action::WaitlistJoin(entry) = enter(id, S, 1, Pass::default()) else { panic!("an entry") };
+    shop.done(customer(1), Action::WaitlistReserve(Reserve::new(entry, true)));
+    shop.cancel(id);
+    let entry = shop.memory.get::<WaitlistEntry>(WaitlistEntryId::new(id)).unwrap();
+    shop.row(entry.order.unwrap().get())
+}
+
+/// Lets an order expire, and returns whether its buyer is mailed about that.
+fn is_mailed_at_expiry(shop: &mut Shop, id: u128) -> bool {
+    let mails =
+        |shop: &Shop| shop.memory.all::<Effect>().filter(|it| it.order() == Some(oid(id))).count();
+    let before = mails(shop);
+    shop.now = pay_by(&shop.row(id));
+    shop.tick();
+    assert_eq!(shop.row(id).status, Status::Expired);
+    mails(shop) > before
+}
+
+#[test]
+fn after_three_unpaid_waitlist_orders_the_next_is_a_short_hold_that_expires_without_a_mail() {
+    let mut shop = shop_with_waitlist();
+    for (id, hold_ms, is_mailed) in
+        [(11, DAY, true), (12, DAY, true), (13, DAY, true), (14, SHORT, false)]
+    {
+        let turn = take_turn(&mut shop, id);
+        assert_eq!(pay_by(&turn), shop.now + hold_ms, "entry {id}");
+        assert_eq!(is_mailed_at_expiry(&mut shop, turn.id.get()), is_mailed, "entry {id}");
+    }
+    let turn = take_turn(&mut shop, 15).id.get();
+    shop.done(customer(1), commit(turn));
+    assert!(is_mailed_at_expiry(&mut shop, turn), "the buyer has committed to this one");
+}
+
+#[test]
+fn waitlist_orders_that_were_paid_and_then_canceled_do_not_shorten_the_buyers_later_holds() {
+    let mut shop = shop_with_waitlist();
+    for id in 11..=14 {
+        let turn = take_turn(&mut shop, id);
+        assert_eq!(pay_by(&turn), DAY, "entry {id}");
+        shop.done(ADMIN, paid_outside(turn.id.get()));
+        shop.done(customer(1), Action::OrderCancel(OrderCancel { id: turn.id }));
+    }
 }

@@ -23,6 +23,7 @@ fn prices_are_formatted_in_major_units_with_the_decimals_of_their_currency() {
         (5, "USD", "0.05USD"),
         (15000, "KRW", "15000KRW"),
         (7100, "KWD", "7.100KWD"),
+        (0, "EUR", "0.00EUR"),
         (-5, "EUR", "-0.05EUR"),
         (5, "XXX", "5 minor units of XXX"),
     ] {

@@ -1,0 +1,118 @@
+//! Which notices an edit of a sale or product sends to the waitlist, and to buyers with a reminder.
+
+use firstcome_domain::command::*;
+use firstcome_domain::effect::{Effect, Mail, Notice, Work};
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::mailing::row::Detail;
+use firstcome_domain::mailing::{Content, Mailing};
+use firstcome_domain::product::Product;
+use firstcome_domain::{Millis, View as _};
+
+use crate::mailings::{finish_and_deliver, shop_of};
+use crate::shop::*;
+use crate::told::finish_mailings;
+
+/// Returns a sold-out sale that customer 1 waits for.
+fn with_waitlist() -> Shop {
+    let mut shop = shop_of(1, sale_of(SALE, 0));
+    shop.done(customer(1), join(1, S, 1));
+    shop
+}
+
+/// Returns a sale that opens in ten days. Of its two customers, the first has booked a reminder.
+fn with_reminder() -> Shop {
+    let mut shop = shop_of(2, SaleCreate { opens_at: Millis::new(10 * DAY), ..sale_of(SALE, 5) });
+    book(&mut shop, 1);
+    shop
+}
+
+fn book(shop: &mut Shop, buyer: u128) {
+    shop.done(customer(buyer), Action::ReminderBook(ReminderBook { sale: SALE, session: None }));
+}
+
+/// Changes the sale's first day of shipping, its purchase limit, or both in one command.
+fn edit(shop: &mut Shop, shipping_day: Option<i64>, limit: Option<u32>) {
+    let mut update = no_update(SALE, shop.sale().row.version);
+    update.extra.ships_from = shipping_day.map(|day| Some(Date::of(Millis::new(day * DAY))));
+    update.per_customer_limit = limit;
+    shop.done(STAFF, Action::SaleUpdate(update));
+}
+
+fn discontinue(shop: &mut Shop) {
+    let if_version = shop.memory.get::<Product>(PRODUCT).unwrap().row.version;
+    let status = ProductSetStatus { id: PRODUCT, if_version, discontinued: true };
+    shop.done(STAFF, Action::ProductSetStatus(status));
+}
+
+/// Finishes all mailings and empties the outbox. Returns what each mail said, sorted by kind.
+fn notices(shop: &mut Shop) -> Vec<Content> {
+    finish_mailings(&mut shop.memory);
+    let mut contents = Vec::new();
+    for effect in shop.memory.all::<Effect>() {
+        if let Work::Mail(Mail::Notice { notice: Notice::Mailing(mail), .. }) = effect.work {
+            contents.push(shop.memory.get::<Mailing>(mail.mailing).unwrap().content.clone());
+        }
+    }
+    finish_and_deliver(shop);
+    contents.sort_by_key(Content::as_str);
+    contents
+}
+
+fn changed(details: &[Detail]) -> Content {
+    Content::Changed(details.iter().copied().collect())
+}
+
+#[test]
+fn one_edit_of_the_shipping_day_the_purchase_limit_or_both_sends_the_waitlist_one_mail() {
+    let mut shop = with_waitlist();
+    edit(&mut shop, Some(20), None);
+    assert_eq!(notices(&mut shop), [Content::ShipsFrom]);
+    edit(&mut shop, None, Some(2));
+    assert_eq!(notices(&mut shop), [changed(&[Detail::Limit])]);
+    edit(&mut shop, Some(21), Some(3));
+    assert_eq!(notices(&mut shop), [changed(&[Detail::Limit, Detail::ShipsFrom])]);
+    edit(&mut shop, Some(22), None);
+    assert_eq!(notices(&mut shop), [Content::ShipsFrom], "the last mail named another day");
+}
+
+#[test]
+fn a_new_shipping_day_is_still_mailed_if_the_limit_changes_before_that_mail_is_queued() {
+    let mut shop = with_waitlist();
+    edit(&mut shop, Some(20), None);
+    edit(&mut shop, None, Some(2));
+    assert_eq!(notices(&mut shop), [Content::ShipsFrom, changed(&[Detail::Limit])]);
+}
+
+#[test]
+fn the_waitlist_is_mailed_when_its_product_is_taken_off_sale() {
+    let mut shop = with_waitlist();
+    discontinue(&mut shop);
+    assert_eq!(notices(&mut shop), [Content::Offer]);
+}
+
+#[test]
+fn a_reminder_holder_hears_of_a_new_shipping_day_or_a_discontinued_product_but_not_a_new_limit() {
+    let mut shop = with_reminder();
+    let details = |shop: &mut Shop| match &notices(shop)[..] {
+        [Content::Plan { details, .. }] => details.iter().copied().collect::<Vec<_>>(),
+        other => panic!("not one notice: {other:?}"),
+    };
+    edit(&mut shop, None, Some(2));
+    assert_eq!(notices(&mut shop), []);
+    edit(&mut shop, Some(20), None);
+    assert_eq!(details(&mut shop), [Detail::ShipsFrom]);
+    discontinue(&mut shop);
+    assert_eq!(details(&mut shop), [Detail::Offer]);
+}
+
+#[test]
+fn a_buyer_is_mailed_about_the_first_three_changes_after_they_booked_a_reminder() {
+    let mut shop = with_reminder();
+    edit(&mut shop, Some(20), None);
+    assert_eq!(finish_and_deliver(&mut shop), [1]);
+    book(&mut shop, 2);
+    for (day, mailed) in [(21, vec![1, 2]), (22, vec![1, 2]), (23, vec![2]), (24, vec![])] {
+        edit(&mut shop, Some(day), None);
+        assert_eq!(finish_and_deliver(&mut shop), mailed, "day {day}");
+    }
+}

@@ -1,0 +1,113 @@
+//! When an order counts as shipped and delivered, and deliveries that are reported late.
+//!
+//! With the default settings, the timers for shipping, delivery and confirmation take one day each.
+
+use firstcome_domain::Millis;
+use firstcome_domain::command::*;
+use firstcome_domain::order::{Order, Status};
+
+use crate::shop::*;
+
+const HOUR: i64 = 60 * MINUTE;
+
+fn ship() -> Action {
+    Action::OrderShip(OrderShip { id: oid(1), tracking_no: None, carrier: None })
+}
+
+fn report_arrival(shop: &mut Shop, at: i64) -> Order {
+    let report = OrderDeliverAt { id: oid(1), at: Millis::new(at) };
+    order_in(shop.done(STAFF, Action::OrderDeliverAt(report)))
+}
+
+/// Returns a shop whose order was paid at time 0, and then left to its timers for so many days.
+fn left_to_timers(days: i64) -> Shop {
+    let mut shop = Shop::with_product();
+    shop.order(1, P, 1);
+    shop.pay(1);
+    for day in 1..=days {
+        shop.now = day * DAY;
+        shop.tick();
+    }
+    shop
+}
+
+#[test]
+fn the_times_of_a_reported_shipment_and_delivery_are_known_at_feature_level_5_and_later() {
+    for level in [Level(5), Level::NEWEST] {
+        let mut shop = Shop::at(level).and_product();
+        shop.order(1, P, 1);
+        shop.pay(1);
+        shop.now = HOUR;
+        let shipped = order_in(shop.done(STAFF, ship()));
+        assert_eq!(shipped.shipped_at(), Some(Millis::new(HOUR)));
+        assert_eq!(shipped.delivered_at(), None);
+        shop.now = 2 * HOUR;
+        shop.done(STAFF, Action::OrderDeliver(OrderDeliver { id: oid(1) }));
+        assert_eq!(shop.row(1).delivered_at(), Some(Millis::new(2 * HOUR)));
+    }
+}
+
+#[test]
+fn an_order_that_timers_marked_as_shipped_and_delivered_has_no_time_for_either() {
+    let order = left_to_timers(2).row(1);
+    assert_eq!(order.status, Status::Delivered);
+    assert_eq!(order.shipped_at(), None);
+    assert_eq!(order.delivered_at(), None);
+}
+
+#[test]
+fn an_order_without_a_parcel_has_no_timer_until_staff_mark_it_as_shipped() {
+    let mut shop = Shop::empty();
+    let ticket = ProductCreate { no_shipping: true, ..product_of(PRODUCT, 10) };
+    shop.done(STAFF, Action::ProductCreate(ticket));
+    shop.order(1, P, 1);
+    assert_eq!(shop.pay(1).due_at, None);
+    shop.now = HOUR;
+    assert_eq!(order_in(shop.done(STAFF, ship())).due_at, Some(Millis::new(HOUR + DAY)));
+}
+
+#[test]
+fn the_return_window_of_a_backdated_delivery_counts_from_the_arrival() {
+    let mut shop = left_to_timers(0);
+    shop.done(STAFF, ship());
+    shop.now = 5 * HOUR;
+    let order = report_arrival(&mut shop, 2 * HOUR);
+    assert_eq!(order.status, Status::Delivered);
+    assert_eq!(order.due_at, Some(Millis::new(2 * HOUR + DAY)));
+}
+
+#[test]
+fn reporting_an_assumed_delivery_can_extend_the_return_window_but_never_shortens_it() {
+    // The timer assumed an arrival after two days, so the buyer was promised three.
+    for (arrival, end) in [(2 * DAY - HOUR, 3 * DAY), (2 * DAY + HOUR, 3 * DAY + HOUR)] {
+        let mut shop = left_to_timers(2);
+        shop.now += 2 * HOUR;
+        let order = report_arrival(&mut shop, arrival);
+        assert_eq!(order.status, Status::Delivered);
+        assert_eq!(order.delivered_at(), Some(Millis::new(arrival)));
+        assert_eq!(order.due_at, Some(Millis::new(end)));
+        assert!(!order.extra.is_reopened);
+    }
+}
+
+#[test]
+fn a_late_delivery_reopens_an_order_that_a_timer_has_confirmed() {
+    let mut shop = left_to_timers(3);
+    assert_eq!(shop.row(1).status, Status::Confirmed);
+    shop.now = 4 * DAY;
+    let order = report_arrival(&mut shop, 4 * DAY);
+    assert_eq!(order.status, Status::Delivered);
+    assert_eq!(order.due_at, Some(Millis::new(5 * DAY)));
+    assert!(order.extra.is_reopened);
+}
+
+#[test]
+fn a_late_delivery_keeps_a_requested_return_open_and_counts_once_the_request_is_withdrawn() {
+    let mut shop = left_to_timers(1);
+    shop.done(customer(1), Action::OrderReturn(OrderReturn { id: oid(1) }));
+    shop.now = DAY + HOUR;
+    assert_eq!(report_arrival(&mut shop, DAY + HOUR).status, Status::ReturnRequested);
+    shop.done(customer(1), Action::ReturnWithdraw(ReturnWithdraw { id: oid(1) }));
+    assert_eq!(shop.row(1).status, Status::Delivered);
+    assert_eq!(shop.row(1).due_at, Some(Millis::new(2 * DAY + HOUR)));
+}

@@ -1,0 +1,91 @@
+//! How long a mail is retried, and what is kept of one that has failed.
+
+use firstcome_domain::command::*;
+use firstcome_domain::effect::queue::MailBlocker;
+use firstcome_domain::effect::{Effect, Mail, Work};
+use firstcome_domain::email_code::CodePurpose;
+use firstcome_domain::{EffectId, Millis, View as _};
+
+use crate::shop::*;
+
+const HOUR: i64 = 60 * MINUTE;
+/// An error code that concerns only one mail.
+const MAILBOX_FULL: &str = "mailbox_full";
+
+/// Returns a shop, and the id of a payment confirmation that it has queued at time 0.
+fn shop_with_notice(level: Level) -> (Shop, EffectId) {
+    let mut shop = Shop::at(level).and_product();
+    shop.sign_up(1);
+    shop.order(1, P, 1);
+    shop.pay(1);
+    let id = shop.memory.all::<Effect>().find(|it| it.order().is_some()).unwrap().id;
+    (shop, id)
+}
+
+fn mail(shop: &Shop, id: EffectId) -> Effect {
+    (*shop.memory.get::<Effect>(id).unwrap()).clone()
+}
+
+fn report(shop: &mut Shop, id: EffectId, attempt: Attempt) {
+    let attempts = mail(shop, id).attempts;
+    shop.done(Actor::Node, Action::EffectReport(EffectReport { id, attempts, attempt }));
+}
+
+fn retry(code: &str) -> Attempt {
+    Attempt::Retry { wait_ms: MINUTE, code: code.into() }
+}
+
+#[test]
+fn a_mail_error_is_attributed_to_the_senders_account_the_server_or_that_mail_alone() {
+    assert_eq!(MailBlocker::of("smtp_login"), Some(MailBlocker::Account));
+    assert_eq!(MailBlocker::of("smtp_timeout"), Some(MailBlocker::Server));
+    assert_eq!(MailBlocker::of(MAILBOX_FULL), None);
+}
+
+#[test]
+fn a_notice_is_retried_for_a_day_from_its_first_attempt_or_at_level_1_from_being_queued() {
+    for (level, last_hour) in [(Level::NEWEST, 34), (Level::FIRST, 24)] {
+        let (mut shop, id) = shop_with_notice(level);
+        for hour in [10, last_hour - 1, last_hour] {
+            shop.now = hour * HOUR;
+            report(&mut shop, id, retry(MAILBOX_FULL));
+            assert_eq!(mail(&shop, id).failed, hour == last_hour, "{level:?}, hour {hour}");
+        }
+    }
+}
+
+#[test]
+fn an_outage_of_the_mail_server_does_not_use_up_the_time_in_which_a_notice_is_retried() {
+    let (mut shop, id) = shop_with_notice(Level::NEWEST);
+    // The day starts again with the first attempt after the outage.
+    for (day, code, has_failed) in [
+        (0, MAILBOX_FULL, false),
+        (2, "smtp_unreachable", false),
+        (4, MAILBOX_FULL, false),
+        (5, MAILBOX_FULL, true),
+    ] {
+        shop.now = day * DAY;
+        report(&mut shop, id, retry(code));
+        assert_eq!(mail(&shop, id).failed, has_failed, "day {day}");
+    }
+}
+
+#[test]
+fn a_failed_mail_with_a_code_keeps_its_text_until_the_code_expires_but_not_at_level_1() {
+    for (level, ms_left, is_kept) in
+        [(Level::NEWEST, 1, true), (Level::NEWEST, 0, false), (Level::FIRST, 1, false)]
+    {
+        let mut shop = Shop::at(level);
+        shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 1));
+        let id = EffectId::new(1);
+        let expiry = mail(&shop, id).give_up_at.get();
+        shop.now = expiry - ms_left;
+        report(&mut shop, id, Attempt::Failed { code: MAILBOX_FULL.into() });
+
+        let failed = mail(&shop, id);
+        let Work::Mail(Mail::Letter { sealed, .. }) = failed.work else { panic!("a letter") };
+        assert_eq!(sealed.0.len(), if is_kept { 40 } else { 0 }, "{level:?}, {ms_left} ms left");
+        let cleanup = if is_kept { expiry } else { shop.now + 7 * DAY };
+        assert_eq!(failed.next_at, Millis::new(cleanup));
+    }
+}

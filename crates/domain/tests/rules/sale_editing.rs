@@ -1,0 +1,59 @@
+//! Creating and editing a sale: where its units come from, and what can change once it is closed.
+
+use firstcome_domain::command::*;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::{Millis, Refusal};
+
+use crate::shop::*;
+
+#[test]
+fn a_sale_of_more_units_than_are_in_stock_is_refused_unless_it_adds_the_missing_ones() {
+    let mut shop = Shop::with_product();
+    let mut sale = sale_of(SALE, 11);
+    let refusal = shop.refused(STAFF, Action::SaleCreate(sale.clone()));
+    assert_eq!(refusal, Refusal::NotEnoughUnits { available: 10 });
+    sale.extra.restocks = true;
+    shop.done(STAFF, Action::SaleCreate(sale));
+    assert_eq!([P, S].map(|pool| shop.stock(pool).available), [0, 11]);
+}
+
+#[test]
+fn closing_a_sale_returns_its_units_to_the_product_except_those_that_were_added_for_a_draft() {
+    // The sale gets 4 units from the product and 5 new ones, of which staff remove 2.
+    for (is_draft, expected) in [(true, 10), (false, 13)] {
+        let mut shop = Shop::with_product();
+        let mut sale = sale_of(SALE, 0);
+        sale.extra.is_draft = is_draft;
+        shop.done(STAFF, Action::SaleCreate(sale));
+        let allotment = Allotment::UpFromGeneral;
+        shop.done(
+            STAFF,
+            Action::SaleAllot(SaleAllot { id: SALE, allotment, quantity: 4, note: None }),
+        );
+        for (adjustment, quantity) in [(Adjustment::In, 5), (Adjustment::Out, 2)] {
+            let adjust = StockAdjust { pool: S, adjustment, quantity, note: None };
+            shop.done(STAFF, Action::StockAdjust(adjust));
+        }
+        shop.done(STAFF, close(SALE));
+        assert_eq!(shop.stock(P).available, expected, "draft: {is_draft}");
+    }
+}
+
+#[test]
+fn only_the_first_day_of_shipping_can_be_changed_after_a_sale_has_closed() {
+    let mut shop = Shop::with_sale(1);
+    shop.done(STAFF, close(SALE));
+    let day = Date::of(Millis::new(30 * DAY));
+    let mut delay = no_update(SALE, shop.sale().row.version);
+    delay.extra.ships_from = Some(Some(day));
+
+    let with_price = SaleUpdate { price: Some(won(1)), ..delay.clone() };
+    let with_title = SaleUpdate { title: Some("New".into()), ..delay.clone() };
+    let mut with_pick_up = delay.clone();
+    with_pick_up.extra.pickup_instructions = Some(Some("At the door.".into()));
+    for update in [with_price, with_title, with_pick_up] {
+        assert_eq!(shop.code(STAFF, Action::SaleUpdate(update)), "sale_closed");
+    }
+    shop.done(STAFF, Action::SaleUpdate(delay));
+    assert_eq!(shop.sale().extra.ships_from, Some(day));
+}

@@ -1,0 +1,101 @@
+//! The warnings about a sale's settings that its seller has probably not intended.
+
+use firstcome_domain::command::*;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::sale::{Warning, advice};
+use firstcome_domain::shop::Profile;
+use firstcome_domain::{Millis, ProductId, SaleId};
+use firstcome_testing::memory::Lookups as _;
+
+use crate::shop::*;
+
+const NEXT: SaleId = SaleId::new(2);
+
+/// Creates a sale, and returns the codes of the warnings in the response.
+fn create(shop: &mut Shop, sale: SaleCreate) -> Vec<&'static str> {
+    let id = sale.id;
+    shop.done(STAFF, Action::SaleCreate(sale));
+    let sale = shop.memory.sale(id).unwrap();
+    sale.extra.first_warnings.iter().map(|warning| warning.as_str()).collect()
+}
+
+fn warnings(shop: &Shop, id: SaleId) -> Vec<Warning> {
+    advice::warnings(&shop.memory, &shop.memory.sale(id).unwrap())
+}
+
+/// Returns a sale of all 10 units that ships from this day on.
+fn pre_order(id: SaleId, day: i64) -> SaleCreate {
+    let mut sale = sale_of(id, 10);
+    sale.extra.ships_from = Some(Date::of(Millis::new(day * DAY)));
+    sale
+}
+
+#[test]
+fn a_new_sale_warns_if_it_has_no_units_or_leaves_some_for_anybody_to_buy() {
+    for (units, expected) in
+        [(10, vec![]), (9, vec!["general_stock"]), (0, vec!["general_stock", "no_units"])]
+    {
+        assert_eq!(create(&mut Shop::with_product(), sale_of(SALE, units)), expected);
+    }
+}
+
+#[test]
+fn a_size_without_units_is_reported_on_the_whole_sale_until_that_closes() {
+    let mut shop = Shop::empty();
+    shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
+    shop.done(STAFF, variant_of(41, 2));
+    shop.done(STAFF, variant_of(42, 0));
+    let variants = vec![(ProductId::new(41), 2), (ProductId::new(42), 0)];
+    shop.done(STAFF, Action::SaleCreate(SaleCreate { variants, ..sale_of(SALE, 0) }));
+    assert_eq!(warnings(&shop, SALE), [Warning::VariantWithoutUnits]);
+    assert_eq!(warnings(&shop, shop.sale().extra.variants[1]), []);
+    shop.done(STAFF, close(SALE));
+    assert_eq!(warnings(&shop, SALE), []);
+}
+
+#[test]
+fn a_sale_warns_of_less_than_a_day_to_pay_only_if_buyers_can_pay_it_by_bank_transfer() {
+    for (instructions, price, pay_within_ms, expected) in [
+        (Some("IBAN DE02"), PRICE, DAY - MINUTE, vec!["transfer_time"]),
+        (Some("IBAN DE02"), PRICE, DAY, vec![]),
+        (Some("IBAN DE02"), 0, DAY - MINUTE, vec![]),
+        (None, PRICE, DAY - MINUTE, vec![]),
+    ] {
+        let mut shop = Shop::with_product();
+        let payment_instructions = instructions.map(String::from);
+        let profile = Profile { payment_instructions, ..Profile::default() };
+        shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version: 0, profile }));
+        let sale = SaleCreate {
+            price: Some(won(price)),
+            pay_within_ms: Some(pay_within_ms),
+            ..sale_of(SALE, 10)
+        };
+        assert_eq!(create(&mut shop, sale), expected, "{instructions:?} {price} {pay_within_ms}");
+    }
+}
+
+#[test]
+fn a_new_sale_without_a_shipping_date_warns_until_the_last_sales_pre_orders_begin_to_ship() {
+    for (now, next, expected) in [
+        (30 * DAY - 1, sale_of(NEXT, 10), vec!["last_sale_pre_order"]),
+        (30 * DAY - 1, pre_order(NEXT, 60), vec![]),
+        (30 * DAY, sale_of(NEXT, 10), vec![]),
+        (31 * DAY, sale_of(NEXT, 10), vec![]),
+    ] {
+        let mut shop = Shop::with_product();
+        shop.done(STAFF, Action::SaleCreate(pre_order(SALE, 30)));
+        shop.done(STAFF, close(SALE));
+        shop.now = now;
+        assert_eq!(create(&mut shop, next), expected, "at {now}");
+    }
+}
+
+#[test]
+fn a_discarded_draft_of_a_pre_order_causes_no_warning_on_the_next_sale() {
+    let mut shop = Shop::with_product();
+    let mut draft = pre_order(SALE, 30);
+    draft.extra.is_draft = true;
+    shop.done(STAFF, Action::SaleCreate(draft));
+    shop.done(STAFF, close(SALE));
+    assert!(create(&mut shop, sale_of(NEXT, 10)).is_empty());
+}

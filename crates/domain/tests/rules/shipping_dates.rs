@@ -1,0 +1,136 @@
+//! What a new first day of shipping does to paid orders, and how staff acknowledge the result.
+
+use firstcome_domain::command::*;
+use firstcome_domain::kernel::date::Date;
+use firstcome_domain::mailing::walk::STEP_MAX;
+use firstcome_domain::order::row::OrdersByConcern;
+use firstcome_domain::order::{Concern, Status};
+use firstcome_domain::{Millis, ProductId, Revision, View as _};
+use firstcome_testing::memory::Lookups as _;
+
+use crate::mailings::quickly;
+use crate::shop::*;
+use crate::told::finish_mailings;
+
+fn date(day: i64) -> Date {
+    Date::of(Millis::new(day * DAY))
+}
+
+/// Changes the product's first day of shipping. Only the first `STEP_MAX` orders follow at once.
+fn set_day(shop: &mut Shop, day: i64) {
+    let mut update = no_product_update(PRODUCT, shop.memory.product(PRODUCT).unwrap().row.version);
+    update.extra.ships_from = Some(Some(date(day)));
+    shop.done(STAFF, Action::ProductUpdate(update));
+}
+
+fn move_orders_to(shop: &mut Shop, day: i64) {
+    set_day(shop, day);
+    finish_mailings(&mut shop.memory);
+}
+
+/// Returns a shop with the paid orders 1 and 2, of two units each. Only order 1 is being packed.
+fn shop_with_orders() -> Shop {
+    let mut shop = Shop::with_product();
+    for id in [1, 2] {
+        shop.order(id, P, 2);
+        shop.pay(id);
+    }
+    shop.done(STAFF, Action::OrdersPack(OrdersPack { ids: vec![oid(1)] }));
+    shop
+}
+
+fn refund_one_unit(shop: &mut Shop) {
+    let lines = vec![RequestedLine { target: P, quantity: 1 }];
+    shop.done(ADMIN, Action::OrderRefund(OrderRefund { lines, ..OrderRefund::whole(oid(1)) }));
+}
+
+fn concerns(shop: &Shop, id: u128) -> Vec<&'static str> {
+    shop.row(id).concerns().map(Concern::as_str).collect()
+}
+
+/// Returns the orders that staff find when they filter by this concern.
+fn listed_under(shop: &Shop, concern: Concern) -> Vec<u128> {
+    let first = (concern.number(), Revision::new(0), oid(0));
+    let last = (concern.number(), Revision::new(u64::MAX), oid(u128::MAX));
+    let keys = shop.memory.scan::<OrdersByConcern>(first, last, 10);
+    keys.into_iter().map(|(.., id)| id.get()).collect()
+}
+
+#[test]
+fn a_later_shipping_date_reaches_every_paid_order_but_flags_only_those_being_packed() {
+    let mut shop = shop_with_orders();
+    move_orders_to(&mut shop, 5);
+    assert_eq!([1, 2].map(|id| shop.row(id).ships_from()), [Some(date(5)); 2]);
+    assert_eq!(concerns(&shop, 1), ["postponed"]);
+    assert!(concerns(&shop, 2).is_empty());
+    assert_eq!(listed_under(&shop, Concern::Postponed), [1]);
+    assert!(listed_under(&shop, Concern::LabelOutdated).is_empty());
+}
+
+#[test]
+fn moving_the_shipping_date_back_to_today_clears_the_flag_of_a_postponed_order() {
+    let mut shop = shop_with_orders();
+    move_orders_to(&mut shop, 5);
+    move_orders_to(&mut shop, 0);
+    assert_eq!(shop.row(1).ships_from(), Some(date(0)));
+    assert!(concerns(&shop, 1).is_empty());
+}
+
+#[test]
+fn acknowledging_an_order_clears_a_postponement_an_outdated_label_or_both_at_once() {
+    for flags in [&["postponed"][..], &["label_outdated"], &["label_outdated", "postponed"]] {
+        let mut shop = shop_with_orders();
+        if flags.contains(&"label_outdated") {
+            refund_one_unit(&mut shop);
+        }
+        if flags.contains(&"postponed") {
+            move_orders_to(&mut shop, 5);
+        }
+        assert_eq!(concerns(&shop, 1), flags);
+        let unflagged = shop.row(2);
+        let ids = vec![oid(1), oid(2)];
+        shop.done(STAFF, Action::OrdersAcknowledge(OrdersAcknowledge { ids }));
+        assert!(concerns(&shop, 1).is_empty(), "{flags:?}");
+        assert_eq!(shop.row(2), unflagged);
+    }
+}
+
+#[test]
+fn acknowledging_a_called_off_order_that_was_once_postponed_takes_it_off_the_list() {
+    let mut shop = Shop::with_product();
+    let ticket = ProductId::new(2);
+    shop.done(
+        STAFF,
+        Action::ProductCreate(ProductCreate { no_shipping: true, ..product_of(ticket, 1) }),
+    );
+    shop.done(STAFF, Action::SaleCreate(SaleCreate { product: ticket, ..sale_of(SALE, 1) }));
+    shop.done(customer(1), order_of(1, &[(P, 1), (S, 1)]));
+    shop.pay(1);
+    shop.done(STAFF, Action::OrdersPack(OrdersPack { ids: vec![oid(1)] }));
+    move_orders_to(&mut shop, 5);
+    // The buyer does not want to wait for the parcel, and only picks up the ticket.
+    shop.done(STAFF, Action::OrderUnpack(OrderUnpack { id: oid(1) }));
+    refund_one_unit(&mut shop);
+    shop.done(STAFF, Action::OrderDeliver(OrderDeliver { id: oid(1) }));
+    shop.done(ADMIN, call_off(SALE));
+    assert_eq!(concerns(&shop, 1), ["called_off"]);
+    shop.done(STAFF, Action::OrdersAcknowledge(OrdersAcknowledge { ids: vec![oid(1)] }));
+    assert!(concerns(&shop, 1).is_empty());
+}
+
+#[test]
+fn the_shipping_timer_uses_an_earlier_shipping_date_before_the_mailing_has_updated_the_order() {
+    let last = u128::from(STEP_MAX) + 1;
+    let mut shop = Shop::empty();
+    shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 100)));
+    move_orders_to(&mut shop, 10);
+    for id in 1..=last {
+        quickly(&mut shop, customer(id), order_of(id, &[(P, 1)]));
+        quickly(&mut shop, ADMIN, paid_outside(id));
+    }
+    set_day(&mut shop, 1);
+    assert_eq!(shop.row(last).ships_from(), Some(date(10)));
+    shop.now = DAY;
+    shop.tick();
+    assert_eq!(shop.row(last).status, Status::Shipping);
+}

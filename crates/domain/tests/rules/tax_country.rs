@@ -1,0 +1,116 @@
+//! The country whose tax applies to an order, and in which its money is booked.
+
+use std::collections::BTreeMap;
+
+use firstcome_domain::UserId;
+use firstcome_domain::command::*;
+use firstcome_domain::order::Order;
+use firstcome_domain::order::row::ShippingFee;
+use firstcome_domain::revenue::Transaction;
+use firstcome_domain::shop::{Profile, ShippingRule};
+use firstcome_domain::value::{CountryCode, Sealed};
+
+use crate::shop::*;
+
+const FEE: i64 = 500;
+const FREE_FROM: i64 = 5_000;
+
+fn country(code: &str) -> CountryCode {
+    CountryCode::new(code).unwrap()
+}
+
+/// A German shop with a rate of 19%. Of the countries that it ships to, only Denmark has its own rate.
+fn profile() -> Profile {
+    let rule = |code| ShippingRule {
+        countries: vec![Some(country(code))],
+        fee: won(FEE),
+        free_from: Some(FREE_FROM),
+    };
+    Profile {
+        country: Some(country("DE")),
+        tax_basis_points: Some(1_900),
+        shipping: ["DE", "FR", "DK"].map(rule).into(),
+        shipping_tax: vec![None, None, Some(2_500)],
+        ..Profile::default()
+    }
+}
+
+fn shop_with(profile: Profile) -> Shop {
+    let mut shop = Shop::with_product();
+    shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version: 0, profile }));
+    shop
+}
+
+fn address_in(code: &str) -> ShipTo {
+    ShipTo::SentTo(Sealed(code.repeat(20).into_bytes()), country(code))
+}
+
+fn order_to(shop: &mut Shop, code: &str) -> Order {
+    let Action::OrderCreate(order) = order_of(1, &[(P, 1)]) else { panic!("an order") };
+    let order = OrderCreate { address: Some(address_in(code)), ..order };
+    order_in(shop.done(customer(1), Action::OrderCreate(order)))
+}
+
+fn move_to(shop: &mut Shop, code: &str) {
+    let address = address_in(code);
+    let change = OrderAddressSet { id: oid(1), customer: UserId::new(1), address, previous: None };
+    shop.done(customer(1), Action::OrderAddressSet(change));
+}
+
+fn transfer(shop: &mut Shop, amount: i64) {
+    let transfer = TransferAdd {
+        order: oid(1),
+        amount,
+        received_at: None,
+        reference: None,
+        reinstate_as: None,
+        extra: SupplyExtra::default(),
+    };
+    shop.done(ADMIN, Action::TransferAdd(transfer));
+}
+
+/// Returns the countries whose transactions do not cancel out, each with its sum.
+fn booked(shop: &Shop) -> Vec<(CountryCode, i64)> {
+    let mut sums = BTreeMap::new();
+    for transaction in shop.memory.all::<Transaction>() {
+        *sums.entry(transaction.tax_country.unwrap()).or_default() += transaction.amount;
+    }
+    sums.into_iter().filter(|(_, sum)| *sum != 0).collect()
+}
+
+#[test]
+fn an_order_is_taxed_at_its_destination_only_if_that_has_a_rate_or_the_shop_has_no_country() {
+    for (home, destination, taxed) in
+        [(Some("DE"), "FR", "DE"), (Some("DE"), "DK", "DK"), (None, "FR", "FR")]
+    {
+        let mut shop = shop_with(Profile { country: home.map(country), ..profile() });
+        assert_eq!(order_to(&mut shop, destination).extra.tax_country, Some(country(taxed)));
+        shop.pay(1);
+        assert_eq!(booked(&shop), [(country(taxed), PRICE + FEE)]);
+    }
+}
+
+#[test]
+fn a_partial_payment_follows_three_changes_of_tax_country_and_then_waits_until_fully_paid() {
+    let mut shop = shop_with(profile());
+    order_to(&mut shop, "DE");
+    transfer(&mut shop, 100);
+    for (destination, booked_in) in [("DK", "DK"), ("DE", "DE"), ("DK", "DK"), ("DE", "DK")] {
+        move_to(&mut shop, destination);
+        assert_eq!(booked(&shop), [(country(booked_in), 100)]);
+    }
+    transfer(&mut shop, PRICE + FEE - 100);
+    assert_eq!(booked(&shop), [(country("DE"), PRICE + FEE)]);
+}
+
+#[test]
+fn a_shipping_fee_has_the_rate_of_its_tax_country_and_free_shipping_has_no_rate() {
+    for (destination, subtotal, amount, tax_basis_points) in [
+        ("FR", FREE_FROM - 1, FEE, 1_900),
+        ("DK", FREE_FROM - 1, FEE, 2_500),
+        ("DK", FREE_FROM, 0, 0),
+    ] {
+        let fee = ShippingFee::of(&profile(), Some(country(destination)), won(subtotal));
+        assert_eq!(fee, Ok(ShippingFee { amount, tax_basis_points }));
+    }
+}
