@@ -13,7 +13,7 @@ use rustix::process::{Resource, Rlimit, getrlimit, setrlimit};
 /// servers and webhooks.
 const RESERVED: usize = 2048;
 /// The memory of one connection with TLS, HTTP/2 and an event stream, including its socket; see
-/// docs/operate/performance.md.
+/// docs/reference/benchmarks.md.
 const CONNECTION_BYTES: usize = 64 * 1024;
 /// The lower bound for the default connection limit. It applies even if memory is scarce or its size is
 /// unknown.

@@ -46,7 +46,7 @@ impl Exit {
     }
 
     /// What the operator should do next, if the error message alone does not say it. See
-    /// docs/operate/failures.md.
+    /// docs/reference/cluster-rules.md.
     pub fn advice(self) -> Option<&'static str> {
         match self {
             Self::Corrupt => Some(

@@ -1,8 +1,8 @@
 //! A shop's own users: tokens of the issuers that `auth.issuers` in `cluster.toml` lists.
 //!
 //! Such a token makes its bearer a customer, never staff, whatever it claims. Its user id is a hash
-//! of issuer and subject, the same on every node, without a row. `docs/integrate/tokens.md` says what a token
-//! must contain.
+//! of issuer and subject, the same on every node, without a row. `docs/reference/issuers.md` says what a
+//! token must contain.
 //!
 //! The keys are in memory, parsed. `refresh` replaces them in the background when their file changes
 //! or their URL has others; a request never waits for that, and keys that cannot be replaced stay
