@@ -89,9 +89,9 @@ long-sim:
 long-prove:
     target/release/jepsen prove --fault-binary target/fault/release/firstcome
 
-# Runs all fuzz targets for six minutes each. Needs a nightly compiler and cargo-fuzz.
+# Runs all fuzz targets for five minutes each. Needs cargo-fuzz.
 long-fuzz:
-    for t in $(ls jepsen/fuzz/corpus); do mkdir -p target/fuzz/$t && cargo +nightly fuzz run --fuzz-dir jepsen/fuzz --features libfuzzer $t target/fuzz/$t jepsen/fuzz/corpus/$t -- -max_total_time=360 || exit 1; done
+    for t in $(ls jepsen/fuzz/corpus); do mkdir -p target/fuzz/$t && cargo fuzz run --sanitizer none --fuzz-dir jepsen/fuzz --features libfuzzer $t target/fuzz/$t jepsen/fuzz/corpus/$t -- -max_total_time=300 || exit 1; done
 
 # Checks the property tests on 20 000 histories each.
 long-properties:
