@@ -65,7 +65,7 @@ pub fn is_installed() -> bool {
     hooks().is_some()
 }
 
-/// Checks whether this seeded bug is enabled.
+/// Checks whether this deliberate bug is enabled.
 #[inline]
 pub fn armed(bug: Bug) -> bool {
     hooks().is_some_and(|hooks| (hooks.armed)(bug))

@@ -47,7 +47,7 @@ macro_rules! named {
 }
 
 named! {
-    /// A seeded bug: something that the tests must notice once it is armed.
+    /// A deliberate bug, which the tests must detect when it is enabled.
     Bug {
         /// An order takes one unit more than there is.
         OversellOffByOne = "oversell_off_by_one",
@@ -71,7 +71,7 @@ named! {
         /// A log entry's timestamp from the leader is used even if it is earlier than that of the
         /// previous entry.
         StampGoesBack = "stamp_goes_back",
-        /// Each node expires orders by its own clock, instead of by log time.
+        /// Each node expires orders by its own clock, instead of by the timestamps in the Raft log.
         ExpireByLocalTime = "expire_by_local_time",
         /// Each node applies log entries with the time of its own clock, instead of the entry's
         /// timestamp.
@@ -117,7 +117,7 @@ named! {
         WipedNodeKeepsId = "wiped_node_keeps_id",
         /// An unreachable peer is counted as having stored the log entries.
         CommitWithoutQuorum = "commit_without_quorum",
-        /// A logout is remembered by the node that answered it, and by no other.
+        /// A logout takes effect only on the node that handled it.
         RevocationOnOneNode = "revocation_on_one_node",
         /// A closed session stays in the cache of signed-in buyers.
         ClosedSessionStaysCached = "closed_session_stays_cached",
@@ -140,7 +140,7 @@ named! {
         NewKeyOnRetry = "new_key_on_retry",
         /// A payment provider is called before the log has recorded that the call is about to be made.
         DeposedLeaderActs = "deposed_leader_acts",
-        /// The last in line is served first.
+        /// The last entry of a waitlist is served first.
         WaiterOvertaken = "waiter_overtaken",
         /// A waitlist entry becomes an order without a check that its customer is still active.
         PromotionUnchecked = "promotion_unchecked",
@@ -268,7 +268,7 @@ named! {
         /// A checkpoint has set aside the changed rows and waited for the log to be durable, but has not
         /// written the rows to the state file yet.
         CheckpointBefore = "checkpoint_before",
-        /// The checkpoint is durable, and not in use yet.
+        /// A checkpoint is durable, but the node does not use it yet.
         CheckpointAfter = "checkpoint_after",
         /// A received snapshot is complete, but still has its temporary file name.
         SnapshotRenameBefore = "snapshot_rename_before",

@@ -114,13 +114,13 @@ pub enum DefaultAddress {
 
 /// The replicated state that every page needs.
 pub struct ShopState {
-    /// The profile.
+    /// The shop's public profile.
     pub shop: Arc<Shop>,
     /// The feature level of the cluster.
     pub level: Level,
-    /// The time to pay, unless a sale has its own.
+    /// How long buyers have to pay for an order, unless its sale sets another period.
     pub pay_within_seconds: i64,
-    /// The settings that are shown with the profile.
+    /// The settings that are shown with the shop's profile.
     pub settings: Arc<SettingsExtra>,
     /// Whether the shop is closed, because its data was restored or is out of date.
     pub is_closed: bool,
@@ -132,7 +132,7 @@ pub struct ShopDefaults {
     pub name: String,
     /// The country of a shop whose profile has none.
     pub country: Country,
-    /// The rate limits of the providers that are set up.
+    /// The rate limits of the configured payment providers.
     pub provider_rates: Vec<ProviderRate>,
 }
 
@@ -143,7 +143,7 @@ pub struct ProviderRate {
     pub provider: &'static str,
     /// The setting that holds the limit.
     pub setting: &'static str,
-    /// Requests a second.
+    /// The limit, in requests per second.
     pub rate: u64,
     /// How many requests against this limit one payment needs.
     pub calls: u64,

@@ -73,7 +73,7 @@ pub(super) async fn served(admin: &Client, sale_id: &str) -> anyhow::Result<Numb
     }
 }
 
-/// A time of the API, in milliseconds since 1970.
+/// Parses an RFC 3339 time from the API into milliseconds since 1970.
 pub(super) fn milliseconds(time: &str) -> anyhow::Result<i64> {
     rfc3339::parse(time).with_context(|| format!("a node sent an invalid time: {time}"))
 }

@@ -1,4 +1,5 @@
-//! Reads the little that a simulated browser needs from the shop's own pages.
+//! Minimal HTML parsing, with which a simulated browser finds forms, attributes and links in the shop's
+//! pages.
 
 /// A form with its hidden fields.
 #[derive(Clone)]

@@ -1,4 +1,5 @@
-//! The requests of a purchase: ordering or getting in line, choosing a provider, and paying.
+//! The requests of a purchase: ordering or joining the waitlist, choosing a payment provider, and
+//! paying.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, NewOrder, OrderBody};

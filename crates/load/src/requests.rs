@@ -13,7 +13,7 @@ use firstcome_terminal::rfc3339;
 use serde::de::DeserializeOwned;
 use tokio::time::sleep;
 
-/// How long a read is repeated, and the pause in between.
+/// How long a failing read is retried. `READ_PAUSE` is the pause between two attempts.
 const READ_LIMIT: Duration = Duration::from_secs(30);
 const READ_PAUSE: Duration = Duration::from_millis(100);
 
@@ -45,7 +45,7 @@ pub(super) async fn lengthen_tokens(admin: &Client) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// A product that needs no address.
+/// Builds the request body for a product that needs no shipping.
 pub(super) fn product(
     name: &str,
     description: &str,

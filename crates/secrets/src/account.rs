@@ -112,7 +112,7 @@ pub fn external_name(keys: &Keys, user: &User) -> Result<Option<ExternalName>, S
 
 /// A user's account, with the decrypted data key that its fields are encrypted with.
 pub struct UnlockedAccount<'u> {
-    /// The sealed fields.
+    /// The account's encrypted fields.
     pub account: &'u Account,
     /// The user's data key, which decrypts the account's encrypted fields.
     pub key: DataKey,

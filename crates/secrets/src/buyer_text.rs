@@ -1,4 +1,4 @@
-//! Seals and opens [free texts about a buyer](BuyerText).
+//! Encrypts and decrypts [free texts about a buyer](BuyerText).
 
 use std::borrow::Cow;
 
@@ -13,7 +13,7 @@ use hmac::Mac as _;
 use crate::keys::{Keys, Mac, feed};
 use crate::seal::{DataKey, SealError};
 
-/// Seals a text under its buyer's key.
+/// Encrypts a text about a buyer with that buyer's data key.
 pub fn seal(key: &DataKey, text: &str) -> Result<BuyerText, SealError> {
     Ok(BuyerText::Sealed(STANDARD_NO_PAD.encode(key.seal_text(text)?.0)))
 }

@@ -18,7 +18,7 @@ const CLAIM_LABEL: &[u8] = b"firstcome.claim.v1";
 /// A user who logs in through the seller's own login system, an external token issuer.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct External {
-    /// Derived from issuer and subject.
+    /// The local user id, derived from the token's issuer and subject.
     pub id: UserId,
     /// When the token was made, in seconds since 1970.
     pub issued_at: u64,
@@ -39,7 +39,8 @@ impl fmt::Debug for IdentityClaim {
 }
 
 impl IdentityClaim {
-    /// Hashes issuer and value, so the same value from two issuers identifies two different people.
+    /// Hashes a token claim's `value` together with its `issuer`, so that the same value from two
+    /// issuers counts as two different people.
     pub fn new(issuer: &str, value: &str) -> Self {
         Self(hash(CLAIM_LABEL, issuer, value))
     }

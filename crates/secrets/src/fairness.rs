@@ -26,7 +26,7 @@ pub enum Statement {
     /// States that the hash of a buyer's entry (`leaf`) is at position `index` in the list of entries
     /// for a sale's draw.
     Entry {
-        /// The sale of the waitlist.
+        /// The sale that the draw belongs to.
         sale: SaleId,
         /// The entry's position in the draw list.
         index: u32,
@@ -36,7 +36,7 @@ pub enum Statement {
     /// States that the list of entries for a sale's draw is final, and names the source of randomness
     /// that will order them.
     Root {
-        /// The sale of the waitlist.
+        /// The sale that the draw belongs to.
         sale: SaleId,
         /// The number of entries in the draw list.
         entries: u32,
@@ -51,7 +51,7 @@ pub enum Statement {
     },
     /// The report of a draw's outcome. `root` identifies the draw by the hash of its list.
     Outcome {
-        /// The hash of the list.
+        /// The hash of the draw's list of entries.
         root: Hash,
         /// The draw report without its signature, as canonical JSON.
         json: String,

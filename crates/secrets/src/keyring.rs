@@ -33,9 +33,9 @@ const COMPARE_PERIOD_FIRST: Duration = Duration::from_millis(50);
 /// The master key of this node is not the one that its cluster uses.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct KeyMismatch {
-    /// The versions that this node has.
+    /// The master key versions that this node has.
     has: Vec<u32>,
-    /// The versions that the cluster uses and this node lacks.
+    /// The master key versions that the cluster uses and this node lacks.
     lacks: Vec<u32>,
     /// The version numbers for which this node's key differs from the cluster's.
     differ: Vec<u32>,
@@ -76,7 +76,7 @@ pub enum KeyringError {
     /// This node failed to generate the keys for a new cluster's keyring.
     #[error("cannot make the keys of a new cluster")]
     Creation,
-    /// The node cannot read or propose.
+    /// The node cannot read the replicated state, or cannot propose a command.
     #[error(transparent)]
     Node(#[from] Failure),
 }

@@ -16,7 +16,7 @@ use crate::keys::random_key;
 use crate::seal::{AccountField, DataKey, SealError};
 use crate::typed_code::{normalize, spell};
 
-/// 160 bits, as RFC 4226 recommends.
+/// The length of a TOTP secret: 160 bits, as RFC 4226 recommends.
 const SECRET_BYTES: usize = 20;
 /// The most characters of the issuer name in a TOTP URI, which keeps the QR code small enough to scan
 /// from a screen.

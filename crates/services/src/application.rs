@@ -99,8 +99,8 @@ impl Application for Shop {
         if restore::next_timer(rows).is_some_and(|at| at <= now) { Some(TICK) } else { None }
     }
 
-    /// Returns a tick command if expired receipts, events, sessions or similar rows are due for
-    /// removal.
+    /// Returns a `Tick` command if stored outcomes of requests, events, sessions or similar rows have
+    /// expired and are due for removal.
     fn housekeeping(&self, rows: &ReadView, now: Millis) -> Option<Command> {
         if retention::is_due(rows, now) || expiry::is_due(rows, now) { Some(TICK) } else { None }
     }

@@ -21,7 +21,8 @@ use crate::mail::Mailer;
 
 /// The hour of the mail, in the shop's time zone.
 const HOUR: i8 = 7;
-/// The most pages read of one list. Each page scans a bounded number of orders.
+/// The most pages of an order list that are read for one count. Each page scans a bounded number of
+/// orders.
 const PAGES_MAX: usize = 20;
 
 /// Proposes the daily mail to admins each morning, if it is enabled and work is waiting for staff.

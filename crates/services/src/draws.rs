@@ -26,7 +26,7 @@ use tokio::time::sleep;
 use crate::backup::BucketGate;
 use crate::beacon::Beacon;
 
-/// How often the rows and the clock are read while a draw waits.
+/// How often the replicated state and the clock are polled while a draw waits for its randomness.
 const PERIOD: Duration = Duration::from_millis(20);
 /// The pause before the randomness is proposed again. It doubles from `RETRY_MIN` to `RETRY_MAX`.
 const RETRY_MIN: Duration = Duration::from_millis(100);

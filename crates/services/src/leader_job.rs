@@ -38,7 +38,7 @@ pub enum Progress {
 /// Why a step of a job failed.
 #[derive(Debug, thiserror::Error)]
 pub enum JobError {
-    /// The rules refused the step's command.
+    /// The state machine refused the command that the job proposed.
     #[error("rows or settings changed in the meantime: {0:?}")]
     Refused(Refusal),
     /// A file of the order archive was not stored.

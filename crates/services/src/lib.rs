@@ -3,7 +3,7 @@
 //! Each service is a module with its settings, its client, and the worker that drives it.
 //! [`Services::start`] lists the workers, and [`Workers`] stops them as one. Mail, payments and
 //! webhooks follow the outbox pattern: a rule writes what is to be done into the log, the leader's
-//! worker does it and proposes the result, and the next leader continues from the rows.
+//! worker does it and proposes the result, and the next leader continues from the stored state.
 //! Simpler periodic work is a [`leader_job::LeaderJob`].
 //!
 //! [`application`] holds the hooks that Raft calls, and [`outbound`] the HTTP client that the

@@ -1,5 +1,5 @@
-//! Load shedding: when the API's threads fall behind, winners and staff come first, then purchases,
-//! then watchers.
+//! Load shedding: when the API's threads fall behind, staff and buyers who have won units come first, then
+//! purchases, then watchers (visitors who only read).
 //!
 //! Everything that is ready to run waits in one queue, so a flood of cheap requests delays
 //! purchases even though each of them is quick. The queue is measured by a timer: the later it
@@ -8,7 +8,7 @@
 //! not refused while there is nobody else to serve.
 //!
 //! Purchases are never refused here. They wait in a [`Lane`], in the order in which they came, so that
-//! the run queue stays short for winners. So do the watchers who are served, in a narrower one.
+//! the run queue stays short for winners. Watchers who are not refused wait in a narrower lane.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU32, Ordering};
@@ -40,7 +40,7 @@ const RISE: u32 = 30;
 const FALL: u32 = 10;
 const REFUSED_MAX: u32 = 950;
 const HELD_BACK: Duration = Duration::from_secs(1);
-/// For how many periods lower-priority requests yield after a higher-priority request.
+/// For how many measuring periods lower-priority requests yield after a higher-priority request.
 const GIVE_WAY_PERIODS: u32 = 100;
 /// How many queued purchases may start in one round of the scheduler. Handling that many order forms
 /// takes about 5 ms.

@@ -19,12 +19,12 @@ pub enum EntryStatus {
     Waiting,
     /// The waitlist entry became an order.
     Promoted,
-    /// The customer gave the place up.
+    /// The customer left the waitlist.
     Left,
     /// The shop ended the waitlist entry. [`EntryEnd`] says why.
     Closed,
-    /// On the waitlist, but not served while its customer has another unpaid order of the sale.
-    /// From level 3 on.
+    /// On the waitlist, but not served while its customer has another unpaid order of the sale. From
+    /// feature level 3 on.
     PassedOver,
 }
 
@@ -43,9 +43,9 @@ impl EntryStatus {
 /// Why a waitlist entry ended without becoming an order.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum EntryEnd {
-    /// The customer left.
+    /// The customer left the waitlist.
     ByCustomer,
-    /// The customer bought from the same pool.
+    /// The customer bought from the product or sale that the entry was waiting for.
     Bought,
     /// The sale closed.
     SaleClosed,
@@ -55,7 +55,7 @@ pub enum EntryEnd {
     AlreadyHolding,
     /// The customer had too many unpaid orders when it was their turn.
     TooManyPendingOrders,
-    /// The customer had reached their limit when it was their turn.
+    /// The customer had reached their purchase limit when it was their turn.
     LimitReached,
     /// The order could not be made for another reason, such as a missing address.
     NotOrderable,
@@ -83,19 +83,19 @@ impl EntryEnd {
 /// One waitlist entry. The Raft log entry that created it determines its position on the waitlist.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WaitlistEntry {
-    /// `wle_...`
+    /// The entry's id, `wle_...`.
     pub id: WaitlistEntryId,
     /// The product or sale that the entry waits for.
     pub pool: PoolId,
     /// The customer who owns the entry.
     pub customer: UserId,
-    /// Units, 1..=100.
+    /// The number of units requested, from 1 to 100.
     pub quantity: u32,
-    /// Where the order will go; gone when the entry has ended.
+    /// The encrypted shipping address for the order. It is removed when the waitlist entry ends.
     pub address: Option<Sealed>,
-    /// The country in `address`, from level 2 on.
+    /// The country in `address`, from feature level 2 on.
     pub country: Option<CountryCode>,
-    /// Its status.
+    /// The waitlist entry's status.
     pub status: EntryStatus,
     /// The order that the waitlist entry became, if any.
     pub order: Option<OrderId>,
@@ -110,7 +110,7 @@ pub struct WaitlistEntry {
     pub lot: Option<Lot>,
     /// The presale access code that the entry uses while it is on the waitlist.
     pub access_code: Option<Digest>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 
@@ -149,7 +149,7 @@ impl WaitlistEntry {
 }
 
 indexes! {
-    /// Waiting entries of a pool, by [rank](WaitlistEntry::rank).
+    /// The waiting entries of each product or sale, by [rank](WaitlistEntry::rank).
     WaitingByTicket(1080, "waiting_by_ticket", IndexKind::Stored):
         (PoolId, Revision, WaitlistEntryId);
     /// The waiting entries of each product or sale, by requested quantity and then queue order, so that
@@ -288,11 +288,11 @@ impl Row for ShortHoldEntry {
 /// The number of orders that an account got from one waitlist and then left unpaid.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct UnpaidTurns {
-    /// The pool whose waitlist the count is for.
+    /// The product or sale whose waitlist the count is for.
     pub pool: PoolId,
     /// The account.
     pub customer: UserId,
-    /// The count, which stops at the limit.
+    /// The number of unpaid orders. Counting stops at `UNPAID_MAX`.
     pub count: u8,
 }
 

@@ -201,8 +201,8 @@ fn join(draft: &mut Draft<'_>, customer: UserId, command: &WaitlistJoin) -> Resu
     let entrant = match (&collecting, known) {
         (None, _) => None,
         (Some(_), Some(known)) => Some(*known),
-        // Entering the draw needs a salt. A node sends none until it has learned that the cluster is at
-        // feature level 2, so refuse the command with a temporary error.
+        // Entering the draw needs a salt, which a node adds to the command only once it knows that the
+        // cluster is at feature level 2. Without a salt, refuse the command with a temporary error.
         (Some(draw), None) => {
             Some(draw::add(draft, draw, customer, *id, salt.ok_or(Refusal::Backlog)?))
         }
@@ -267,7 +267,7 @@ fn require_open(
     if ShopMode::after(draft).sells() { Ok(()) } else { Err(Refusal::ShopClosed) }
 }
 
-/// Returns whether an entry waits for any variant of the same sale.
+/// Returns whether a waitlist entry is for `sale`, or for another variant of the same sale.
 fn is_part_of(draft: &mut Draft<'_>, entry: &WaitlistEntry, sale: &Sale) -> bool {
     queue::sale_of(draft, entry).is_some_and(|own| own.whole() == sale.whole())
 }

@@ -28,7 +28,7 @@ pub(crate) fn are_used_up(draft: &mut Draft<'_>, pool: PoolId, customer: UserId)
     count(draft, pool, customer) >= UNPAID_MAX
 }
 
-/// Counts an order that the customer got from the pool's waitlist and left unpaid.
+/// Counts an order that the customer got from the waitlist of a product or sale, and left unpaid.
 pub(crate) fn note_unpaid(draft: &mut Draft<'_>, pool: PoolId, customer: UserId) {
     let count = count(draft, pool, customer);
     if count < UNPAID_MAX && draft.has(Feature::UnpaidTurns) {

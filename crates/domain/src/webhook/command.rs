@@ -17,7 +17,7 @@ pub struct WebhookCreate {
     pub url: String,
     /// The names of the events that are sent; empty for all.
     pub events: Vec<String>,
-    /// The signing secret, sealed for the webhook.
+    /// The signing secret, encrypted and bound to this webhook.
     pub secret: Sealed,
 }
 
@@ -26,7 +26,7 @@ pub struct WebhookCreate {
 pub struct WebhookUpdate {
     /// Which webhook.
     pub id: WebhookId,
-    /// The version the editor saw.
+    /// The version of the webhook that the caller last read.
     pub if_version: u64,
     /// A new URL.
     pub url: Option<String>,
@@ -48,7 +48,7 @@ pub struct WebhookRemove {
 pub struct WebhookRotate {
     /// Which webhook.
     pub id: WebhookId,
-    /// The new secret, sealed for the webhook.
+    /// The new signing secret, encrypted and bound to this webhook.
     pub secret: Sealed,
     /// How long deliveries are also signed with the old secret.
     pub overlap_ms: i64,
@@ -78,7 +78,8 @@ pub struct WebhookReport {
     /// The version of the webhook's progress row when this round of deliveries started. A second report
     /// for that version changes nothing.
     pub if_version: u64,
-    /// All events up to this position were delivered, or are not subscribed to.
+    /// Every event up to this position in the event stream was either delivered, or is of a type that
+    /// the webhook does not subscribe to.
     pub after: EventPosition,
     /// If events were deleted before they could be sent, the log index at which the gap ends. The gap
     /// starts where the webhook's deliveries had got to before this report.

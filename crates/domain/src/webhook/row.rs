@@ -24,12 +24,12 @@ pub struct Webhook {
     pub events: Vec<String>,
     /// Who disabled the webhook, or `None` while it is enabled.
     pub disabled: Option<DisabledBy>,
-    /// The secret that signs each delivery, sealed for this webhook.
+    /// The secret that signs each delivery, encrypted and bound to this webhook.
     pub secret: Sealed,
     /// The previous secret, and the time until which deliveries are signed with it as well as with the
     /// current secret.
     pub old_secret: Option<(Sealed, Millis)>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 
@@ -77,9 +77,10 @@ impl Row for Webhook {
 /// The delivery progress of a webhook.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WebhookProgress {
-    /// Of which webhook.
+    /// The webhook that this progress belongs to.
     pub id: WebhookId,
-    /// All events up to this position were delivered, or are not subscribed to.
+    /// Every event up to this position in the event stream was either delivered, or is of a type that
+    /// the webhook does not subscribe to.
     pub after: EventPosition,
     /// Rounds of deliveries that failed since the last success.
     pub failures: u32,
@@ -89,9 +90,9 @@ pub struct WebhookProgress {
     pub next_at: Millis,
     /// Events that were never sent.
     pub missed: Option<Missed>,
-    /// The last attempts that succeeded, and the last that failed, oldest first.
+    /// The latest successful delivery attempts and the latest failed ones, oldest first.
     pub deliveries: Vec<Delivery>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 
@@ -99,9 +100,9 @@ pub struct WebhookProgress {
 /// latest such range is kept.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Missed {
-    /// The gap starts after this position.
+    /// The missed events start after this position in the event stream.
     pub after: EventPosition,
-    /// The gap ends at this revision.
+    /// The missed events end at this log index.
     pub until: Revision,
 }
 
@@ -110,9 +111,9 @@ pub struct Missed {
 pub struct Delivery {
     /// Which event.
     pub event: EventId,
-    /// The event's position.
+    /// The event's position in the event stream.
     pub place: EventPosition,
-    /// When the attempt began, in log time.
+    /// When the delivery attempt began, by the cluster's clock.
     pub at: Millis,
     /// How long the delivery attempt took.
     pub took_ms: u32,

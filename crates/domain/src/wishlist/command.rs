@@ -12,7 +12,7 @@ use crate::stock::row::PoolId;
 /// `PUT /v1/me/wishlist/{target_id}`
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WishlistSet {
-    /// The pool of the named sale or product.
+    /// The sale or product to put on the wishlist.
     pub target: PoolId,
     /// The number of units, 1..=100. If the item is already on the wishlist, this replaces its quantity.
     pub quantity: u32,
@@ -39,7 +39,8 @@ pub struct WishlistOrder {
     pub address: Option<ShipTo>,
     /// The total that the buyer saw, if the request includes one.
     pub expected_total: Option<Money>,
-    /// The buyer's access code and identity claim. From level 2 on.
+    /// The buyer's presale access code, and the hash that identifies them across accounts. From feature
+    /// level 2 on.
     pub pass: Pass,
 }
 

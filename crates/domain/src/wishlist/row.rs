@@ -10,16 +10,16 @@ use crate::product::row::{Options, Product};
 use crate::sale::row::Sale;
 use crate::stock::row::{Pool, PoolId};
 
-/// One item row.
+/// A sale or product on a customer's wishlist, with a quantity.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WishlistItem {
     /// The customer whose wishlist contains the item.
     pub customer: UserId,
-    /// The pool of the sale or product.
+    /// The sale or product that is on the wishlist.
     pub target: PoolId,
-    /// Units, 1..=100.
+    /// The number of units, from 1 to 100.
     pub quantity: u32,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

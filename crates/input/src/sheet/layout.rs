@@ -8,7 +8,7 @@ use crate::blank;
 
 /// Remarks that templates append to a column title, and that are ignored when titles are matched.
 const REMARKS: [&str; 4] = ["(required)", "(optional)", "(필수)", "(선택)"];
-/// Longer cells cannot be titles, and are skipped.
+/// The maximum size of a column title. Longer cells are not considered as titles.
 const TITLE_BYTES_MAX: usize = 200;
 
 /// A marker in a column's list of aliases: the aliases after it have a lower priority. See

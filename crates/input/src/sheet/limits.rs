@@ -1,6 +1,6 @@
 //! The size limits for imported files. The error message for each limit states its value.
 
-/// Size of a file. The caller checks it.
+/// The maximum size of an imported file. The caller must enforce it.
 pub const FILE_BYTES_MAX: usize = 10 << 20;
 /// The most non-empty lines below the header, whether valid or not.
 pub const LINES_MAX: usize = 50_000;
@@ -15,7 +15,7 @@ pub const WIDTH_MAX: usize = 1 << 14;
 pub const CELLS_MAX: usize = 1_000_000;
 /// The maximum size of a cell. It holds the 32,767 characters that Excel allows, in any writing system.
 pub const CELL_BYTES_MAX: usize = 128 << 10;
-/// Size of the cells of a line.
+/// The maximum total size of the cells in one line.
 pub const LINE_BYTES_MAX: usize = 512 << 10;
 /// The maximum size of an unpacked workbook. It also limits the total text of all cells, because many
 /// cells may share one long string.

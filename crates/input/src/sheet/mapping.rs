@@ -8,7 +8,7 @@ use unicode_normalization::UnicodeNormalization as _;
 use super::row::Row;
 use crate::blank;
 
-/// How much of a title is shown and compared.
+/// How many characters of a column title are shown and compared.
 const LABEL_CHARS_MAX: usize = 60;
 
 /// The sheet and column assignments that staff chose for a file. Anything that they leave open is

@@ -107,7 +107,8 @@ fn split(format: &str) -> (String, String) {
             '_' | '*' => {
                 chars.next();
             }
-            // A colour, a condition, or a currency with its locale: [$€-407].
+            // Brackets hold a colour, a condition, or a currency with its locale, as in `[$€-407]`. Keep
+            // only the currency.
             '[' => {
                 let inner: String = chars.by_ref().take_while(|c| *c != ']').collect();
                 literal.extend(inner.strip_prefix('$').and_then(|rest| rest.split('-').next()));

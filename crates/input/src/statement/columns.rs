@@ -61,7 +61,8 @@ const DIRECTION: Column = Column::new("direction", &[])
 const STATUS: Column =
     Column::new("status", &[]).means("Whether the line is booked. It is recognised by its values.");
 
-/// The columns of a statement. It must also have an amount or a credit, and a text or a payer.
+/// The columns of a bank statement. Besides the required date, a statement needs an amount or credit
+/// column, and a text or payer column.
 pub const LAYOUTS: &[Layout] = &[Layout {
     required: &[DATE],
     optional: &[AMOUNT, CREDIT, DEBIT, TEXT, PAYER, CURRENCY, DIRECTION, STATUS],

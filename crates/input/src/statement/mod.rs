@@ -35,7 +35,7 @@ pub struct Context {
 /// A statement that was read to its end.
 #[derive(Default, PartialEq, Eq, Debug)]
 pub struct Statement {
-    /// In the order of the file.
+    /// The incoming payments, in the order in which the file lists them.
     pub credits: Vec<Credit>,
     /// The lines that are not credits, each with its number and the reason why it was skipped.
     pub skipped: Vec<(usize, Skip)>,
@@ -61,7 +61,7 @@ pub struct Credit {
     pub line: usize,
     /// The day on which the bank booked the credit.
     pub day: Date,
-    /// More than 0.
+    /// The amount that arrived, which is always positive.
     pub money: Money,
     /// Who sent the money. Korean banks have no other text field, so buyers write the order number here.
     pub payer: String,

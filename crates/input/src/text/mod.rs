@@ -23,7 +23,7 @@ use std::path::Path;
 use self::wide::Form;
 
 const BOM: char = '\u{feff}';
-/// Ctrl-Z, with which `copy` and old editors end a file.
+/// Ctrl-Z, which the DOS `copy` command and old editors write at the end of a file.
 pub(crate) const END_OF_FILE: char = '\u{1a}';
 
 /// The encoding of a file. `Display` gives its usual name.

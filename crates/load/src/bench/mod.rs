@@ -2,11 +2,11 @@
 //!
 //! `phase` generates and measures the load, `tokens` signs the buyers' tokens beforehand, `audit`
 //! checks that what was measured really happened, `report` prints the result. Purchases can be
-//! measured beside reads of a large catalogue: `catalogue` creates it, `readers` read, `abuse` does
-//! worse, and `round` measures purchases once beside each of these. Compare ratios within one run.
-//! `accounts` makes real buyers, and `paying` pays for their orders.
-//! `draw` measures the entries of a draw with the same clients, and what follows them.
-//! `opening` measures the opposite of all this: many connections, and one click on each.
+//! measured under background load: `catalogue` creates a large catalogue, `readers` reads it, `abuse`
+//! misuses the API, and `round` measures purchases once under each load. Compare ratios within one run.
+//! `accounts` creates real buyer accounts, and `paying` pays for their orders.
+//! `draw` uses the same clients to enter a sale's lottery, and then measures the draw itself.
+//! `opening` measures the rush when a sale opens: many connections, with one purchase attempt on each.
 
 mod abuse;
 mod accounts;
@@ -48,7 +48,7 @@ use self::target::{ADMIN_LIMIT, Target};
 use self::tokens::Tokens;
 use crate::{purchase, requests};
 
-/// More units than any run can sell.
+/// The stock of a benchmark's sale: more units than any run can sell.
 const UNITS: u64 = 1_000_000_000;
 
 /// Runs the benchmark.
@@ -164,7 +164,7 @@ async fn open_sale(plan: &Plan, target: &Target) -> anyhow::Result<SaleBody> {
     admin.retry(op::create_sale(&sale)).await
 }
 
-/// Sells the sale out.
+/// Buys the only unit of a sale, so that it is sold out.
 async fn buy_the_only_unit(target: &Target, sale_id: &str) -> anyhow::Result<()> {
     let address = target.addresses.first().map_or("", String::as_str);
     let buyer =

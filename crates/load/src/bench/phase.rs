@@ -21,7 +21,7 @@ use super::tokens::Tokens;
 use crate::connection::{Connection, Post};
 use crate::label::{count, label};
 
-/// Responses later than this after the end are counted as lost.
+/// A response that arrives more than this long after the end of the phase is counted as lost.
 const TAIL: Duration = Duration::from_secs(10);
 /// A phase that runs until it has a given number of successful responses gives up after this long
 /// without a success.

@@ -116,7 +116,7 @@ pub(super) fn print(
     output::write(&(text + &audit.to_text()));
 }
 
-/// A quotient with three digits; `None` if it has no meaning.
+/// Returns `part / whole` rounded to three decimals, or `None` unless `whole` is positive.
 fn ratio(part: f64, whole: f64) -> Option<f64> {
     (whole > 0.0).then(|| (part / whole * 1000.0).round() / 1000.0)
 }

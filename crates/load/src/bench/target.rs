@@ -34,7 +34,7 @@ const ACCOUNTS_LIMITED: [&str; 6] = [
 pub(super) struct Target {
     /// `host:port` of each node.
     pub(super) addresses: Vec<String>,
-    /// Sign tokens that the nodes accept.
+    /// The keys for signing tokens that the nodes accept.
     pub(super) keys: Arc<Keys>,
     /// The cluster that the benchmark started, if any. It is stopped when the benchmark ends.
     pub(super) own: Option<LocalCluster>,

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 /// Shortest time over which buyers arrive; long enough to see the effect of the killed leader.
 const ARRIVALS: Duration = Duration::from_millis(3500);
-/// With more buyers per second than this, they arrive over a longer time.
+/// The highest rate at which buyers arrive. A larger crowd is spread over a longer time.
 const ARRIVALS_PER_SECOND: usize = 4000;
 /// Currency of the sale.
 pub(super) const CURRENCY: &str = "KRW";
@@ -76,7 +76,7 @@ impl Plan {
 pub(super) struct Outage {
     /// Name of the killed leader.
     pub(super) leader: Option<String>,
-    /// Purchases before the kill.
+    /// The number of purchases before the leader was killed.
     pub(super) purchases_before: u64,
     /// Time from the kill to the next purchase.
     pub(super) without_leader: Option<Duration>,

@@ -16,7 +16,7 @@ use super::status::SaleStatus;
 
 /// Interval between redraws on a terminal.
 const REDRAW: Duration = Duration::from_millis(100);
-/// Interval between lines otherwise.
+/// The interval between progress lines when the output is not a terminal.
 const LINE: Duration = Duration::from_millis(500);
 /// Timeout of one poll.
 const POLL_LIMIT: Duration = Duration::from_millis(400);
@@ -31,7 +31,7 @@ pub(super) enum Display {
     Nowhere,
 }
 
-/// Bars for units, and a line for everything else.
+/// Progress bars for the sold, held and available units, and a status line for the other figures.
 pub(super) struct Bars {
     all: MultiProgress,
     sold: ProgressBar,
@@ -66,7 +66,7 @@ impl Display {
         })
     }
 
-    /// Says what happened, above the bars.
+    /// Prints a message, above the progress bars if there are any. Prints nothing with `--json`.
     pub(super) fn say(&self, text: &str) {
         match self {
             Self::Bars(bars) => bars.all.suspend(|| output::line(text)),

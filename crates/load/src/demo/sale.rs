@@ -36,15 +36,15 @@ pub(super) struct Sale {
     /// All buyers, in order of arrival.
     pub(super) buyers: Vec<Buyer>,
     nodes: Nodes,
-    /// Buyers served at the same time.
+    /// The most buyers that are active at the same time.
     connections: usize,
     /// Time over which buyers arrive.
     pub(super) arrivals: Duration,
-    /// Whether buyers that find it sold out get in line.
+    /// Whether buyers join the waitlist when the sale is sold out.
     pub(super) has_waitlist: bool,
     /// What each buyer does with an order.
     intents: Vec<Intent>,
-    /// Each buyer's place in `buyers`.
+    /// Each buyer's index in `buyers`, by user id.
     places: HashMap<String, usize>,
     purchases: watch::Sender<u64>,
     killed: Cell<Option<Instant>>,
@@ -66,11 +66,11 @@ pub(super) struct Tally {
     pub(super) acknowledged: BTreeMap<String, String>,
     /// Orders that their buyers paid for, with the amounts that they confirmed.
     pub(super) paid: BTreeMap<String, i64>,
-    /// Orders that were lost because the card was declined.
+    /// The number of orders that failed because the card was declined.
     pub(super) declined: u64,
     /// Orders that their buyers left unpaid.
     pub(super) abandoned: u64,
-    /// Buyers that got in line.
+    /// The number of buyers who joined the waitlist.
     pub(super) waited: u64,
     /// The number of orders that buyers got through the waitlist.
     pub(super) promoted: u64,

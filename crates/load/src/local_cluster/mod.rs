@@ -31,11 +31,11 @@ use crate::usage;
 /// The name of every cluster that this module starts.
 pub const NAME: &str = "loopback";
 
-/// Longest time to become ready, on a busy machine.
+/// How long to wait for the nodes to become ready. It allows for a busy machine.
 const READY_LIMIT: Duration = Duration::from_secs(30);
-/// Longest time for a clean stop.
+/// How long to wait for the nodes to shut down cleanly.
 const STOP_LIMIT: Duration = Duration::from_secs(15);
-/// Longest time to exit before a node is killed.
+/// How long the nodes get to exit by themselves before they are killed.
 const EXIT_LIMIT: Duration = Duration::from_secs(2);
 /// Pause between two checks whether a node is ready.
 const POLL_PAUSE: Duration = Duration::from_millis(25);

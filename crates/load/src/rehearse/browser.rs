@@ -55,7 +55,7 @@ pub(super) struct Log {
     refusals: BTreeMap<String, usize>,
 }
 
-/// The figures of a rehearsal through the pages.
+/// The statistics of a rehearsal in which buyers use the storefront's pages.
 #[derive(Clone, Default, Serialize)]
 pub(super) struct PageFigures {
     #[serde(flatten)]

@@ -8,7 +8,7 @@ use super::settings::NodeSettings;
 use super::timeline::{Stage, Summary, rounded};
 
 const SETTING: &str = "mail.connections";
-/// People ask again, or give up, after about this many seconds.
+/// After waiting about this many seconds for an e-mail code, people request another or give up.
 const PATIENCE_SECONDS: f64 = 60.0;
 /// The shop no longer sends an e-mail code that has been queued for this long.
 const LIFE_SECONDS: f64 = 2.0 * 3600.0;

@@ -1,15 +1,15 @@
-//! The rehearsal: a whole drop on real nodes, with stand-ins for the provider and the mail server.
+//! The rehearsal: a whole trial sale on real nodes, with a simulated payment provider and mail server.
 //!
 //! - `plan`: what to run; `settings`: what the nodes are started with
-//! - `provider`, `smtp`: the stand-ins; `meter`: their rate limits and counts
-//! - `sale`: the sale, its opening and its draw; `shares`: how many units went to scripts
+//! - `provider`, `smtp`: the simulated services; `meter`: their rate limits and counts
+//! - `sale`: the sale, its opening and its draw; `shares`: how many units went to bots
 //! - `buyer`: one buyer's stages, `by_api` or `by_pages`; `crowd`: what all buyers share
 //! - `browser`, `html`, `waiting`: what a browser does with a page
 //! - `timeline`: when each buyer entered and left each stage; `progress` shows it during the run
 //! - `checks`: units, money and mails; `advice`: the bottleneck, and what to change
 //! - `report`: the result as text and JSON; `chart`: as HTML
 //!
-//! Buyers and stand-ins share one thread, which leaves the other cores to the nodes.
+//! Buyers and simulated services share one thread, which leaves the other cores to the nodes.
 
 mod advice;
 mod browser;

@@ -9,7 +9,7 @@ use serde::Serialize;
 /// An assumption: how long a person needs to see the button and click it, in milliseconds.
 const REACTION_MS: Range<u64> = 200..1000;
 
-/// The flags of `firstcome rehearse`, with the preset filled in.
+/// The flags of `firstcome rehearse`, with defaults filled in from the payment provider's preset.
 #[derive(Clone)]
 pub struct Plan {
     pub buyers: usize,
@@ -23,7 +23,7 @@ pub struct Plan {
     pub scripts: Option<u16>,
     pub hold: Duration,
     pub nodes: usize,
-    /// `section.key=value`, for the nodes.
+    /// Settings for the nodes, each as `section.key=value`.
     pub settings: Vec<String>,
     /// Whether buyers sign up, log in and get mail.
     pub has_accounts: bool,
@@ -157,7 +157,7 @@ impl Plan {
         Duration::from_millis(rand::random_range(REACTION_MS))
     }
 
-    /// Payments a second that the provider's rate limits allow.
+    /// Returns how many payments per second the provider's rate limits allow, or `None` without a limit.
     pub(super) fn payment_limit(&self) -> Option<f64> {
         self.provider.limit(self.preset.calls_per_payment())
     }

@@ -9,7 +9,7 @@ use indicatif::{MultiProgress, ProgressBar, ProgressStyle};
 use super::plan::Plan;
 use super::timeline::{Stage, Timeline};
 
-/// Interval between lines.
+/// The interval between progress lines when stderr is not a terminal.
 const LINE: Duration = Duration::from_secs(2);
 
 pub(super) enum Progress {

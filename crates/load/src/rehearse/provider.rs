@@ -22,7 +22,7 @@ use super::plan::{Plan, Preset};
 use crate::connection::Post;
 use crate::nodes::Nodes;
 
-/// Webhooks in flight.
+/// The number of connections on which the simulated provider sends webhooks to the nodes.
 const WEBHOOK_CONNECTIONS: usize = 32;
 /// How long a webhook delivery is retried. This is shorter than the validity of the webhook's signature.
 const WEBHOOK_LIMIT: Duration = Duration::from_mins(4);

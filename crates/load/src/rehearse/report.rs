@@ -29,7 +29,7 @@ pub(super) struct Report {
     /// confirm their payments at the same moment, the time is measured from that moment.
     paying: Option<f64>,
     codes: Option<CodeWait>,
-    /// The bottleneck comes first.
+    /// The reasons why buyers had to wait, with the bottleneck first.
     pub(super) findings: Vec<Finding>,
     pub(super) checks: Vec<Check>,
     /// For comparison, the report of the same sale run as first come, first served. Present only if this

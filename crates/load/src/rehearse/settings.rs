@@ -35,7 +35,7 @@ const OWN: &[&str] = &[
 /// Under `payments.` and `mail.`, only keys with these endings may be set.
 const TUNABLE: &[&str] = &["concurrency", "connections", "rate", "timeout"];
 
-/// The checked settings of `--set`.
+/// The validated node settings from `--set`.
 pub(super) struct NodeSettings {
     assignments: Vec<String>,
     config: Config,
@@ -71,7 +71,7 @@ impl NodeSettings {
         self.config.settings.faces().store
     }
 
-    /// The value that the nodes have for a setting that is a number.
+    /// Returns the nodes' value of the setting `key`, or `None` if it is unknown or not a number.
     pub(super) fn number(&self, key: &str) -> Option<u32> {
         self.config.show().into_iter().find(|setting| setting.key == key)?.value.parse().ok()
     }
@@ -87,7 +87,7 @@ impl NodeSettings {
         })
     }
 
-    /// The arguments for `serve`. Writes the keys of the provider's stand-in to `secrets`.
+    /// Returns the arguments for `serve`, and writes the simulated payment provider's keys to `secrets`.
     pub(super) fn arguments(
         &self,
         preset: Preset,

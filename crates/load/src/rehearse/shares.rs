@@ -16,7 +16,7 @@ pub(super) struct Shares {
     opening: Opening,
     script_units: usize,
     people_units: usize,
-    /// From 0 to 1.
+    /// The fraction of the units that went to scripts (bots), from 0 to 1.
     script_share: f64,
 }
 

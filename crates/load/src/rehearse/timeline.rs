@@ -11,7 +11,7 @@ use tokio::time::timeout;
 
 use super::plan::{Opening, Plan, SignIn, real};
 
-/// What a buyer waits for, in order.
+/// The stages of a simulated purchase, in the order in which a buyer passes through them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize)]
 #[serde(rename_all = "snake_case")]
 pub(super) enum Stage {
@@ -37,7 +37,7 @@ pub(super) enum Stage {
 }
 
 impl Stage {
-    /// The stages of a plan.
+    /// Returns the stages that buyers pass through under this plan.
     pub(super) fn all(plan: &Plan) -> Vec<Self> {
         let has_passwords = plan.has_accounts && plan.sign_in == SignIn::Password;
         let stages = [
@@ -96,7 +96,7 @@ pub(super) struct Summary {
     pub(super) stage: Stage,
     pub(super) buyers: usize,
     pub(super) done: usize,
-    /// From the first buyer who entered to the last who got through.
+    /// The time from the first buyer entering this stage until the last one completed it.
     pub(super) seconds: f64,
     pub(super) per_second: f64,
     pub(super) wait_seconds: Waits,
@@ -158,7 +158,7 @@ impl Timeline {
         change(self.records.borrow_mut().entry(stage).or_default());
     }
 
-    /// For each stage: buyers who got through, and buyers who are waiting.
+    /// Returns each stage with the number of buyers who have completed it, and the number still in it.
     pub(super) fn stage_counts(&self) -> Vec<(Stage, usize, usize)> {
         let records = self.records.borrow();
         let counts = |(stage, record): (&Stage, &Record)| {

@@ -1,4 +1,4 @@
-//! The cluster's own keys, unwrapped: one set for each purpose.
+//! The cluster's own keys in decrypted form, with one set for each purpose.
 
 use firstcome_domain::keyring::{KeyState, Purpose};
 use firstcome_domain::value::RowStamp;
@@ -9,7 +9,7 @@ use crate::fairness::FairnessKeys;
 /// The cluster's keyring in memory: which master key versions are active and retired, and the decrypted
 /// cluster keys.
 pub struct LoadedKeyring {
-    /// The stamp of the keyring row that this was loaded from.
+    /// The version of the stored keyring that this was loaded from, with the log entries that wrote it.
     pub row: RowStamp,
     /// The master key version that is used for signing and encrypting.
     pub active: u32,
@@ -58,7 +58,7 @@ impl<K> KeySet<K> {
     }
 }
 
-/// A key of the cluster, unwrapped.
+/// A decrypted cluster key.
 pub struct UnwrappedKey {
     pub purpose: Purpose,
     pub number: u32,
@@ -80,7 +80,7 @@ pub struct ClusterKeys {
     pub code: KeySet<Mac>,
     /// Hashes e-mail addresses.
     pub email: KeySet<Mac>,
-    /// Seals reasons in the audit log.
+    /// Encrypts the reasons that staff give for their actions, which the audit log stores.
     pub reason: KeySet<[u8; 32]>,
     /// Encrypts the secrets of webhooks, the credentials of external services, and the ACME keys.
     pub webhook: KeySet<[u8; 32]>,

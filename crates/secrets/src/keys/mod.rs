@@ -31,13 +31,13 @@ pub(crate) use self::signing::{TOKEN_ALGORITHM, TOKEN_TYPE, TokenKey};
 
 /// The keys that belong to one version of the master key.
 pub struct Version {
-    /// Number in the key file.
+    /// The version's number in the master key file.
     pub number: u32,
     /// Signs and verifies the access tokens of tools that hold the master key, such as the CLI.
     pub tokens: TokenKey,
     /// The key that signs pagination cursors.
     pub cursor: Mac,
-    /// Wraps the keys of the cluster and of users.
+    /// The key that encrypts the cluster's keys and the users' data keys.
     pub(crate) wrapping: [u8; 32],
     master: [u8; 32],
 }

@@ -2,14 +2,14 @@
 //!
 //! Format: `format | alg (1: AES-256-GCM) | key version, u32 BE | nonce, 12 bytes | ciphertext |
 //! tag, 16 bytes`. The additional data is kind, owner, field and key version, each with its
-//! length in front, so that a value moved to another owner or kind does not open.
+//! length in front, so that a value moved to another owner or kind cannot be decrypted.
 //!
-//! | format | the key |
-//! |---|---|
-//! | 1 | is derived from that version of the master key: mails, backups, the log archive, and the wrapped keys of the cluster and of users |
-//! | 2 | is the user's own, in that version ([`DataKey`]): whatever erasing them must make unreadable |
-//! | 3 | is the cluster's own for this purpose, and the version is its number |
-//! | 4 | is derived from a key of the cluster and a client's idempotency key: stored responses |
+//! | format | key | used for |
+//! |---|---|---|
+//! | 1 | derived from the given version of the master key | mails, backups, the log archive, and the wrapped keys of the cluster and of users |
+//! | 2 | the given version of the user's own [`DataKey`] | data that must become unreadable when the user is erased |
+//! | 3 | the cluster's key for the purpose, whose number is the key version | cluster-wide secrets, such as those of webhooks |
+//! | 4 | derived from a cluster key and a client's idempotency key | stored responses |
 
 mod cluster;
 mod file;

@@ -1,5 +1,5 @@
-//! Access tokens: minted for sessions and for tools, verified on each request. A token that is not
-//! one of ours may be one of a shop's own users (`issuer`).
+//! Access tokens: minted for login sessions and for tools such as the CLI, and verified on each request.
+//! A token that is not one of ours may come from the seller's own login system (see `issuer`).
 //!
 //! The token of a session is signed with a key of the cluster (`kid` k1) and says nothing of roles:
 //! those are in the user's row. The token of a tool is signed with a key derived from the master
@@ -169,7 +169,7 @@ impl Keys {
         mint_at(self, subject, role, now(), ttl_seconds)
     }
 
-    /// Signs the token of a session; `None` before the keyring is known.
+    /// Signs the access token of a login session. Returns `None` until the keyring is loaded.
     pub fn mint_for(&self, claim: &SessionClaim) -> Option<String> {
         let ring = self.ring()?;
         let claims = Claims {

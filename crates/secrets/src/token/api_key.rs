@@ -14,7 +14,7 @@ use crate::token::one_time::hash_of;
 
 /// What every key begins with.
 pub const PREFIX: &str = "fcapi_";
-/// `key_` and 26 characters.
+/// The length of an API key's id: `key_` and 26 more characters.
 const ID_CHARS: usize = 30;
 const SECRET_CHARS: usize = 43;
 

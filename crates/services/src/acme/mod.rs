@@ -1,8 +1,8 @@
-//! The shop's own certificates, by ACME with the challenge http-01 (RFC 8555).
+//! Obtains the shop's TLS certificates by ACME, with the http-01 challenge (RFC 8555).
 //!
-//! The leader orders one for each of the shop's [names](crate::names), and every node serves what the rows
-//! hold. No challenge is stored: the answer follows from the token and the account's thumbprint, so any
-//! node can give it.
+//! The leader orders one for each of the shop's [DNS names](crate::names), and every node serves the
+//! certificates in the replicated state. No challenge is stored: any node can compute the answer from the
+//! challenge's token and the ACME account's thumbprint.
 //!
 //! - `options`: the settings; `client`: the calls to the authority
 //! - `worker`: what every node does; `orders`: what the leader does
@@ -26,7 +26,7 @@ pub(crate) use self::worker::keep_certificates;
 const FAILURES_MIN: u32 = 3;
 const HOUR_MS: i64 = 3_600_000;
 
-/// Returns the state of one name's certificate.
+/// Returns the status of the certificate for one of the shop's DNS names.
 pub fn status(rows: &ReadView, entry: &ListedName, now: Millis) -> AcmeBody {
     let is_paused = rows.get::<Acme>(()).is_some_and(|it| it.is_paused);
     let is_ordering = !is_paused && (entry.next_at <= now || entry.unfinished > 0);

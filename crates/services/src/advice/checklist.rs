@@ -31,13 +31,13 @@ const SALES_MAX: usize = 500;
 pub struct Surroundings<'a> {
     /// The status that the cluster's members report.
     pub cluster: &'a ClusterStatus,
-    /// The providers of this node.
+    /// This node's payment providers.
     pub providers: &'a Providers,
     /// How this node sends mail.
     pub mail: &'a MailOptions,
     /// The backups of this node.
     pub backups: &'a Backups,
-    /// The current log time.
+    /// The current time by the cluster's clock.
     pub now: Millis,
 }
 

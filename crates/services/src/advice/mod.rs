@@ -12,8 +12,8 @@ use firstcome_raft::status::PROMOTION_BLOCKED;
 use firstcome_raft::{ClusterStatus, DiskReport};
 use firstcome_storage::query::{Direction, OrderFilter, ReadView};
 
-/// How many paid orders are searched for test orders. Tests precede real orders, so the oldest are
-/// enough.
+/// How many of the oldest paid orders are searched for sandbox payments. The oldest are enough, because
+/// a shop is tested before it takes real orders.
 const SEARCHED_MAX: usize = 1000;
 
 /// Returns a warning if the cluster has fewer than three voters, or an even number. Also says why a

@@ -67,7 +67,7 @@ pub struct Revoked {
     pub erased: Vec<UserId>,
     /// Blocked users.
     pub blocked: Vec<UserId>,
-    /// Staff with a lower role.
+    /// The staff members who were demoted to a lower role.
     pub demoted: Vec<UserId>,
     /// Users whose second factor has changed.
     pub second_factors: Vec<UserId>,

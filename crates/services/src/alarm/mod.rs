@@ -1,13 +1,13 @@
 //! Alarms: what is wrong with a cluster, and what to do about it.
 //!
-//! They are computed from the reports of the members and from the rows, so each clears when its
-//! cause is gone.
+//! They are computed from the members' status reports and from the replicated state, so each clears when
+//! its cause is gone.
 //!
 //! - `checks`, `network`: the tests that raise them
 //! - `due`: whether one has lasted long enough to be mailed, for `/alarmz`
-//! - `notifier`: the leader has them mailed through the outbox
-//! - `outage`: a node mails by itself when the outbox cannot work
-//! - `repair`: a node that has repaired itself has that mailed
+//! - `notifier`: the leader queues mails about them in the outbox
+//! - `outage`: a node mails the admins directly when the outbox cannot work
+//! - `repair`: a node queues a mail to the admins after it has repaired its damaged data
 
 mod checks;
 mod due;

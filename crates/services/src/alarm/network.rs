@@ -1,10 +1,10 @@
-//! The alarms that follow from the links between members, and from changes of leader.
+//! Alarms about the network links between members, and about changes of leader.
 
 use firstcome_domain::Millis;
 use firstcome_raft::status::{DATA_DAMAGED, REPAIRING};
 use firstcome_raft::{ClusterStatus, LinkState, Member};
 
-/// This many elections within [`ELECTION_WINDOW_MS`] are too many. Transfers do not count.
+/// This many elections within [`ELECTION_WINDOW_MS`] raise an alarm. Leadership transfers do not count.
 const ELECTIONS_MAX: usize = 3;
 const ELECTION_WINDOW_MS: i64 = 10 * 60_000;
 

@@ -10,7 +10,8 @@ use firstcome_domain::restore::lost_time::may_change_orders;
 use firstcome_domain::{Action, Actor, Command};
 use firstcome_raft::Node;
 
-/// Returns whether the applied entries after the revision `after`, up to `last`, include a change.
+/// Returns whether the applied log entries after index `after`, up to `last`, include a change that
+/// justifies an upload to the backup bucket.
 pub(super) async fn has_change(node: &Node, after: u64, last: u64) -> io::Result<bool> {
     if last <= after {
         return Ok(false);

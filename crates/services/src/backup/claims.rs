@@ -1,11 +1,12 @@
-//! Fencing: the claims in a bucket say which history of a shop is current, and who writes its log.
+//! Fencing with claim files: markers in the backup bucket that say which instance of a shop is the live
+//! one after a restore or recovery, and which leader may upload its log.
 //!
 //! ```text
 //! SHOP.claims/NUMBER.INCARNATION.MAC.claim
 //! SHOP.claims/writer.INCARNATION.NUMBER.ID.MAC.writer
 //! ```
 //!
-//! Both kinds share a folder, so one request lists them. Their content does not matter.
+//! Both kinds share a folder, so one request lists them. Only their names matter, not their content.
 
 use firstcome_fault::{Bug, armed};
 use firstcome_secrets::fairness::FairnessKeys;
@@ -21,9 +22,9 @@ const CONTENT: &str = "This file says which history of the shop is current. Do n
 /// with the highest `number` wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Claim {
-    /// Counts up from 1.
+    /// The claim's sequence number, counted from 1.
     pub number: u64,
-    /// The incarnation that the claim is for.
+    /// The cluster incarnation that this claim file declares to be the live one.
     pub incarnation: u32,
 }
 
@@ -48,7 +49,7 @@ pub(crate) enum ClaimState {
     /// This incarnation of the cluster is the newest, but has not yet written the claim file that marks
     /// it as the backup bucket's owner.
     Unclaimed,
-    /// Another incarnation has taken over the bucket.
+    /// Another incarnation of the cluster, started by a restore or recovery, has taken over the bucket.
     Superseded,
 }
 

@@ -40,7 +40,7 @@ pub struct BucketGate {
     /// Whether this node uses the backup bucket that is configured for the whole cluster.
     is_enabled: bool,
     state: watch::Sender<State>,
-    /// Wakes the uploader.
+    /// Wakes the task that uploads the log to the backup bucket.
     wanted: Notify,
     unprotected: Mutex<UnprotectedCalls>,
 }
@@ -59,7 +59,8 @@ struct State {
 #[derive(Clone, Copy, Default, Debug)]
 pub(super) struct UnprotectedCalls {
     pub(super) count: u64,
-    /// The log time of the latest call that did not wait for the bucket.
+    /// The time, by the cluster's clock, of the latest external call that did not wait for the backup
+    /// bucket.
     pub(super) last_at: Option<Millis>,
 }
 
@@ -116,7 +117,7 @@ impl BucketGate {
         false
     }
 
-    /// Returns a handle with which a worker waits for the gate to change.
+    /// Returns a handle with which a worker can wait until this gate may allow more external calls.
     pub(crate) fn subscribe(&self) -> GateChanges {
         GateChanges(self.state.subscribe())
     }
@@ -148,7 +149,7 @@ impl BucketGate {
         self.state.send_modify(|state| state.covered = Some((revision, until)));
     }
 
-    /// Lets all calls pass without the bucket, or makes them wait for it again.
+    /// Sets whether calls to external services go ahead without waiting for the backup bucket.
     pub(super) fn set_bypassed(&self, is_bypassed: bool) {
         self.state.send_modify(|state| state.is_bypassed = is_bypassed);
     }

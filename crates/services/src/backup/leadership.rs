@@ -134,7 +134,8 @@ impl Backups {
         }
     }
 
-    /// Closes the shop, and records that in the log, so that every node knows it, also after a restart.
+    /// Closes the shop, and records that in the Raft log, so that every node knows it even after a
+    /// restart.
     async fn close(&self, node: &Node, bucket: &SharedBucket, closing: Closing) {
         let is_clone = matches!(closing, Closing::Overtaken(Conflict::Diverged(_)));
         let (cause, shared_until) = match closing {

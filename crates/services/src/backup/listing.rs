@@ -78,7 +78,7 @@ impl BucketListing {
         Self::take(bucket, node, node.applied().revision.get()).await
     }
 
-    /// Returns the highest revision in the log or in a backup.
+    /// Returns the highest log index that the listed log files or the listed backup contain.
     pub(super) fn end(&self) -> Option<u64> {
         let ends = self.log.iter().map(|file| *file.revisions.end());
         ends.chain(self.backup.iter().map(|backup| backup.revision)).max()

@@ -1,16 +1,18 @@
-//! Backups on a schedule: to `backup.dir` or `backup.s3`, and to the bucket of the cluster's connection.
-//! From feature level 6 on, that bucket also holds the log, and says which history is current.
+//! Backups on a schedule: to `backup.dir` or `backup.s3`, and to the bucket that is configured for the
+//! whole cluster. From feature level 6 on, that shared bucket also holds the Raft log, and records which
+//! instance of the shop is the live one after a restore.
 //!
-//! Each follower makes its own backups, so that they go on when one node is gone. The leader has purchases
-//! to decide and leaves backups to the others, unless it is alone or its log in the bucket needs one.
+//! Each follower makes its own backups, so that backups continue when a node is lost. The leader is busy
+//! with purchases, and makes a backup only if it is alone, or if restoring the uploaded log needs one.
 //!
 //! - `schedule`: the loop that serves one destination; `store`: what it does there
-//! - `directory`, `bucket`: the two kinds of destination; `shared`: the bucket of the connection
+//! - `directory`, `bucket`: the two kinds of destination; `shared`: the cluster's shared bucket
 //! - `new_backup`: the bytes of a backup; `name`: its name; `retention`: which of them are kept
 //! - `shop_files`: the names in a shared bucket; `claims`: fencing, which decides who may use them
 //! - `listing`: how a node compares itself with the bucket; `changes`: what is worth an upload
-//! - `leadership`: the leader's work; `uploader`: its rounds; `upkeep`: its hourly pass
-//! - `gate`: how calls wait for a round; `watchdog`: when they stop waiting; `notes`: what peers learn
+//! - `leadership`: the leader's work; `uploader`: its log uploads; `upkeep`: its hourly maintenance
+//! - `gate`: how calls to external services wait for a log upload; `watchdog`: when they stop waiting
+//! - `notes`: what nodes tell each other about the bucket
 
 mod bucket;
 mod changes;
@@ -72,10 +74,10 @@ const PROBE_TIME: Duration = Duration::from_secs(2);
 /// too slow.
 pub(crate) const BUCKET_FAILING: &str = "bucket_failing";
 
-/// The condition of a node whose latest attempt at a backup has failed.
+/// The name of the condition that a node reports if its latest attempt at a backup has failed.
 pub(crate) const BACKUP_FAILED: &str = "backup_failed";
 
-/// The condition of a node whose latest backup was discarded, because it was not intact.
+/// The name of the condition that a node reports if it discarded its latest backup as damaged.
 pub(crate) const BACKUP_DAMAGED: &str = "backup_damaged";
 
 /// An iterator over the bytes of a backup, in chunks. Reading the next chunk blocks the thread.
@@ -84,7 +86,7 @@ type Chunks = Box<dyn Iterator<Item = io::Result<Vec<u8>>> + Send>;
 /// Where backups go, and how many there are.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BackupOptions {
-    /// The directory, or empty.
+    /// The directory that receives the backups, or empty if there is none.
     pub dir: String,
     /// The S3 bucket that receives the backups instead of a directory.
     pub s3: BucketOptions,
@@ -122,7 +124,7 @@ impl Default for BackupOptions {
 #[derive(Debug)]
 pub struct Backups {
     options: BackupOptions,
-    /// The destination that the settings name.
+    /// The backup directory or bucket that this node's own settings name.
     configured: Option<Store>,
     /// The backup bucket that is configured for the whole cluster. `None` if there is none, or if this
     /// node's settings name their own bucket.

@@ -28,12 +28,13 @@ const WANTED_RETRY_TIME: Duration = Duration::from_secs(20);
 /// The status of the scheduled backups to one destination.
 #[derive(Clone, Debug)]
 pub(super) struct Progress {
-    /// The log time of the newest backup.
+    /// When the newest backup was made, by the cluster's clock.
     pub(super) made_at: Option<Millis>,
-    /// The log time at which backups count as stale, because two scheduled ones will have been missed by
-    /// then.
+    /// The time, by the cluster's clock, at which backups count as stale, because two scheduled ones
+    /// will have been missed by then.
     pub(super) stale_at: Millis,
-    /// When the next backup is due, by the monotonic clock, because log time may stand still.
+    /// When the next backup is due. This uses the monotonic clock, because the cluster's clock may stand
+    /// still.
     pub(super) due_at: Instant,
     /// Why the latest attempt has failed.
     pub(super) failure: Option<String>,

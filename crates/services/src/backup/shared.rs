@@ -91,7 +91,8 @@ impl SharedBucket {
         self.keys.ring().ok_or(BackupError::KeysMissing)
     }
 
-    /// Lists the claims that this cluster has made.
+    /// Lists the bucket's claim files that this cluster has signed. They say which instance of the shop
+    /// is the live one, and which leader may upload its log.
     pub(crate) async fn claims(&self) -> Result<Claims, BackupError> {
         Ok(self.files().claims(Some(&self.ring()?.own.fairness)).await?)
     }

@@ -7,8 +7,8 @@
 //! ```
 //!
 //! `SHOP` is the cluster's id, or `copy-UUID` for a copy that was restored for a rehearsal. All that a
-//! running shop needs to know is in the names, because its key may not be allowed to read. The folders
-//! of the log are those of a log archive, so a copy of the bucket can serve as one.
+//! running shop needs to know is in the file names, because its access key may lack read permission. The
+//! log's folders have the layout of a log archive, so a copy of the bucket can serve as such an archive.
 
 use std::collections::BTreeSet;
 
@@ -96,7 +96,7 @@ impl ShopFiles<'_> {
         Ok(self.bucket.list(&folder).await?.into_iter().filter_map(parse).collect())
     }
 
-    /// Returns the whole name of a file of the log.
+    /// Returns the full object name of a log file in the bucket.
     pub fn log_name(self, incarnation: u32, file: &FileName) -> String {
         format!("{}{file}", self.log_folder(incarnation))
     }

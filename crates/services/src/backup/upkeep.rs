@@ -16,13 +16,13 @@ use super::shop_files::reach;
 use super::{BackupError, Backups, millis};
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// The longest time between two passes.
+/// The longest time between two maintenance passes over the backup bucket.
 const INTERVAL_MAX: Duration = Duration::from_hours(1);
-/// The longest time until a failed pass is repeated.
+/// The longest time until a failed maintenance pass is retried.
 const RETRY_TIME: Duration = Duration::from_mins(1);
 
-/// Checks the bucket's log for gaps and deletes its expired files, now and then at regular intervals.
-/// Never returns.
+/// Checks the bucket's log for gaps and deletes its expired files, first at once and then at regular
+/// intervals. Never returns.
 pub(super) async fn run(backups: &Backups, node: &Node, bucket: &SharedBucket) -> Infallible {
     let interval = backups.options.log_keep.min(INTERVAL_MAX);
     loop {

@@ -1,11 +1,13 @@
-//! The leader's rounds with the bucket: each uploads what is new in the log, and then lists the claims.
+//! The leader's uploads of the Raft log to the backup bucket. Each round uploads the new entries, and then
+//! lists the claim files, which say who may write to the bucket.
 //!
-//! A node that takes over does the same in the opposite order: it writes its claim, and then lists
-//! the log. So either the leader sees the claim before it acts, or the newcomer sees what the leader did.
-//! A reopening takes over from an earlier history in this way. From feature level 7 on, so does each
-//! leader from the earlier writers of its own history, which decides between two clones.
+//! A node that takes over the bucket writes its claim file, and then lists the log. So either the leader
+//! sees the claim before it acts, or the newcomer sees what the leader did. This is how a restored shop,
+//! when it reopens, takes over from the shop that ran before the restore. From feature level 7 on, each
+//! leader also takes over from its predecessors in this way, which decides between two cloned hosts.
 //!
-//! The stages of a leadership are: compare, wait for the first change, take over, and run rounds.
+//! A new leader compares its data with the bucket, waits for the first change to upload, takes over the
+//! bucket, and then runs rounds.
 
 use std::convert::Infallible;
 use std::time::Duration;

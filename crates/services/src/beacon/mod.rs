@@ -42,7 +42,7 @@ type Fetch = OnceCell<Vec<u8>>;
 /// Identifies a beacon round by the beacon's public key and the round's number.
 type RoundKey = (Vec<u8>, u64);
 
-/// Fetches the rounds of a chain.
+/// A client that fetches the random values (rounds) of a drand randomness beacon.
 pub struct Beacon {
     options: BeaconOptions,
     /// The TLS connector for requests to the randomness beacon. It is loaded lazily, because most shops
@@ -64,7 +64,8 @@ impl Beacon {
         Self { options, tls: LazyLock::new(outbound::tls), fetches: Mutex::default() }
     }
 
-    /// A client that never sends a request, and so never gets a round.
+    /// Creates a client that has no servers to ask, and so never gets a value from the randomness
+    /// beacon.
     pub fn without_relays() -> Self {
         Self::new(BeaconOptions { relays: Relays(Vec::new()), ..BeaconOptions::default() })
     }

@@ -27,13 +27,13 @@ const GENESIS_TIME_MAX: u64 = 4_102_444_800;
 /// drand's quicknet.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct BeaconOptions {
-    /// Where rounds are fetched.
+    /// The servers (relays) from which the beacon's rounds are fetched.
     pub relays: Relays,
     /// The hash by which the relays identify the beacon.
     pub chain_hash: ChainHash,
     /// The public key that verifies the signatures of the beacon's rounds.
     pub public_key: ChainKey,
-    /// When round 1 came, in seconds since 1970.
+    /// The time of the beacon's first round, in seconds since 1970.
     pub genesis_time: u64,
     /// The time between two rounds.
     pub period: Duration,
@@ -125,7 +125,7 @@ impl fmt::Display for Relays {
     }
 }
 
-/// The hash of a chain, in hex.
+/// The hash that identifies a drand beacon, in hex.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ChainHash(String);
 
@@ -145,7 +145,7 @@ impl fmt::Display for ChainHash {
     }
 }
 
-/// The public key of a chain, in hex.
+/// The public key of a drand beacon, in hex.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ChainKey(pub(super) Vec<u8>);
 

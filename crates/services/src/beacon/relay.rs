@@ -1,4 +1,5 @@
-//! One request to one relay, in version 1 of drand's HTTP API, which all relays have.
+//! Fetches one round of the randomness beacon from one server (relay). It uses version 1 of drand's HTTP
+//! API, which all relays support.
 
 use std::time::Duration;
 
@@ -15,7 +16,7 @@ const REQUEST_TIME: Duration = Duration::from_secs(5);
 /// The size limit of a relay's response. A beacon round takes about 200 bytes.
 const BODY_BYTES_MAX: usize = 4 << 10;
 
-/// Why a relay gave no round.
+/// Why a server (relay) of the randomness beacon did not deliver a round.
 #[derive(Debug, thiserror::Error)]
 pub(super) enum RelayError {
     #[error("no response within {REQUEST_TIME:?}")]

@@ -28,7 +28,7 @@ const CA_BYTES_MAX: usize = 32 * 1024;
 const OWN_ACCOUNT_FOR_COPY: &str = "this is a copy for a rehearsal. If these are the real shop's keys, it can \
                                     refund real payments: give it its own account at the provider";
 
-/// Why a change to a connection was refused.
+/// Why a change to an external service's settings was refused.
 #[derive(Debug)]
 pub enum ChangeError {
     /// A field is invalid.
@@ -41,13 +41,13 @@ pub enum ChangeError {
     /// Open payments still depend on the payment provider. Holds the number of these payments and the id
     /// of the newest.
     PaymentsOpen(usize, PaymentId),
-    /// The rows cannot be read.
+    /// The node cannot read the replicated state.
     Node(Failure),
-    /// The settings cannot be sealed.
+    /// The settings cannot be encrypted.
     Seal(SealError),
 }
 
-/// A change that has passed its test.
+/// A change to an external service's settings that has been tested against that service.
 #[derive(Debug)]
 pub struct Prepared {
     /// Stores the new settings.

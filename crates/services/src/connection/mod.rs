@@ -1,10 +1,10 @@
 //! Connections: the payment providers, the mail relay and the bucket for backups, which the cluster
 //! stores for all its nodes.
 //!
-//! Every node follows the rows, so a change needs no restart. A node whose `cluster.toml` has a
-//! section for a service uses that instead, whole.
+//! Every node watches the stored settings, so a change needs no restart. If a node's `cluster.toml` has a
+//! section for a service, that section replaces all stored settings of the service on that node.
 //!
-//! - `change`: tests and seals new settings; `bucket`: the checks before the shop moves to a bucket
+//! - `change`: tests and encrypts new settings; `bucket`: the checks before the shop moves to a bucket
 
 mod bucket;
 mod change;

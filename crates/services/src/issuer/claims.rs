@@ -34,7 +34,7 @@ pub(super) fn part<T: DeserializeOwned>(text: &str) -> Option<T> {
     is_object.then(|| serde_json::from_slice(&json).ok()).flatten()
 }
 
-/// The header. Fields that say nothing about keys are allowed and ignored.
+/// A JWT's header. Fields that are not listed here are allowed and ignored.
 #[derive(Deserialize)]
 pub(super) struct Header {
     pub(super) alg: String,
@@ -82,7 +82,7 @@ impl Header {
     }
 }
 
-/// The claims, unchecked.
+/// A JWT's claims, not yet validated.
 pub(super) struct Claims(pub(super) Map<String, Value>);
 
 impl Claims {

@@ -21,11 +21,11 @@ pub(super) const JWKS_BYTES_MAX: usize = 256 << 10;
 pub(super) const JWKS_KEYS_MAX: usize = 100;
 /// Shortest secret for HS256 (RFC 7518, section 3.2).
 const SECRET_BYTES_MIN: usize = 32;
-/// 2048 to 8192 bits.
+/// The accepted sizes of an RSA modulus: 2048 to 8192 bits.
 const RSA_MODULUS_BYTES: std::ops::RangeInclusive<usize> = 256..=1024;
-/// Exponents of more than 32 bits only make verification slower.
+/// The maximum size of an RSA exponent. More than 32 bits would only make verification slower.
 const RSA_EXPONENT_BYTES_MAX: usize = 4;
-/// 0x04 and two coordinates.
+/// The size of an uncompressed P-256 point: the byte 0x04 and two coordinates.
 const P256_POINT_BYTES: usize = 65;
 const ED25519_BYTES: usize = 32;
 

@@ -1,15 +1,15 @@
-//! A shop's own users: tokens of the issuers that `auth.issuers` in `cluster.toml` lists.
+//! Verifies tokens from the seller's own login system: the issuers in `auth.issuers` of `cluster.toml`.
 //!
-//! Such a token makes its bearer a customer, never staff, whatever it claims. Its user id is a hash
-//! of issuer and subject, the same on every node, without a row. `docs/reference/issuers.md` says what a
-//! token must contain.
+//! Such a token makes its bearer a customer, never staff, whatever it claims. The user's id is a hash
+//! of the token's issuer and subject, so every node derives the same id without a stored row.
+//! `docs/reference/issuers.md` says what a token must contain.
 //!
-//! The keys are in memory, parsed. `refresh` replaces them in the background when their file changes
-//! or their URL has others; a request never waits for that, and keys that cannot be replaced stay
-//! in use.
+//! The issuers' keys are kept parsed in memory. `refresh` replaces them in the background when their file
+//! changes or their URL serves new ones. A request never waits for that, and if a refresh fails, the old
+//! keys stay in use.
 //!
 //! - `options`: what the settings say; `claims`: what a token must say
-//! - `key_set`: the keys of an issuer; `fetch`, `refresh`: how they get here
+//! - `key_set`: the keys of an issuer; `fetch`, `refresh`: how they are loaded
 //! - `verified`: signatures that need no second check
 //!
 //! Not here: the cluster's own tokens, which `firstcome-secrets` verifies, or permissions.

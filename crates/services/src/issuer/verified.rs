@@ -11,7 +11,8 @@ use sha2::{Digest as _, Sha256};
 /// The most tokens in each of the cache's two generations. Both together take about 8 MB.
 const TOKENS_MAX: usize = if cfg!(test) { 4 } else { 100_000 };
 
-/// Digests of tokens in two generations. When the newer one is full, the older one is dropped.
+/// The hashes of verified tokens, kept in two generations. When the newer generation is full, the older
+/// one is dropped.
 #[derive(Debug, Default)]
 pub(super) struct Verified(Mutex<[HashSet<[u8; 32]>; 2]>);
 

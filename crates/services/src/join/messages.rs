@@ -11,7 +11,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::names::BrowserPorts;
 
-/// What a joining host asks.
+/// A new host's request to join the cluster.
 #[derive(Serialize, Deserialize)]
 pub struct JoinRequest {
     /// A random value that identifies the joining host, so that it can retry with the same invitation

@@ -1,4 +1,5 @@
-//! The worker that answers hosts which call the peer port with an invitation.
+//! The worker that handles join requests, which new hosts send to the peer port with an invitation
+//! token.
 
 use std::future::pending;
 use std::net::{IpAddr, SocketAddr};

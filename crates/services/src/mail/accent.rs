@@ -7,7 +7,7 @@ use std::fmt;
 pub(super) struct Accent(pub(super) [u8; 3]);
 
 impl Accent {
-    /// For a shop that has none: the storefront's blue.
+    /// The storefront's blue, which is used if the shop has no accent colour.
     pub(super) const DEFAULT: Self = Self([0x0b, 0x57, 0xd0]);
 
     /// The background of a button and the colour of its label, as on the storefront. Their contrast is

@@ -7,7 +7,7 @@ use super::invalid::{InvalidText, invalid};
 use super::sender::Sender;
 
 const HEADERS_MAX: usize = 10;
-/// RFC 5321 allows 998 characters on a line.
+/// The maximum length of an extra header's line. RFC 5321 allows 998 characters.
 const LINE_BYTES_MAX: usize = 900;
 /// The headers that the shop writes itself, or that add recipients.
 const RESERVED: [&str; 10] = [

@@ -93,7 +93,7 @@ fn brand(shop: &Storefront) -> String {
     )
 }
 
-/// The seller, and the legal pages as label and URL.
+/// A mail's footer: the seller's details, and a label and URL for each legal page.
 struct Footer {
     lines: Vec<String>,
     links: Vec<(String, String)>,

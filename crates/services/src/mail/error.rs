@@ -19,7 +19,7 @@ pub enum Cause {
     Mail,
     /// The fault lies with the mail server, or with the network path to it.
     Server,
-    /// A setting, or an account at the server.
+    /// The fault lies with a mail setting, or with the shop's account at the mail server.
     Setup,
 }
 

@@ -47,11 +47,11 @@ pub enum Template {
     SessionReuse,
     /// The second factor was set up or removed, or got new recovery codes.
     SecondFactorChanged,
-    /// The right password was entered with many wrong codes.
+    /// Somebody entered the right password, and then many wrong codes for the second factor.
     SecondFactorGuessed,
-    /// The code that signs in.
+    /// The one-time code for signing in.
     SignInCode { code: String },
-    /// The code that allows a withdrawal without a login.
+    /// The one-time code with which a buyer can withdraw from an order without logging in.
     WithdrawalCode { code: String },
     /// Somebody asked for a sign-in code, but the account requires its password.
     UsePassword,
@@ -92,7 +92,7 @@ impl Template {
     }
 }
 
-/// Neither the recipient nor a value is ever printed.
+/// Omits the recipient and the template's values, so that they are never printed.
 impl fmt::Debug for Letter {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
         write!(f, "Letter({})", self.template.name())

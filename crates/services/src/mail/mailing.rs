@@ -277,7 +277,7 @@ impl Writer<'_> {
         })
     }
 
-    /// Returns the sentence about an offer's new first day of shipping.
+    /// Returns the sentence that announces the new shipping date of a product or sale.
     fn new_day(&self, offer: &Offer) -> String {
         let name = offer.name.as_str();
         match self.ships_from(offer) {
@@ -445,7 +445,7 @@ impl Writer<'_> {
         [reason].into_iter().chain(orders.iter().map(fate)).chain(place).collect()
     }
 
-    /// Returns an offer's first day of shipping, if that is still ahead.
+    /// Returns the first day of shipping for a product or sale, if that day is still in the future.
     pub(super) fn ships_from(&self, offer: &Offer) -> Option<String> {
         let day = ships_from(&offer.product, offer.sale.as_deref())?;
         if self.now >= day.start() {

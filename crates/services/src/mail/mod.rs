@@ -1,20 +1,21 @@
 //! Mail to customers, sent to an SMTP server or written to files.
 //!
-//! A mail's `Message-ID` comes from the id of its effect, so a receiver can recognise a duplicate.
+//! A mail's `Message-ID` comes from the id of its outbox entry, so a receiver can recognise a duplicate.
 //! An error says whether a retry can help and whether other mails would fail too, and a circuit
-//! breaker pauses sending while the server fails. No error or log line holds an address or a value.
+//! breaker pauses sending while the server fails. No error or log line holds an address or mail content.
 //!
-//! - `worker`: the outbox; `options`, `sender`, `invalid`, `connection`: the settings, from the file or the rows
+//! - `worker`: the outbox; `options`, `sender`, `invalid`, `connection`: the settings, from `cluster.toml`
+//!   or the replicated state
 //! - `letter`, `render`: mails about accounts; `order`: mails about orders; `mailing`: notices and messages;
-//!   `reminder`: the mail before an opening; `line_news`: places in line, and changes of plan
+//!   `reminder`: the mail before an opening; `line_news`: waitlist positions, and changes of plan
 //! - `storefront`, `accent`: the shop's look and links; `email`, `block`: the text and the HTML of a mail
-//! - `test_mail`: the one mail that bypasses the outbox
+//! - `test_mail`: the test mail, which bypasses the outbox
 //! - `route`, `file`, `smtp`: the transports; `error`: why a mail was not sent
 //! - `reply`, `poison`: whether a rejection concerns one mail or all
 //! - `throttle`: the concurrency limit; `bulk`, `pace`: the sender, headers and rate of mass mail
 //! - `wait`: how long a new code waits; `alarms`: when an operator is needed; `alarm_mail`: mails about any alarm
 //!
-//! The domain's effects decide which mail is sent, and when it is given up.
+//! The outbox rules in the domain crate decide which mail is sent, and when to give up on it.
 
 mod accent;
 pub(crate) mod alarm_mail;
@@ -104,7 +105,7 @@ pub(crate) enum Capacity {
     Probe,
     /// A single trial mail, after the server has reported a rate limit or a quota.
     ProbeOfLimit,
-    /// None: all mail is held.
+    /// The mailer accepts no mail, so all of it stays queued.
     Held,
 }
 

@@ -12,9 +12,10 @@ use super::sender::Sender;
 /// The maximum length of the shop's name. A longer one is a mistake, and would not fit into a subject
 /// line.
 const SHOP_NAME_CHARS_MAX: usize = 60;
-/// Longer URLs break in mail programs.
+/// The maximum length of the password reset URL. Longer URLs break in mail programs.
 const RESET_URL_BYTES_MAX: usize = 500;
-/// No mail provider allows more, and each connection takes a file descriptor.
+/// The upper limit of `mail.connections`. No mail provider allows more, and each connection takes a file
+/// descriptor.
 const CONNECTIONS_MAX: u64 = 256;
 /// The placeholder for the reset token in the URL.
 pub(super) const TOKEN: &str = "{token}";
@@ -34,7 +35,7 @@ pub struct MailOptions {
     pub smtp: SmtpOptions,
     /// The most mails that are sent at once.
     pub connections: u64,
-    /// The operator has seen a mail of the shop pass SPF, DKIM and DMARC.
+    /// Whether the operator has confirmed that the shop's mail passes SPF, DKIM and DMARC.
     pub dns_checked: bool,
     /// The maximum number of bulk mails that are queued in 24 hours, or 0 for no limit.
     pub notices_per_day: u64,
@@ -103,7 +104,7 @@ impl MailOptions {
     /// Returns roughly how many mails the relay accepts per day, if that is known to be few: the relay
     /// is Gmail, or `notices_per_day` is set.
     pub fn small_daily_quota(&self) -> Option<u64> {
-        /// The daily limit of a free account.
+        /// The daily sending limit of a free Gmail account.
         const GMAIL_QUOTA: u64 = 500;
         let host = self.smtp.host.to_ascii_lowercase();
         if self.transport != MailTransport::Smtp {

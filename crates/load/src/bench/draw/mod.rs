@@ -112,7 +112,7 @@ pub(super) async fn run(plan: &Plan, entrants: u64) -> anyhow::Result<Drawn> {
 /// failed.
 async fn verify(address: String) -> anyhow::Result<(f64, Option<String>)> {
     let program = std::env::current_exe().context("cannot find the path of this program")?;
-    // `--order` makes the verifier compute every place, and write them to a file.
+    // `--order` makes the verifier compute every entry's drawn position, and write them to a file.
     let directory = tempfile::Builder::new().prefix("firstcome-").tempdir()?;
     let mut command = Command::new(program);
     command.args(["verify", "draw", &address, "--order"]).arg(directory.path().join("order"));

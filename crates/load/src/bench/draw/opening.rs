@@ -16,14 +16,14 @@ use tokio::time::timeout;
 
 use crate::{draw, requests};
 
-/// Longest wait for the winners.
+/// How long to wait for the draw's winners to get their orders.
 const SERVE_LIMIT: Duration = Duration::from_mins(1);
 
 /// The result of opening a draw, with its timings.
 #[derive(Clone, Copy, Serialize)]
 pub(super) struct Opening {
     pub(super) winners: u64,
-    /// Entries that are still in line.
+    /// The number of entries that are still on the waitlist.
     pub(super) waiting: u64,
     /// The time from freezing the draw's list of entrants until its randomness was recorded, measured by
     /// the timestamps in the Raft log.

@@ -52,7 +52,7 @@ pub(super) type Failure = &'static str;
 
 const LOST: Failure = "connection lost";
 
-/// What the browsers of one process share.
+/// The state that all simulated browsers of one process share.
 pub(super) struct Site {
     nodes: Vec<SocketAddr>,
     tls: ClientConfig,
@@ -69,7 +69,7 @@ impl Site {
         Ok(Self { nodes, tls: super::tls::like_a_browser()?, headers, tally: RefCell::default() })
     }
 
-    /// Counts a handshake, a stream or a poll.
+    /// Counts one handshake, event stream or poll under the label `what`.
     pub(super) fn count(&self, what: &str) {
         label::count(&mut self.tally.borrow_mut().traffic, what);
     }
@@ -108,7 +108,7 @@ impl Page {
 pub(super) struct Browser {
     pub(super) site: Rc<Site>,
     number: u32,
-    /// The node of the next connection.
+    /// The index of the node that this browser connects to next.
     node: usize,
     /// Holds this browser's session tickets.
     tls: TlsConnector,

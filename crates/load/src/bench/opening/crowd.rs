@@ -37,7 +37,7 @@ struct Crowd {
     finished: Vec<Browser>,
 }
 
-/// Runs a crowd process.
+/// Runs a child process of `bench opening`, which simulates a share of the browsers.
 pub async fn run() -> anyhow::Result<Exit> {
     let files = getrlimit(Resource::Nofile);
     setrlimit(Resource::Nofile, Rlimit { current: files.maximum, ..files })?;

@@ -132,7 +132,7 @@ async fn sign_up(plan: &Plan, target: &Target, sale: &SaleBody) -> anyhow::Resul
     Ok(buyers.collect())
 }
 
-/// Splits buyers into as few processes as will hold them.
+/// Splits the buyers into groups, one per child process, using as few processes as possible.
 fn assign(
     target: &Target,
     sale: &SaleBody,

@@ -3,14 +3,14 @@
 use std::path::PathBuf;
 use std::time::Duration;
 
-/// An opening to measure.
+/// The options of `bench opening`, which measures the rush when a sale opens.
 pub struct Plan {
     /// The version of this program, for the report.
     pub version: &'static str,
     /// The program that the nodes run.
     pub program: PathBuf,
     pub nodes: usize,
-    /// `KEY=VALUE` for the nodes.
+    /// Settings for the nodes, each as `KEY=VALUE`.
     pub settings: Vec<String>,
     pub buyers: usize,
     /// How many of the buyers wait with an open connection. The others connect when they click.

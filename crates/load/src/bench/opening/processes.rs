@@ -58,7 +58,7 @@ impl Process {
     }
 }
 
-/// Crowd processes, which end when this is dropped.
+/// The child processes that run the simulated browsers. They end when this value is dropped.
 #[derive(Default)]
 pub(super) struct Processes(Vec<Process>);
 

@@ -34,7 +34,7 @@ pub(super) struct Buyer {
     /// Selects the buyer's loopback address and first node.
     pub(super) number: u32,
     pub(super) token: String,
-    /// The sale of the size that the buyer chooses, if there are sizes.
+    /// If the product has sizes, the id of the sale for the size that this buyer chooses.
     pub(super) size: Option<String>,
     /// How long after the opening the buyer clicks.
     pub(super) delay_us: u64,

@@ -25,7 +25,7 @@ const IDLE_TIME: Duration = Duration::from_secs(5);
 /// How long a request's signature is valid. Each attempt is signed again, so this only needs to allow
 /// for a local clock that is behind.
 const SIGNATURE_LIFE: Duration = Duration::from_mins(15);
-/// The same number of attempts as botocore makes.
+/// The most attempts at one S3 request, the same number as in AWS's Python SDK (botocore).
 pub(super) const ATTEMPTS_MAX: u32 = 5;
 
 type Failure = Box<dyn std::error::Error + Send + Sync>;

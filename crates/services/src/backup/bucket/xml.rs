@@ -1,5 +1,5 @@
-//! Reads the few fields that are needed of S3's replies. Stores differ in their XML namespace, and
-//! some have none, so only local names are compared.
+//! Extracts the few fields that we need from S3's XML replies. S3-compatible services use different XML
+//! namespaces or none, so only local names are compared.
 
 use quick_xml::Reader;
 use quick_xml::escape::unescape;
@@ -10,7 +10,7 @@ use quick_xml::events::Event;
 pub(super) struct Page {
     /// The keys, and then the common prefixes if the request had a delimiter.
     pub(super) keys: Vec<String>,
-    /// Continues the list, unless this is its last page.
+    /// The continuation token for the next page, or `None` on the last page.
     pub(super) next: Option<String>,
 }
 

@@ -403,8 +403,8 @@ fn shipping(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     Some("mail-order-shipping-subject")
 }
 
-/// Writes the mail about a delivered order, with its return deadline. Returns `None` if the order
-/// needs no shipping, or is no longer in that stage.
+/// Writes the mail about a delivered order, with its return deadline. Returns `None` if the order needs
+/// no shipping, has no return deadline, or its status is no longer `Delivered`.
 fn delivered(w: &mut Writer<'_>, order: &Order) -> Option<Subject> {
     let stage = order.stage();
     let is_news = order.needs_shipping() && stage.status == Status::Delivered;
