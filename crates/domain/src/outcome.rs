@@ -47,7 +47,7 @@ pub enum Done {
     Product(Box<Product>, Pool),
     /// A sale, its stock, and whether its product is discontinued.
     Sale(Box<Sale>, Pool, bool),
-    /// The balances of one pool after an adjustment.
+    /// The stock counts of a product or sale after an adjustment.
     Stock(Pool),
     /// An order. The `Arc` is shared with the command's write buffer, so the result of a purchase is
     /// encoded without copying the order.
@@ -123,9 +123,9 @@ pub enum Done {
     SettingsWithExtra(Box<Settings>, Arc<SettingsExtra>),
     /// The encrypted response to a request, which is returned when the request is retried.
     Response(Sealed),
-    /// A reminder was booked. From level 5 on.
+    /// A buyer has asked to be reminded of a sale's opening. From level 5 on.
     Reminder(Booking),
-    /// A buyer has asked to hear of the next sale. From level 7 on.
+    /// A buyer has asked to be told of a product's next sale. From level 7 on.
     NextDropRequest(NextDropRequest),
 }
 
@@ -199,13 +199,13 @@ pub enum Kind {
     Image,
     /// A second factor, or its setup.
     SecondFactor,
-    /// A connection.
+    /// The settings for an external service, such as a payment provider or the mail server.
     Connection,
-    /// An invitation that has not expired.
+    /// An unexpired invitation for a new host to join the cluster.
     Invitation,
     /// A message by staff.
     Message,
-    /// A reminder of an opening. From level 5 on.
+    /// A buyer's reminder of a sale's opening. From level 5 on.
     Reminder,
 }
 
@@ -242,7 +242,7 @@ pub enum Refusal {
     CurrencyFixed,
     /// There are too few available units, or too few scrapped ones, for the requested stock change.
     NotEnoughUnits {
-        /// The number of units in that state.
+        /// The number of available or scrapped units, whichever the change would take.
         available: u64,
     },
     /// The change is not allowed while the sale is open.
@@ -282,21 +282,21 @@ pub enum Refusal {
     },
     /// Too many unpaid orders.
     TooManyPendingOrders {
-        /// The most there may be.
+        /// The most unpaid orders that a customer may have.
         limit: u32,
     },
     /// The order would exceed the sale's limit per customer.
     LimitReached {
         /// Units per customer.
         limit: u32,
-        /// Units held or bought.
+        /// The units that the customer has already reserved or bought.
         used: u64,
     },
     /// Not enough units left.
     SoldOut {
-        /// The pool that has too few units.
+        /// The product or sale that has too few units.
         pool: PoolId,
-        /// Units left; only where the sale discloses them.
+        /// The units left, if the sale shows exact stock counts or the order is not from a sale.
         available: Option<u64>,
         /// Whether customers may join a waitlist.
         waitlist: bool,
@@ -335,7 +335,7 @@ pub enum Refusal {
         /// The payment's status.
         payment: PaymentStatus,
     },
-    /// More than the actor may refund.
+    /// The amount is more than the sender of the command may refund.
     RefundLimit {
         /// The most that is allowed, in minor units of the order's currency.
         limit: i64,
@@ -389,7 +389,7 @@ pub enum Refusal {
     },
     /// The e-mail address is not verified.
     EmailUnverified,
-    /// The e-mail address has an account.
+    /// The e-mail address already has an account.
     EmailTaken,
     /// There is an admin already.
     AdminExists,
@@ -411,7 +411,7 @@ pub enum Refusal {
     NotSoldOut,
     /// The waitlist is full, or the customer is on too many waitlists.
     WaitlistFull {
-        /// The most there may be.
+        /// The limit that was reached.
         limit: u32,
     },
     /// The command was not executed and should be retried. Overdue timers on the data that it uses must
@@ -501,15 +501,15 @@ pub enum Refusal {
     },
     /// The shop does not let buyers declare a legal withdrawal, and did not when the order was placed.
     WithdrawalOff,
-    /// The order has no units left.
+    /// The order has no units left that the buyer could withdraw from buying.
     NothingToWithdraw,
-    /// Staff must decide about a withdrawal first.
+    /// Staff must first accept or reject the buyer's withdrawal from the contract.
     WithdrawalOpen,
     /// All mails of the message have already been sent.
     MessageSent,
     /// The order is handled by the seller's other shop, so this action must be taken there.
     HandledElsewhere {
-        /// The order's number in the other shop.
+        /// The order's number in the seller's external shop.
         number: Option<String>,
     },
     /// The bank transfer cannot be reversed, because it already was, or its money was spent or paid
@@ -517,7 +517,7 @@ pub enum Refusal {
     NotReversible,
     /// No bank transfer has arrived for the order, so there is no remainder that staff could waive.
     NothingReceived,
-    /// The order has the maximum number of transfers.
+    /// The order has the maximum number of bank transfers.
     TooManyTransfers,
 }
 

@@ -200,7 +200,7 @@ pub struct TableDef {
     pub name: &'static str,
     /// Which rows of the table a node reads at startup.
     pub live: LiveRows,
-    /// Bytes of a key.
+    /// The length of a key, in bytes.
     pub key_bytes: usize,
     /// See [`Row::BLOB`].
     pub is_blob: bool,
@@ -216,7 +216,7 @@ pub trait Declared: Row {
     fn from_any(row: &AnyRow) -> Option<&Arc<Self>>;
 }
 
-/// Generic code that works on a row of whatever kind.
+/// Generic code that works on a row of any type.
 pub trait RowVisitor {
     /// The visitor's result.
     type Output;
@@ -224,7 +224,7 @@ pub trait RowVisitor {
     fn row<R: Declared>(self, row: &R) -> Self::Output;
 }
 
-/// Generic code that works on a kind of row.
+/// Generic code that works on a row type, without needing a row of that type.
 pub trait KindVisitor {
     /// The visitor's result.
     type Output;
@@ -365,7 +365,7 @@ macro_rules! timers {
     };
 }
 
-/// Bytes of the ids in [`Due`].
+/// The length in bytes of the row ids in the timer index [`Due`].
 const DUE_ID_BYTES: usize = 16;
 
 timers! { Product, Sale, Order, Reminder, ExtensionWalk }

@@ -1,4 +1,4 @@
-//! The trait that each command implements: who may send it, what it touches, and what it does.
+//! The trait that each command implements: who may send it, which rows it depends on, and what it does.
 
 use crate::draft::Draft;
 use crate::kernel::actor::Actor;
@@ -9,7 +9,7 @@ use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::stock::row::PoolId;
 
-/// A command: who may send it, what it touches, and what it does.
+/// A command: who may send it, which rows it depends on, and what it does.
 pub(crate) trait Rule: Versioned {
     /// The feature level that introduces the command.
     const SINCE: Level = Level::FIRST;

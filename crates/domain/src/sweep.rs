@@ -67,7 +67,7 @@ impl Rule for Tick {
         Needs::Node
     }
 
-    /// Drops expired rows, and reports when the next Tick is needed.
+    /// Drops expired rows, and reports when the next `Tick` command is needed.
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let room = BACKGROUND_CHANGES_MAX.saturating_sub(draft.changes());
         let room = room.min(HOUSEKEEPING_ROWS_MAX);

@@ -83,7 +83,8 @@ pub trait View: RowSource {
         self.get::<Shop>(()).unwrap_or_default()
     }
 
-    /// Returns the revisions up to which old receipts and events have been deleted.
+    /// Returns the log indexes up to which old events, and the outcomes stored for idempotent retries,
+    /// have been deleted.
     fn retention(&self) -> Retention {
         self.get::<Retention>(()).map_or_default(|row| *row)
     }

@@ -23,7 +23,7 @@ pub enum Language {
     /// `ko`
     #[serde(rename = "ko")]
     Korean,
-    /// Any other, from feature level 2 on.
+    /// Any other language, from feature level 2 on.
     #[serde(rename = "other")]
     Other(LanguageTag),
 }

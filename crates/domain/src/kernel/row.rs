@@ -24,8 +24,7 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     /// Which rows of the table a node reads at startup: those that can be in an in-memory index
     /// ([`IndexKind::Live`]) or have a timer.
     const LIVE: LiveRows = LiveRows::None;
-    /// Whether nearly every decision reads rows of this kind. If so, storage caches them in decoded
-    /// form.
+    /// Whether nearly every command reads rows of this kind. If so, storage caches them in decoded form.
     const HOT: bool = false;
     /// Whether such rows are large and never change: storage keeps their bytes out of its caches.
     const BLOB: bool = false;
@@ -35,7 +34,8 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     /// Returns the row's key.
     fn key(&self) -> Self::Key;
 
-    /// Returns the row's version and stamps; `None` for rows that are written once.
+    /// Returns the row's version and when it was created and updated; `None` for rows that are written
+    /// once.
     fn stamp(&self) -> Option<RowStamp> {
         None
     }
@@ -105,7 +105,7 @@ pub enum IndexKind {
 /// One row of an index.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct IndexRow {
-    /// The index.
+    /// The index that the key belongs to.
     pub table: TableId,
     /// The key; there is no value.
     pub key: Key,
@@ -135,7 +135,7 @@ pub struct IndexDef {
     pub name: &'static str,
     /// How the index is stored.
     pub kind: IndexKind,
-    /// Bytes of a key.
+    /// The length of a key, in bytes.
     pub key_bytes: usize,
 }
 
@@ -183,5 +183,5 @@ indexes! {
     Due(1000, "due", IndexKind::Live): (Millis, u16, u128);
 }
 
-/// The lowest and the highest revision, as bounds for index scans.
+/// The lowest and the highest log index (revision), as bounds for index scans.
 pub const REVISIONS: (Revision, Revision) = (Revision::new(0), Revision::new(u64::MAX));

@@ -14,14 +14,15 @@ const SEALED_MARK: char = '\u{1}';
 /// one buyer have equal ciphertexts, so the rules can still detect a repeated reference.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum BuyerText {
-    /// As it was typed: in a request, in a response, or stored below level 7.
+    /// The unencrypted text, as it was typed: in a request, in a response, or stored below feature level
+    /// 7.
     Plain(String),
     /// The ciphertext, in Base64.
     Sealed(String),
 }
 
 impl BuyerText {
-    /// Returns the text, unless it is sealed.
+    /// Returns the text, or `None` if it is encrypted.
     pub fn readable(&self) -> Option<&str> {
         match self {
             Self::Plain(text) => Some(text),

@@ -12,7 +12,7 @@ pub use super::country::CountryCode;
 pub use super::language::{Language, LanguageTag};
 use crate::seeded::values as seeded;
 
-/// Milliseconds since 1970 UTC, in log time.
+/// A point in time, in milliseconds since 1970 UTC, on the clock that timestamps log entries.
 #[derive(
     Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Default, Serialize, Deserialize,
 )]
@@ -81,7 +81,7 @@ impl fmt::Display for Revision {
 pub struct Stamp {
     /// Log index of the entry.
     pub revision: Revision,
-    /// Log time of the entry; never goes back along the log.
+    /// The log entry's timestamp. It is never earlier than that of the previous entry.
     pub now: Millis,
 }
 
@@ -97,7 +97,7 @@ pub struct RowStamp {
 }
 
 impl RowStamp {
-    /// Returns the stamp of a row that is being created.
+    /// Returns the version and timestamps of a row that is being created.
     pub const fn first(stamp: Stamp) -> Self {
         Self { version: 1, created: stamp, updated: stamp }
     }
@@ -280,8 +280,8 @@ pub const fn is_visible(c: char) -> bool {
     )
 }
 
-/// A keyed hash of an e-mail address, made before proposing: equal for equal addresses, and
-/// useless without the key.
+/// A keyed hash of an e-mail address, computed before its command is proposed to Raft. It is equal for
+/// equal addresses, and useless without the key.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub struct EmailIndex(pub [u8; 32]);
 

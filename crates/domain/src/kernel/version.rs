@@ -15,13 +15,13 @@ pub const RELEASE: &str = if cfg!(feature = "next") {
     env!("CARGO_PKG_VERSION")
 };
 
-/// The feature level of a cluster: raised by an operator once all nodes run a release that knows
-/// it. Release 0.1 is level 1.
+/// A cluster's feature level: the version of the rules and stored formats that it uses. An operator
+/// raises it once all nodes run a release that supports the new level. Release 0.1 is level 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]
 pub struct Level(pub u16);
 
 impl Level {
-    /// The level of a cluster that was never raised.
+    /// The feature level of a cluster whose level was never raised.
     pub const FIRST: Self = Self(1);
     /// The level of release 0.2.0. `level1/` has the stored formats of the level before it.
     pub const SECOND: Self = Self(2);
@@ -90,7 +90,7 @@ pub trait Versioned: Serialize + DeserializeOwned {
         1
     }
 
-    /// Encodes the value in a version that [`Versioned::version_at`] named.
+    /// Encodes the value in a format version that [`Versioned::version_at`] returned.
     fn encode<E: Encoder>(&self, _version: u8, encoder: E) -> E::Output {
         const { assert!(Self::VERSION == 1, "a type with a second version encodes each of them") };
         encoder.value(self)

@@ -1,4 +1,4 @@
-//! Which versions of the master key the rows depend on.
+//! Finds the versions of the master key that stored data still depends on.
 
 use std::collections::BTreeSet;
 
@@ -30,7 +30,7 @@ pub fn versions_in_use(rows: &dyn RowSource) -> Vec<MasterVersion> {
     keyring.versions.iter().filter(is_used).cloned().collect()
 }
 
-/// Returns the master key versions that queued mails are sealed with.
+/// Returns the master key versions that queued mails are encrypted with.
 fn of_letters(rows: &dyn RowSource) -> BTreeSet<u32> {
     let mut versions = BTreeSet::new();
     let mut from = Some(0);

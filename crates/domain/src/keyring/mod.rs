@@ -1,4 +1,5 @@
-//! The keyring: which versions of the master key there are, and the cluster's own keys, wrapped.
+//! The keyring: the known versions of the master key, and the cluster's own keys, which the master key
+//! wraps (encrypts).
 //!
 //! The master key itself is in files and never here. A version is known as soon as a node reports
 //! having it, and can become active once all voters have it; from then on every node signs and

@@ -43,13 +43,13 @@ pub struct MasterVersion {
     pub check: [u8; 32],
     /// What this master key version is currently used for.
     pub state: MasterState,
-    /// Since when it has been in this state.
+    /// When the master key version entered its current state.
     pub since: Millis,
     /// The ids of the nodes whose key file contains this master key version.
     pub nodes: Vec<u64>,
 }
 
-/// Returns the first 8 hex digits of a check value: enough to tell keys apart.
+/// Returns the first 8 hex digits of a master key's check value (a MAC): enough to tell keys apart.
 pub fn short_check(check: &[u8; 32]) -> String {
     format!("{:08x}", u32::from_be_bytes(check.first_chunk().copied().unwrap_or_default()))
 }
@@ -62,13 +62,14 @@ pub enum Purpose {
     RequestFingerprint,
     /// Signs the access tokens of sessions.
     AccessToken,
-    /// Makes refresh tokens.
+    /// Creates the refresh tokens of sessions.
     RefreshToken,
     /// Hashes the codes that are sent by mail.
     EmailCode,
     /// Hashes e-mail addresses, so that an account can be looked up by address.
     EmailIndex,
-    /// Seals the reasons that staff give. Audit entries never change, so this key is never rotated.
+    /// Encrypts the reasons that staff give for the audit log. Audit entries never change, so this key
+    /// is never rotated.
     AuditReason,
     /// Encrypts the secrets of webhooks and external services, and the keys that ACME needs. This key is
     /// never rotated; those secrets are replaced instead.
@@ -140,7 +141,7 @@ pub struct ClusterKey {
 /// The state of a cluster key. A key goes through these in order, and is then removed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum KeyState {
-    /// Not used yet, so that every node has time to learn it.
+    /// The key is not used yet, so that every node has time to learn it.
     Next,
     /// Creates and verifies values. Each purpose has exactly one active key.
     Active,
@@ -187,17 +188,17 @@ impl Keyring {
         self.versions.iter().find(|version| version.number == number)
     }
 
-    /// Returns the master key version that is currently used to sign and seal.
+    /// Returns the master key version that is currently used to sign and encrypt.
     pub fn active(&self) -> Option<&MasterVersion> {
         self.versions.iter().find(|version| version.state == MasterState::Active)
     }
 
-    /// Returns how many keys of the cluster are wrapped by a version.
+    /// Returns how many keys of the cluster are wrapped (encrypted) by this master key version.
     pub fn wrapped_by(&self, number: u32) -> usize {
         self.keys.iter().filter(|kept| kept.key.master == number).count()
     }
 
-    /// Returns the keys of a purpose.
+    /// Returns the cluster's keys that have this purpose.
     pub fn keys_of(&self, purpose: Purpose) -> impl Iterator<Item = &KeyringEntry> {
         self.keys.iter().filter(move |kept| kept.key.purpose == purpose)
     }
@@ -229,7 +230,7 @@ impl Row for Keyring {
 /// Records that a copy of the key file was checked, and contains this version of the master key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct KeyCopy {
-    /// The number of the version.
+    /// The number of the master key version.
     pub version: u32,
 }
 

@@ -81,7 +81,8 @@ impl Rule for MasterVersionAdd {
         check_versions(&self.versions)?;
         for version in &self.versions {
             let known = keyring.version(version.number);
-            // A retired version is never used, so a different key under its number is harmless.
+            // A retired master key version is never used, so a different key under its number is
+            // harmless.
             let known = known.filter(|known| known.state != MasterState::Retired);
             let differs = known.is_some_and(|known| known.check != version.check);
             field::require(!differs, "/versions", "mismatch")?;

@@ -19,7 +19,7 @@ optional_fields! {
     /// The filters of an address export, which select paid orders. If no filter is set, the export
     /// covered all paid orders.
     pub struct LabelScope {
-        /// Only orders with a line from this sale.
+        /// Selects only orders that bought from this sale.
         pub pool: Option<PoolId>,
         /// Only orders with a line of this product.
         pub product: Option<ProductId>,
@@ -28,7 +28,7 @@ optional_fields! {
         /// Selects only the order with this order number. The number is given as the index of the log
         /// entry that placed the order, and the order's position within that entry.
         pub number: Option<(Revision, u16)>,
-        /// Only orders that were placed after this revision.
+        /// Only orders that were placed after this log index.
         pub ticket_after: Option<Revision>,
         /// Only orders that were placed after this time.
         pub placed_after: Option<Millis>,

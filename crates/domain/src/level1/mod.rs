@@ -1,4 +1,5 @@
-//! The shapes that release 0.1.0 stores, frozen: version 1 of outcomes and of the rows that they hold.
+//! The frozen stored formats ("shapes") of release 0.1.0: version 1 of command outcomes and of the rows
+//! that they hold.
 //!
 //! A cluster at feature level 1 writes these bytes, and every later release reads them. From level 2
 //! on the types are written as they are declared in their aggregates, as version 2.

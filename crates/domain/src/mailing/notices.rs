@@ -268,8 +268,8 @@ fn replace(draft: &mut Draft<'_>, mut mailing: Mailing) {
             *rules = None;
         }
         if last.content == Content::Closed {
-            // Keep the start of the earlier mailing about the closing, because the waitlists of a sale's
-            // variants may close over several log entries.
+            // Keep the starting point (`since`) of the earlier mailing that announces the sale's
+            // closing, because the waitlists of a sale's variants may close over several log entries.
             mailing.since = last.since;
         }
     }
@@ -309,7 +309,7 @@ fn line_mails(draft: &mut Draft<'_>) {
         let mut mailing = Mailing::new(pool, content, vec![pool], draft.stamp());
         let is_entered = mailing.content.is_open_ended();
         mailing.next = match last {
-            // The running mailing will reach new entries anyway.
+            // The running mailing will reach new waitlist entries anyway.
             Some(last) if last.stage == Stage::Line && is_entered => continue,
             Some(last) if last.stage == Stage::Line => last.next,
             _ if is_entered => (draft.stamp().revision, 0),

@@ -1,4 +1,4 @@
-//! The buyers and waitlist entries of a sale or a product, and which of them a mailing concerns.
+//! The buyers and waitlist entries of a sale or a product, and which of them a bulk mailing applies to.
 
 use std::sync::Arc;
 
@@ -150,7 +150,7 @@ impl Mailing {
     }
 }
 
-/// Returns the product of a pool, and its sale if the pool belongs to one.
+/// Returns the product that a stock pool holds, and also the sale if the pool is a sale's stock.
 pub fn offer(view: &dyn RowSource, pool: PoolId) -> Option<(Arc<Product>, Option<Arc<Sale>>)> {
     match pool {
         PoolId::Product(id) => Some((view.get(id)?, None)),

@@ -43,7 +43,7 @@ pub enum Content {
         /// Plain text.
         text: String,
     },
-    /// The sale is called off, for this reason.
+    /// Staff canceled the sale, for this reason.
     CalledOff(String),
     /// The terms have changed for customers on the waitlist.
     Terms,
@@ -180,7 +180,7 @@ impl Content {
         matches!(self, Self::Entered | Self::Joined | Self::NotDrawn { .. })
     }
 
-    /// Returns whether a mailing with this content goes through the stage.
+    /// Returns whether a mailing with this content runs the given stage.
     fn has(&self, stage: Stage) -> bool {
         let (orders, buyers, line) = match self {
             Self::Message { to, .. } => {
@@ -277,7 +277,7 @@ impl Mailing {
         self.stage < Stage::Forget
     }
 
-    /// Returns whether this notice supersedes a mail that an earlier notice queued.
+    /// Returns whether this automatic mailing supersedes `mail`, which an earlier one queued.
     pub fn has_replaced(&self, mail: &MailingMail) -> bool {
         // Only these kinds of notice supersede the mails of an earlier notice of the same kind. The
         // other kinds have different recipients each time.
@@ -305,13 +305,13 @@ pub struct MailingMail {
     pub mailing: MessageId,
     /// The log entry that started the mailing.
     pub since: Revision,
-    /// The pool in which the mailing found the recipient.
+    /// The product or sale among whose orders, waitlist entries or reminders the recipient was found.
     pub pool: PoolId,
-    /// The recipient's order or entry in that pool.
+    /// The recipient's order, waitlist entry or reminder that the mail is about.
     pub about: About,
 }
 
-/// The order or entry that a mail is about.
+/// The order, waitlist entry or reminder that a mail is about.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum About {
     /// An order.
@@ -325,12 +325,12 @@ pub enum About {
     },
 }
 
-/// Marks a user whose mail a mailing has queued, so that they do not get a second one.
+/// Records that a mailing has queued its mail to a user, so that they do not get a second one.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Recipient {
     /// The mailing.
     pub mailing: MessageId,
-    /// The person.
+    /// The user who gets the mail.
     pub user: UserId,
     /// The log entry that started the mailing.
     pub since: Revision,
@@ -363,7 +363,7 @@ const fn first_hour(now: Millis) -> i64 {
 indexes! {
     /// Mailings that are not done.
     MailingsUnderWay(1120, "mailings_under_way", IndexKind::Stored): MessageId;
-    /// Messages by staff, by the log entry that started them.
+    /// Mailings with a text written by staff, sorted by the log entry that started them.
     MessagesByTicket(1129, "messages_by_ticket", IndexKind::Stored): (Revision, MessageId);
 }
 

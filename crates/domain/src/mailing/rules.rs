@@ -1,4 +1,4 @@
-//! Starting a message, and advancing a mailing.
+//! The commands that start a staff message to customers, and advance a bulk mailing.
 
 use std::sync::Arc;
 
@@ -93,7 +93,7 @@ impl Rule for MessageStop {
     }
 }
 
-/// Starts the pass that retries the failed refunds of a sale's orders.
+/// Starts the background job that retries the failed refunds of a sale's orders.
 impl Rule for SaleRefundRetry {
     const SINCE: Level = Feature::Transfers.level();
 

@@ -47,7 +47,7 @@ pub fn room(view: &dyn RowSource, now: Millis, per_day: Option<u32>) -> u32 {
     per_day.map_or(STEP_MAX, |most| most.saturating_sub(used())).min(in_outbox).min(STEP_MAX)
 }
 
-/// Counts queued mails against `mail.notices_per_day`.
+/// Counts queued mails towards the daily limit `mail.notices_per_day`.
 pub(crate) fn count_queued(draft: &mut Draft<'_>, mails: u32) {
     if mails > 0 {
         let mut quota = Arc::unwrap_or_clone(draft.get::<MailingQuota>(()).unwrap_or_default());
@@ -81,7 +81,7 @@ pub(super) fn start(draft: &mut Draft<'_>, mailing: Mailing) -> Arc<Mailing> {
     draft.put(mailing)
 }
 
-/// A mailing, and the remaining budget of the current step.
+/// A mailing in progress, and how many more rows, orders and mails its current batch may process.
 struct Walk {
     mailing: Mailing,
     looks: usize,
@@ -164,8 +164,8 @@ impl Walk {
         true
     }
 
-    /// Queues a user's mail, unless it is already queued or they have no e-mail address. Returns
-    /// `false` if the step's budget is used up.
+    /// Queues a user's mail, unless it is already queued or they have no e-mail address. Returns `false`
+    /// if this batch may queue no more mails.
     fn tell(&mut self, draft: &mut Draft<'_>, user: UserId, pool: PoolId, about: About) -> bool {
         let mailing = self.mailing.id;
         let since = self.mailing.since.revision;

@@ -54,7 +54,7 @@ macro_rules! actions {
 }
 
 actions! {
-    /// The buyer commits to a reservation.
+    /// The buyer makes their reservation a binding order.
     Commit = "commit",
     /// The buyer selects a payment method.
     Pay = "pay",
@@ -102,11 +102,11 @@ actions! {
     ReceiveReturn = "receive_return",
     /// Staff reject a return.
     RejectReturn = "reject_return",
-    /// Staff decide about a withdrawal.
+    /// Staff accept or reject the buyer's withdrawal from the contract.
     DecideWithdrawal = "decide_withdrawal",
     /// Staff reject a request to cancel.
     RejectCancellation = "reject_cancellation",
-    /// Staff place an ended order again.
+    /// Staff place an order again that has ended, for example because it expired.
     Reinstate = "reinstate",
     /// Staff take the order off the list of orders that need attention.
     Acknowledge = "acknowledge",
@@ -327,7 +327,7 @@ const fn statement(id: OrderId, lines: Vec<RequestedLine>) -> OrderWithdraw {
 /// Returns sample commands that change the order's address within its country. For an order without an
 /// address, returns one for a country of each shipping rule.
 fn new_addresses(view: &dyn RowSource, order: &Order) -> impl Iterator<Item = OrderAddressSet> {
-    // `ZZ` stands for a country that no rule names.
+    // `ZZ` stands for a country that no shipping rule names.
     let mut countries = vec![CountryCode::new("ZZ")];
     if order.address.is_none() {
         let shop = view.shop();

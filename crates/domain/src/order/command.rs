@@ -15,7 +15,7 @@ use crate::user::row::Account;
 /// One requested line; its target is a sale or a product.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RequestedLine {
-    /// The pool of the named sale or product.
+    /// The stock to buy from: that of the named sale or product.
     pub target: PoolId,
     /// Units, 1..=100.
     pub quantity: u32,
@@ -24,9 +24,9 @@ pub struct RequestedLine {
 /// Where an order goes.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ShipTo {
-    /// To an address that was sent with the order, sealed for the customer.
+    /// To an address that was sent with the order, encrypted with the customer's key.
     Sent(Sealed),
-    /// To one of the customer's saved addresses, as it is when the order is decided.
+    /// To one of the customer's saved addresses, as it is when the order is placed.
     Saved(AddressId),
     /// To an address that the buyer provides later, before paying. From level 2 on.
     Later,
@@ -48,7 +48,7 @@ impl ShipTo {
         Level::second_if(matches!(address, Some(Self::Later | Self::SentTo(..))))
     }
 
-    /// Returns the sealed address, if the command itself carries one.
+    /// Returns the encrypted address, if the command itself carries one.
     pub(crate) const fn sealed(&self) -> Option<&Sealed> {
         match self {
             Self::Sent(sealed) | Self::SentTo(sealed, _) => Some(sealed),
@@ -209,11 +209,11 @@ pub struct CancellationReject {
 pub struct OrderRefund {
     /// Which order.
     pub id: OrderId,
-    /// Whether the units are restocked or scrapped; `None` decides by the order's status.
+    /// Whether the units are restocked or scrapped; with `None`, the order's status decides.
     pub restock: Option<bool>,
     /// The amount to refund in minor units, instead of the price of `lines`.
     pub amount: Option<i64>,
-    /// The units that go back.
+    /// The units to refund.
     pub lines: Vec<RequestedLine>,
     /// What the customer is told, 1..=200 characters.
     pub reason: Option<BuyerText>,
@@ -248,7 +248,8 @@ pub struct OrderRedirect(pub OrderAddressSet);
 /// `POST /v1/admin/orders/{id}/reinstatements`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderReinstate {
-    /// The order that expired.
+    /// The order to replace. It must have expired, or have been canceled: either after a bank transfer
+    /// was reversed, or with a payment in the seller's external shop that did not pay for it.
     pub expired: OrderId,
     /// Fresh id.
     pub id: OrderId,
@@ -337,7 +338,7 @@ pub struct OrderWithdraw {
     pub id: OrderId,
     /// The name that the buyer gave, encrypted with the buyer's data key.
     pub name: Sealed,
-    /// The units to withdraw from. An empty list means all remaining units.
+    /// The units that the buyer no longer wants. An empty list means all remaining units.
     pub lines: Vec<RequestedLine>,
 }
 
@@ -403,7 +404,7 @@ pub struct OrderCancelWithRestock {
 pub struct OrderReturnLines {
     /// Which order.
     pub id: OrderId,
-    /// The units that go back.
+    /// The units to return.
     pub lines: Vec<RequestedLine>,
 }
 

@@ -359,7 +359,8 @@ fn check(
         }
         if available < u64::from(line.quantity) {
             let sale = line.sale.as_ref();
-            // The refusal must not reveal stock that the sale hides.
+            // Leave the number of available units out of the refusal unless the sale shows exact stock
+            // counts.
             let exact = sale.is_none_or(|sale| sale.disclosure == Disclosure::Exact);
             return Err(Refusal::SoldOut {
                 pool: line.pool,
@@ -394,13 +395,13 @@ pub(crate) fn require_open<'a>(
     if ShopMode::after(draft).sells() { Ok(()) } else { Err(Refusal::ShopClosed) }
 }
 
-/// Refuses with `sale_only` if there is no sale and the product is sold only in sales.
+/// Refuses with `sale_only` if the product is sold only in sales, but is ordered outside one.
 pub(crate) const fn require_sale(product: &Product, sale: Option<&Sale>) -> Result<(), Refusal> {
     if product.extra.is_sale_only && sale.is_none() { Err(Refusal::SaleOnly) } else { Ok(()) }
 }
 
-/// Computes an order's total and its time to pay. Refuses if the address is not served, or the buyer
-/// expects another total.
+/// Computes an order's total and its time to pay. Refuses if the shop does not ship to the address, or
+/// the buyer expects a different total.
 pub(super) fn price_with_shipping(
     draft: &mut Draft<'_>,
     command: &OrderCreate,

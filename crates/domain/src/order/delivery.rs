@@ -3,7 +3,7 @@
 use super::row::{BeforeReturn, Order, Status};
 use crate::kernel::value::Millis;
 
-/// How far an order's goods have come. A requested return does not change it.
+/// The delivery progress of an order's goods. A requested return does not change it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Delivery {
     /// The order has not left the shop, or was canceled.
@@ -34,7 +34,7 @@ impl Order {
         self.extra.before_return.unwrap_or(now)
     }
 
-    /// Returns how far the order's goods have come.
+    /// Returns whether the order's goods are still unsent, on their way, or have arrived.
     pub fn delivery(&self) -> Delivery {
         let stage = self.stage();
         let evidence = |reported_at: Option<Millis>, is_recorded: bool| {

@@ -1,4 +1,4 @@
-//! Where an order goes: its sealed address, and the country that decides the shipping fee.
+//! Where an order goes: its encrypted address, and the country that decides the shipping fee.
 
 use super::command::ShipTo;
 use super::row::ShippingFee;
@@ -75,7 +75,7 @@ pub(super) fn tax_country(
     own.and_then(|it| it.profile.country).or(there)
 }
 
-/// Refuses a sent address that is too large to store.
+/// Refuses an address that came with the command and is too large to store.
 pub(crate) fn require_fits(address: Option<&ShipTo>) -> Result<(), Refusal> {
     let sealed = address.and_then(ShipTo::sealed);
     let fits = sealed.is_none_or(|sealed| sealed.0.len() <= SEALED_BYTES_MAX);

@@ -1,4 +1,4 @@
-//! The frozen rule of feature level 1 for a refund by staff.
+//! How feature level 1 handles a refund by staff. This logic must never change.
 
 use super::command::OrderRefund;
 use super::lifecycle::done;

@@ -36,7 +36,7 @@ impl Order {
             && (self.is_unshipped() || (line.extra.no_shipping && !self.is_handed_over()))
     }
 
-    /// Checks whether the order's checkout is in the seller's other shop, paid yet or not.
+    /// Checks whether the order's checkout is in the seller's external shop, even if it is still unpaid.
     pub const fn is_external(&self) -> bool {
         self.payment.extra.external.is_some()
     }

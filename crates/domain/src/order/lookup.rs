@@ -11,7 +11,7 @@ use crate::view::{RowSource, View as _};
 
 /// An upper bound on the number of orders that one log entry creates.
 const PER_TICKET_MAX: usize = 256;
-/// The lengths of a text that can be a mistyped order number.
+/// The range of lengths for which a text may be a mistyped order number.
 const TYPED_CHARS: RangeInclusive<usize> = 5..=16;
 
 impl OrderNumber {

@@ -22,7 +22,7 @@ use crate::kernel::version::Versioned;
 /// The check letters of order numbers. Their count, 19, is prime, so that swapping adjacent digits
 /// changes the letter too.
 const CHECK_LETTERS: &[u8; 19] = b"BCDFGHJKMNPQRSTVWXZ";
-/// The revision in an order number is padded to this many digits.
+/// The log index in an order number is padded to this many digits.
 const DIGITS_MIN: u32 = 5;
 /// An order's short number, which people use instead of its id.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
@@ -86,7 +86,8 @@ impl fmt::Display for OrderNumber {
     }
 }
 
-/// Also reads lower case, a leading `#`, and O, I and L for the digits that they look like.
+/// Parses an order number. Also accepts lower case, a leading `#`, and the letters O, I and L in place
+/// of the digits that they look like.
 impl FromStr for OrderNumber {
     type Err = InvalidNumber;
 
@@ -101,7 +102,8 @@ impl FromStr for OrderNumber {
         let position = ordinal.parse::<u16>().ok().and_then(|ordinal| ordinal.checked_sub(1));
         let (ticket, position) = ticket.zip(position).ok_or(InvalidNumber)?;
         let number = Self { ticket: Revision::new(ticket), position };
-        // The round trip verifies the check letter and the length.
+        // Formatting the number again and comparing it with the input verifies the check letter and the
+        // length.
         if number.to_string() == text { Ok(number) } else { Err(InvalidNumber) }
     }
 }

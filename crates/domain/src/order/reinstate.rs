@@ -75,7 +75,8 @@ impl Rule for OrderReinstate {
             paid_elsewhere::take_over(draft, Arc::unwrap_or_clone(order), &mut expired)
         } else {
             let mut order = place_again(draft, &expired, self.id, &offers);
-            // A part payment moves to the new order, so that the buyer is only asked for the rest.
+            // A partial payment for the old order moves to the new order, so that the buyer is only
+            // asked for the rest.
             if !order.is_external()
                 && let Some(earlier) = reversal::carry_over(&mut expired)
             {

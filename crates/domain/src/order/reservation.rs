@@ -158,7 +158,8 @@ impl Rule for WaitlistReserve {
     }
 }
 
-/// Committing again, or to an order that was never a reservation, changes nothing.
+/// Makes the buyer's reservation a binding order. Repeating this, or sending it for an order that was
+/// never a reservation, changes nothing.
 impl Rule for OrderCommit {
     const SINCE: Level = Feature::Reservations.level();
 

@@ -134,7 +134,7 @@ pub(super) fn end_if_empty(draft: &mut Draft<'_>, order: &mut Order) {
     }
 }
 
-/// Records that the parcel came back: units are restocked or scrapped, the money goes back.
+/// Records that a returned parcel has arrived, restocks or scraps its units, and refunds them.
 impl Rule for ReturnReceive {
     fn needs(&self) -> Needs {
         Needs::Staff(Permission::OrdersAct)
@@ -267,7 +267,8 @@ fn returned_part(order: &Order) -> Option<(Vec<u32>, i64)> {
 /// Restores the status and the deadline that the order had before its return was requested.
 fn undo_request(draft: &mut Draft<'_>, order: &mut Order) -> Result<(), Refusal> {
     require_status(order, Status::ReturnRequested)?;
-    // Level 1 does not store the earlier deadline, so assume the latest possible one.
+    // Feature level 1 does not store the deadline from before the return request, so assume the latest
+    // possible one.
     let before = order.extra.before_return.take().unwrap_or_else(|| BeforeReturn {
         status: Status::Delivered,
         entered_at: order.entered_at,

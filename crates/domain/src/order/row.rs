@@ -25,17 +25,17 @@ use crate::stock::row::PoolId;
 pub enum Status {
     /// The order awaits payment, and its units are set aside until `pay_by`.
     PaymentPending,
-    /// Paid for; ships next.
+    /// The order is paid, and waits to be shipped.
     Paid,
     /// The order is on its way to the buyer.
     Shipping,
-    /// Arrived; may be returned for a while.
+    /// The order has arrived, and may be returned for a limited time.
     Delivered,
     /// The customer has requested a return.
     ReturnRequested,
     /// A final status: the payment was declined for good.
     PaymentFailed,
-    /// Terminal: unpaid at `pay_by`.
+    /// A final status: the order was still unpaid at its deadline, `pay_by`.
     Expired,
     /// Terminal: the customer keeps the goods. The order is reopened only if staff accept the customer's
     /// withdrawal from the contract, or report its delivery afterwards.
@@ -116,7 +116,7 @@ impl Status {
 /// placed.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Line {
-    /// Where the units come from.
+    /// The stock that the units come from: a product's or a sale's.
     pub pool: PoolId,
     /// The product.
     pub product: ProductId,
@@ -232,7 +232,8 @@ impl Line {
 /// The state of an order just before its return was requested.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct BeforeReturn {
-    /// `Shipping` or `Delivered`; after an accepted withdrawal, also `Confirmed`.
+    /// The status to restore: `Shipping`, `Delivered`, or `Confirmed` if the return follows an accepted
+    /// withdrawal from the contract.
     pub status: Status,
     /// When the order entered `status`.
     pub entered_at: Millis,
@@ -249,14 +250,14 @@ pub enum Source {
     Direct,
     /// The customer ordered their whole wishlist.
     Wishlist,
-    /// A waitlist entry was promoted.
+    /// The customer's waitlist entry was turned into an order.
     Waitlist,
 }
 
 /// Why an order ended early.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum EndReason {
-    /// `pay_by` passed.
+    /// The payment deadline, `pay_by`, passed.
     Unpaid,
     /// Canceled by its owner.
     ByCustomer,
@@ -286,7 +287,7 @@ pub struct Order {
     pub source: Source,
     /// Its status.
     pub status: Status,
-    /// Log time of the entry that set the status.
+    /// When the order entered its current status.
     pub entered_at: Millis,
     /// First instant at which the unpaid order no longer holds its units.
     pub pay_by: Option<Millis>,
@@ -302,7 +303,7 @@ pub struct Order {
     pub tracking_no: Option<String>,
     /// Why the order ended early, if it did.
     pub reason: Option<EndReason>,
-    /// The log entry that placed it, which fixes its position among all orders.
+    /// The log entry that placed the order, which fixes its position among all orders.
     pub ticket: Stamp,
     /// Version and stamps.
     pub row: RowStamp,
@@ -340,10 +341,10 @@ optional_fields! {
         pub shipping: ShippingFee,
         /// The presale access code that the order uses, or used while it was unpaid.
         pub access_code: Option<Digest>,
-        /// The return window promised to its buyer. This and the later fields are set from level 3
-        /// on.
+        /// The return window promised to the order's buyer. This and the later fields are set from level
+        /// 3 on.
         pub return_window_ms: Option<i64>,
-        /// The units that exchanges removed from the order, by pool.
+        /// The units that exchanges removed from the order, by product or sale.
         pub exchanged: Vec<(PoolId, u32)>,
         /// The order's lines as they were paid for. Set only once an exchange has changed them.
         pub paid_lines: Vec<Line>,
@@ -357,14 +358,15 @@ optional_fields! {
         pub is_transfer_asked: bool,
         /// Whether the shop let buyers declare a legal withdrawal when the order was placed.
         pub offers_withdrawal: bool,
-        /// The buyer's statements of withdrawal, oldest first.
+        /// The buyer's declarations that they withdraw from the contract, oldest first.
         pub withdrawals: Vec<Withdrawal>,
         /// Whether the order had nothing left to ship when it left the status `Paid`.
         pub left_without_parcel: bool,
         /// Whether the order was `Confirmed`, and was reopened because staff accepted a withdrawal or
         /// reported its delivery.
         pub is_reopened: bool,
-        /// The parcel changed or was canceled after a shipping label may have been printed.
+        /// Whether the order's parcel changed or was canceled after a shipping label may have been
+        /// printed.
         pub had_label: bool,
         /// See [`Concern::LabelOutdated`].
         pub is_label_outdated: bool,
@@ -387,11 +389,11 @@ optional_fields! {
         pub full_pay_by: Option<Millis>,
         /// The log entry that last made the reservation binding. Read it with [`Order::bound`].
         pub bound: Option<Stamp>,
-        /// When its shipment was reported. Read it with [`Order::shipped_at`].
+        /// When the order's shipment was reported. Read it with [`Order::shipped_at`].
         pub shipped_at: Option<Millis>,
         /// When the order was reported to have arrived. Read this field with [`Order::delivered_at`].
         pub delivered_at: Option<Millis>,
-        /// When its address was last replaced.
+        /// When the order's shipping address was last replaced.
         pub readdressed_at: Option<Millis>,
         /// When staff marked the order as being packed. An export for shipping labels can also mark it,
         /// so read the time with [`packed_at`](crate::label::packed_at).
@@ -419,7 +421,7 @@ optional_fields! {
         pub exported_at: Option<Millis>,
         /// How many packing slips were printed since the order was marked as being packed.
         pub slips: u8,
-        /// The private note of staff.
+        /// The note that staff keep on the order. The buyer does not see it.
         pub staff_note: Option<BuyerText>,
         /// See [`Concern::Postponed`].
         pub is_postponed_while_packed: bool,
@@ -432,7 +434,7 @@ optional_fields! {
 /// Why an order needs the attention of staff. From level 4 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Concern {
-    /// Staff have to decide about a withdrawal.
+    /// Staff must accept or reject the buyer's withdrawal from the contract.
     Withdrawal,
     /// The order's parcel has changed since the address was exported for printing a shipping label.
     LabelOutdated,
@@ -442,9 +444,10 @@ pub enum Concern {
     /// The payment provider is holding one of the order's refunds, because the shop's balance there is
     /// too low.
     RefundHeld,
-    /// Its buyer has asked to cancel it while it is being packed. From level 6 on.
+    /// The buyer has asked to cancel the order while it is being packed. From level 6 on.
     CancellationRequested,
-    /// Its first day of shipping has moved into the future while it is being packed. From level 7 on.
+    /// The first day of shipping has moved into the future while the order is being packed. From level 7
+    /// on.
     Postponed,
 }
 
@@ -556,12 +559,12 @@ impl Order {
         }
     }
 
-    /// Returns whether a withdrawal waits for the decision of staff.
+    /// Returns whether staff have yet to accept or reject the buyer's withdrawal from the contract.
     pub fn has_open_withdrawal(&self) -> bool {
         self.lines.iter().any(|line| line.extra.withdrawn_quantity > 0)
     }
 
-    /// Returns whether the buyer's request to cancel waits for the decision of staff.
+    /// Returns whether staff have yet to answer the buyer's request to cancel the order.
     pub fn has_open_cancellation(&self) -> bool {
         self.extra.cancellation.as_ref().is_some_and(|it| it.verdict.is_none())
     }
@@ -665,7 +668,7 @@ impl Order {
             || (takes_transfers && self.total > 0 && !self.is_external() && !self.is_uncommitted())
     }
 
-    /// Returns the tax country in which the order's money is booked now.
+    /// Returns the country in which the order's money is currently booked for tax purposes.
     pub(crate) fn booked_country(&self) -> Option<CountryCode> {
         let kept =
             if self.status == Status::PaymentPending { self.extra.deposit_country } else { None };
@@ -712,7 +715,7 @@ impl Order {
     }
 }
 
-/// Encoded as its position in [`Status::ALL`].
+/// Encodes a status in a key as its position in [`Status::ALL`].
 impl KeyPart for Status {
     const WIDTH: usize = 1;
 
@@ -741,14 +744,16 @@ indexes! {
     /// inserted in ascending order, and an append-only index cannot hold them.
     ExchangedOrdersByPool(1122, "exchanged_orders_by_pool", IndexKind::Stored):
         (PoolId, Revision, OrderId);
-    /// Open orders, by status and creation revision.
+    /// Open orders, by status and the log index at which they were placed.
     LiveOrders(1033, "live_orders", IndexKind::Live): (Status, Revision, OrderId);
-    /// Orders that have ended, by status and creation revision.
+    /// Orders that have ended, by status and the log index at which they were placed.
     EndedOrders(1034, "ended_orders", IndexKind::Stored): (Status, Revision, OrderId);
-    /// The open orders of a pool, by status and creation revision.
+    /// The open orders of a stock pool (a product's or a sale's units), by status and the log index at
+    /// which they were placed.
     LiveOrdersByPool(1035, "live_orders_by_pool", IndexKind::Live):
         (PoolId, Status, Revision, OrderId);
-    /// The ended orders of a pool, by status and creation revision.
+    /// The ended orders of a stock pool (a product's or a sale's units), by status and the log index at
+    /// which they were placed.
     EndedOrdersByPool(1036, "ended_orders_by_pool", IndexKind::Stored):
         (PoolId, Status, Revision, OrderId);
     /// The unpaid orders of a stock pool, by their payment deadline.
@@ -763,7 +768,7 @@ indexes! {
     /// Orders with money that is owed to the customer and not yet confirmed as refunded, oldest order
     /// first.
     OrdersOwed(1102, "orders_owed", IndexKind::Stored): (Revision, OrderId);
-    /// Orders whose payment is under review, by creation revision.
+    /// Orders whose payment is under review, oldest order first.
     OrdersToReview(1103, "orders_to_review", IndexKind::Stored): (Revision, OrderId);
     /// Orders by the [`charge_key`] of their Stripe payments. Stripe's refunds and disputes carry none
     /// of our ids, so their order is looked up by Stripe's id for the payment.
@@ -784,7 +789,7 @@ indexes! {
     AwaitedTransfers(1136, "awaited_transfers", IndexKind::Live): (Millis, OrderId);
 }
 
-/// Returns the last 16 bytes of a provider's id for a capture. Two ids may share them.
+/// Returns the last 16 bytes of a payment provider's id for a captured payment. Two ids may share them.
 pub fn charge_key(provider_ref: &str) -> u128 {
     provider_ref.bytes().fold(0, |key, byte| key.wrapping_shl(8) | u128::from(byte))
 }

@@ -6,10 +6,11 @@ use crate::kernel::text::BuyerText;
 use crate::kernel::value::{Millis, Sealed};
 use crate::stock::row::PoolId;
 
-/// The most withdrawals that an order stores. A further one replaces the last.
+/// The most declarations of withdrawal from the contract that an order stores. A further one replaces
+/// the last.
 pub const WITHDRAWALS_MAX: usize = 20;
 
-/// The period in which the buyer of a delivered order can withdraw.
+/// The period in which the buyer of a delivered order can legally withdraw from the contract.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct WithdrawalPeriod {
     /// When the order was marked as delivered.
@@ -31,7 +32,7 @@ pub struct Withdrawal {
     pub effect: WithdrawalEffect,
     /// The amount that was refunded immediately because of the withdrawal, in minor units.
     pub refund: i64,
-    /// The decision of staff, if the withdrawal needed one.
+    /// Whether staff accepted or rejected the withdrawal, if it needed their decision.
     pub verdict: Option<Verdict>,
 }
 

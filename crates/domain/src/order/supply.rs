@@ -28,12 +28,12 @@ pub(super) struct Supply {
     /// The stock that currently has the units. If it differs from the field `pool`, the units are moved
     /// from here to `pool` first.
     source: PoolId,
-    /// The pool that the line buys from.
+    /// The stock pool (a product's or a sale's units) that the order line buys from.
     pool: PoolId,
     quantity: u32,
 }
 
-/// Whether the customers on a pool's waitlist come before the order.
+/// Whether customers on the waitlist have priority over the order that needs the units.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Waitlist {
     ComesFirst,

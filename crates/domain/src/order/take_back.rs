@@ -36,7 +36,8 @@ pub(super) fn take_back(
         };
         return unpaid_end::begin(draft, order, ending);
     }
-    // The draw report uses the reason to tell who gave the units up.
+    // Record whether the buyer or staff gave up the units. If they were won in a draw, its report needs
+    // that.
     order.reason = Some(by);
     let left = refundable(&order);
     let is_last = units == units_left(&order);

@@ -102,7 +102,7 @@ impl Order {
         self.refund_parts().iter().find(|it| it.id == refund).map(|it| it.of(tax_free))
     }
 
-    /// Returns the tax of the refunds that are confirmed.
+    /// Returns the tax included in the order's confirmed refunds.
     pub fn refunded_tax(&self) -> i64 {
         let confirmed =
             self.refund_parts().into_iter().filter(|it| it.status == RefundStatus::Succeeded);

@@ -63,7 +63,7 @@ pub fn count_later_than(view: &dyn RowSource, sale: SaleId, at: Millis, limit: u
     keys.map(|(.., id)| id).collect::<BTreeSet<_>>().len()
 }
 
-/// Returns the pools that have unpaid orders.
+/// Returns the stock pools (of products and sales) that have unpaid orders.
 pub(crate) fn pools(view: &dyn RowSource) -> Vec<PoolId> {
     let end_of = |pool| (pool, Millis::new(i64::MAX), OrderId::new(u128::MAX));
     let last = end_of(PoolId::Sale(SaleId::new(u128::MAX)));

@@ -297,7 +297,7 @@ impl Rule for WithdrawalDecide {
                 verdict.reason,
             ))
         } else {
-            // The units have left, so the refund waits until the return is accepted.
+            // The units have left the shop, so the refund waits until the return is accepted.
             Arc::unwrap_or_clone(returns::include(draft, order, &units))
         };
         Ok(done(amend(draft, order, OrderEvent::WithdrawalDecided(self.accept))))

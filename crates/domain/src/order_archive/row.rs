@@ -35,7 +35,7 @@ impl fmt::Display for FileId {
     }
 }
 
-/// A file that every node should have.
+/// An order archive file, which every node should have.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ArchiveFile {
     /// The file's number and checksum.
@@ -52,7 +52,7 @@ pub struct ArchiveFile {
     pub stamp: Stamp,
 }
 
-/// What is left of an archived order.
+/// The stub that stays in the replicated state after an order has moved to an archive file.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ArchivedOrder {
     /// The order.
@@ -80,7 +80,7 @@ indexes! {
 /// the replicated state after the rows themselves have moved to archive files.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CarryForward {
-    /// The pool.
+    /// The stock pool of the product or sale.
     pub pool: PoolId,
     /// The pool's stock balances after the last archived movement (invariants S1 and S2).
     pub opening: Balances,

@@ -62,7 +62,8 @@ impl Contents {
     }
 }
 
-/// The progress of a search for old rows. It scans the orders once for each cutoff.
+/// The progress of a search for rows that are old enough to archive. It scans the orders once for each
+/// cutoff time.
 #[derive(Clone, Copy, Debug, Default)]
 pub struct Search {
     cutoff: Option<Millis>,

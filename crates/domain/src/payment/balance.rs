@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 use crate::kernel::text::BuyerText;
 use crate::kernel::value::Millis;
 
-/// The most transfers that one order records, reversed ones included.
+/// The most bank transfers that one order records, reversed ones included.
 pub const TRANSFERS_MAX: usize = 20;
 
 /// The bank transfers that staff have recorded for one order, and how that money was applied. Amounts

@@ -12,7 +12,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::text::BuyerText;
 use crate::order::row::Order;
 
-/// The default name of a capture that staff recorded without a provider or a reference.
+/// The default name of a capture (money received) that staff recorded without a provider or a reference.
 pub(super) const OUTSIDE: &str = "outside";
 
 /// Adds a capture (money received) to the order's payment, clears the payment's `is_unknown` flag, and

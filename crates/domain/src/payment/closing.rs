@@ -55,7 +55,7 @@ pub(crate) fn begin(draft: &mut Draft<'_>, order: &mut Order, ending: Ending) ->
     true
 }
 
-/// Returns for how long the other shop may take to close a link.
+/// Returns how long the seller's external shop may take to close a payment link (a checkout page).
 fn close_wait_ms(draft: &mut Draft<'_>) -> i64 {
     ANSWER_WAIT_MS.max(draft.settings().confirm_grace_ms.saturating_mul(2))
 }
@@ -76,8 +76,8 @@ pub(crate) fn await_close(draft: &mut Draft<'_>, order: &Order) -> bool {
         (Phase::Closing, Some(effect)) => match effect::begun_at(draft, order.payment_id()) {
             Some(first_attempt) => first_attempt.plus(close_wait_ms(draft)),
             None if effect.attempts == 0 => draft.now().plus(BACKLOG_STEP_MS),
-            // Every attempt failed before a request was sent, for example
-            // because no connection is configured.
+            // Every attempt to close the payment link failed before a request was sent, for example
+            // because no connection to the external shop is configured.
             None => return false,
         },
         _ => return false,

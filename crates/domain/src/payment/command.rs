@@ -36,7 +36,7 @@ pub struct PaymentBegin {
     pub reference: Option<String>,
 }
 
-/// What became of a payment.
+/// The result of a payment, as reported by staff or by a payment provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Settlement {
     /// Staff received the money directly, not through a payment provider. This counts as payment in
@@ -60,7 +60,7 @@ pub enum Settlement {
         attempt: u32,
         /// The code that says why the provider refused.
         code: String,
-        /// Whether there is no point in another attempt.
+        /// Whether the decline is final, so that another attempt is pointless.
         is_final: bool,
     },
     /// The provider was asked to take the money, and nobody knows whether it did.
@@ -77,7 +77,7 @@ pub enum Settlement {
     },
     /// A lookup at the provider found nothing new.
     NoNews,
-    /// The authorisation was released, or there was none.
+    /// The provider released the payment's authorisation, or there was none.
     Voided,
     /// The provider refunded a capture.
     Refunded {
@@ -108,7 +108,7 @@ pub struct TransferRecord {
     pub amount: Option<i64>,
     /// When the money arrived; by default now.
     pub received_at: Option<Millis>,
-    /// Whether another amount than the total is accepted.
+    /// Whether staff accept an amount that differs from the order's total.
     pub accept_difference: bool,
     /// Whether to record the money even if the order no longer awaits payment. It must then be refunded.
     pub late: bool,
@@ -237,7 +237,7 @@ pub enum ProviderReport {
     /// The provider canceled the record that it had created for this payment, so a new one must be
     /// created before the buyer can pay.
     Canceled {
-        /// The provider's id for that object.
+        /// The provider's id for the canceled record.
         reference: String,
     },
     /// The buyer has begun to pay, and is on their bank's page or in a wallet app. This variant and
@@ -246,7 +246,7 @@ pub enum ProviderReport {
     /// The provider's record of this payment has an outdated delivery address, so a new record must be
     /// created before the buyer can pay.
     Outdated {
-        /// The provider's id for that object.
+        /// The provider's id for the outdated record.
         reference: String,
     },
     /// The last lookup before the order expires has failed, so it is unknown whether the buyer
@@ -290,10 +290,10 @@ pub struct PaymentReview {
     pub reason: Sealed,
 }
 
-/// The other shop's response to a request about a payment link.
+/// The response of the seller's external shop to a request about a payment link (a checkout page there).
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LinkReport {
-    /// The link's order.
+    /// The order that the payment link belongs to.
     pub order: OrderId,
     /// The link's number.
     pub link: u32,
@@ -302,7 +302,7 @@ pub struct LinkReport {
     /// The state of the payment link, as the seller's external shop reported it. If that shop refuses
     /// the request or does not have the link, the link is reported as closed.
     pub seen: ExternalOrderState,
-    /// Where the buyer pays, if the link was just made.
+    /// The URL at which the buyer pays, if the payment link was just created.
     pub url: Option<Sealed>,
 }
 
@@ -311,7 +311,7 @@ pub struct LinkReport {
 pub struct LinkAttemptReport {
     /// The request to the seller's other shop about the payment link, and that shop's response.
     pub report: LinkReport,
-    /// How far the buyer has got.
+    /// The progress of the buyer's payment attempt.
     pub attempt: LinkAttempt,
 }
 

@@ -76,7 +76,7 @@ pub(super) fn apply(
     let is_unpaid = order.status == Status::PaymentPending;
     let is_disputed = order.payment.disputed_link() == Some(report.link);
     if is_unpaid && phase.pays() {
-        // The buyer paid the right total in time, so the held units are sold.
+        // The buyer paid the right total in time, so mark the order's reserved units as sold.
         return Ok(sell(draft, order));
     }
     if phase == Phase::Flagging && !before.is_flagged() {
@@ -213,7 +213,8 @@ fn next_phase(
         // here, and that payment has now been refunded. If the order shows as paid there again, it will
         // be put on hold again.
         (Phase::Flagging | Phase::Flagged, LinkState::Closed) => Phase::Over,
-        // Staff have corrected the total in the other shop, or the rest of the money has arrived.
+        // Staff have corrected the total in the seller's external shop, or the rest of the money has
+        // arrived.
         (_, LinkState::Paid | LinkState::Fulfilled | LinkState::OnHold)
             if is_disputed && is_right =>
         {
@@ -239,7 +240,8 @@ fn next_phase(
         // fee. The total is compared once the link is paid.
         (Phase::Offered, LinkState::Open) if attempt.is_some() => Phase::Offered,
         (_, LinkState::Open | LinkState::OnHold) if stays_open => Phase::Offered,
-        // The buyer has the bank details, and may have sent the money already.
+        // Keep the payment link open, because the buyer has the bank details and may already have sent
+        // the money.
         (Phase::Offered, LinkState::OnHold) => Phase::Offered,
         (_, LinkState::OnHold) if stays_open_for_transfer => Phase::Offered,
         // The link is still payable but should not be, for example because its total was edited. Close it.
@@ -325,7 +327,8 @@ fn hold_for_transfer(draft: &mut Draft<'_>, order: &mut Order) {
     let pay_by = draft.now().plus(hold_ms);
     if was_ending || order.pay_by < Some(pay_by) {
         grace::hold_until(draft, order, pay_by);
-        // Tell the buyer the new deadline, because the other shop's mail with the bank details has none.
+        // Tell the buyer the new deadline, because the mail with the bank details, which the seller's
+        // external shop sends, states none.
         notify_of_change(draft, order, OrderNotice::Extended);
     }
 }

@@ -89,7 +89,7 @@ pub(super) fn allocate(
         }
         note_binding(draft, &mut order);
         short_hold::end(draft, &mut order);
-        // This is a part payment, or the total is not final yet. The order stays unpaid.
+        // This is a partial payment, or the total is not final yet. The order stays unpaid.
         publish_difference(draft, &order);
         notify_of_change(draft, &order, OrderNotice::BalanceChanged);
         return draft.put(order);

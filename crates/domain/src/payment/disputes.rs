@@ -40,7 +40,8 @@ pub(super) fn record_all(
     for case in cases {
         record(draft, order, capture, case);
     }
-    // A placeholder that is still left stood for a dispute that was already recorded.
+    // Remove any remaining placeholder dispute, which is stored under the charge's id. It stood for a
+    // dispute that was already recorded under its own id.
     if cases.iter().any(|case| case.dispute.provider_ref != charge) {
         let extra = &mut order.payment.extra;
         extra.dispute_cases.retain(|(_, case)| case.dispute.provider_ref != charge);

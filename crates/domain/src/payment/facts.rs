@@ -81,7 +81,7 @@ pub enum RefundReason {
     Returned,
     /// The payment was not accepted: it was late, a duplicate, or of the wrong amount.
     Unwanted,
-    /// Somebody made the refund at the provider.
+    /// Somebody made the refund directly at the payment provider.
     AtProvider,
     /// Staff refunded money without canceling or returning the order.
     Granted,
@@ -103,8 +103,8 @@ impl RefundReason {
     }
 }
 
-/// The decline code of an attempt whose buyer has not authorised anything yet, for example because they
-/// have closed a wallet's dialog.
+/// The decline code of a payment attempt whose buyer has not authorised anything yet, for example
+/// because they have closed a wallet's dialog.
 pub const ACTION_REQUIRED: &str = "action_required";
 
 /// A payment dispute, in which the buyer's bank asks for the money back.
@@ -174,15 +174,15 @@ pub enum Review {
     /// The buyer paid in the external shop, through a payment link that was created before the order's
     /// address changed in this shop. This variant and the following ones need feature level 5 or later.
     AddressDiffers,
-    /// The order was paid in the other shop, but for a different total.
+    /// The order was paid in the seller's external shop, such as WooCommerce, but for a different total.
     TotalDiffers,
-    /// The order counts as sold in this shop, but the other shop no longer shows it as paid.
+    /// The order counts as sold in this shop, but the seller's external shop no longer shows it as paid.
     UnpaidElsewhere,
-    /// The payment is authorised in the other shop, and must be captured there. This variant and
-    /// `PaymentInterrupted` need feature level 6.
+    /// The payment is authorised in the seller's external shop, and must be captured there. This variant
+    /// and `PaymentInterrupted` need feature level 6.
     AwaitingCapture,
-    /// We canceled the order in the other shop after the buyer had begun to pay, so a payment gateway
-    /// may have taken money that the other shop does not show.
+    /// We canceled the order in the seller's external shop after the buyer had begun to pay, so a
+    /// payment gateway may have taken money that the external shop does not show.
     PaymentInterrupted,
 }
 

@@ -90,9 +90,9 @@ fn give(draft: &mut Draft<'_>, order: &mut Order) {
     hold_until(draft, order, pay_by);
 }
 
-/// Extends the deadline of an order whose payment is authorised in the other shop, and cancels any
-/// pending expiry. Acts only once, and keeps a later deadline. The buyer gets no mail, because they have
-/// nothing more to do.
+/// Extends the deadline of an order whose payment is authorised in the seller's external shop, and
+/// cancels any pending expiry. Acts only once, and keeps a later deadline. The buyer gets no mail,
+/// because they have nothing more to do.
 pub(super) fn hold_for_capture(draft: &mut Draft<'_>, order: &mut Order) {
     let extra = &mut order.payment.extra;
     if std::mem::replace(&mut extra.grace.get_or_insert_default().was_held_for_capture, true) {
@@ -108,7 +108,7 @@ pub(super) fn hold_for_capture(draft: &mut Draft<'_>, order: &mut Order) {
     }
 }
 
-/// Moves the order's deadline, and publishes `order.extended`. The caller writes the order.
+/// Moves the order's payment deadline, and publishes `order.extended`. The caller writes the order.
 pub(super) fn hold_until(draft: &mut Draft<'_>, order: &mut Order, pay_by: Millis) {
     *order = lazy::until(order, pay_by, order.extended);
     draft.publish(Event::OrderExtended { order: order.id, pay_by });

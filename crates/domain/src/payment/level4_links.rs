@@ -48,7 +48,7 @@ pub(super) fn apply(
     }))
 }
 
-/// What a report does to the order.
+/// What the external shop's report about a payment link does to the order.
 enum Effect {
     None,
     Pay,
@@ -83,8 +83,8 @@ fn follow(
         return Ok(Effect::None);
     }
     link.news.take_if(|news| call == LinkCall::Read(*news));
-    // Keep the known order number if the order was deleted in the other shop. Also keep that shop's
-    // host, which is reported only for a new link.
+    // Keep the known order number if the order was deleted in the seller's external shop. Also keep that
+    // shop's host, which is reported only for a new link.
     let known = link.seen.take().unwrap_or_else(|| seen.clone());
     let shop = known.shop.clone().or_else(|| seen.shop.clone());
     link.seen = Some(ExternalOrderState {
@@ -104,7 +104,7 @@ fn follow(
         (Phase::Paid | Phase::Moved, _) => (link.phase, Effect::None),
         // The buyer paid while the order still held its units.
         (phase, _) if is_paid && is_unpaid && phase != Phase::Over => (Phase::Paid, Effect::Pay),
-        // The money came too late to buy anything, so staff must review it.
+        // The money came too late to pay for the order, so staff must review it.
         (_, LinkState::Paid | LinkState::Fulfilled) => {
             (Phase::Flagging, Effect::Review(Review::PaidLate))
         }

@@ -12,24 +12,24 @@ use crate::kernel::value::{Millis, Revision, Sealed};
 /// The most payment links that one order can have.
 const LINKS_MAX: usize = 20;
 
-/// The state of a payment link, as the other shop reports it.
+/// The state of a payment link, as the seller's external shop reports it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum LinkState {
     /// The buyer can pay through the payment link.
     Open,
     /// The buyer has paid through the payment link.
     Paid,
-    /// The other shop has shipped the goods.
+    /// The seller's external shop has shipped the goods.
     Fulfilled,
     /// The link's order in the seller's other shop was canceled, refunded or deleted.
     Closed,
-    /// The order is on hold in the other shop: either that shop awaits the money, as with a bank
-    /// transfer, or we asked it not to ship. From feature level 5 on.
+    /// The order is on hold in the seller's external shop: either that shop awaits the money, as with a
+    /// bank transfer, or we asked it not to ship. From feature level 5 on.
     OnHold,
 }
 
 impl LinkState {
-    /// The states that have a name of their own in the API.
+    /// The link states that the API distinguishes. It shows `OnHold` as open.
     pub const ALL: [Self; 4] = [Self::Open, Self::Paid, Self::Fulfilled, Self::Closed];
 
     /// Returns the string that stands for this variant in the API.
@@ -53,23 +53,23 @@ impl LinkState {
 pub enum LinkAttempt {
     /// The buyer has sent the payment form to a gateway, which may still take the money.
     UnderWay,
-    /// The order is on hold in the other shop, and has a transaction at its payment gateway, such as an
-    /// authorised card or a direct debit.
+    /// The order is on hold in the seller's external shop, and has a transaction at its payment gateway,
+    /// such as an authorised card or a direct debit.
     Authorized,
     /// The order is on hold in the external shop, awaiting an offline payment other than a bank
     /// transfer, such as a cheque or a voucher.
     Offline,
-    /// We closed the link while its payment was under way.
+    /// We closed the payment link while the buyer was paying there.
     Interrupted,
 }
 
 /// The stage of a payment link's life cycle, as this shop tracks it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub enum Phase {
-    /// The link is being created in the other shop.
+    /// The link is being created in the seller's external shop.
     #[default]
     Opening,
-    /// The buyer can pay there.
+    /// The buyer can pay through the payment link.
     Offered,
     /// The payment link is being closed.
     Closing,
@@ -77,11 +77,12 @@ pub enum Phase {
     Closed(Millis),
     /// The link has ended without a payment.
     Over,
-    /// The payment at this link has paid for the order.
+    /// The money paid through this link was accepted as the order's payment.
     Paid,
-    /// It was paid too late or for a different total, and the other shop must put it on hold.
+    /// The link was paid too late or for a different total, so the seller's external shop must be told
+    /// to put its order on hold and not ship it.
     Flagging,
-    /// The other shop was told to put the link's order on hold, so that it is not shipped.
+    /// The seller's external shop was told to put the link's order on hold, so that it is not shipped.
     Flagged,
     /// This link's order has ended, and the payment was moved to the new order that replaces it.
     Moved,
@@ -91,7 +92,7 @@ pub enum Phase {
 }
 
 impl Phase {
-    /// Returns whether this link is the one that has paid for the order.
+    /// Returns whether the order's accepted payment was made through this link.
     pub const fn pays(self) -> bool {
         matches!(self, Self::Paid | Self::Releasing)
     }
@@ -102,32 +103,32 @@ impl Phase {
     }
 }
 
-/// A request to the other shop about a payment link.
+/// A request to the seller's external shop about a payment link.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum LinkCall {
     /// Create the payment link, unless it already exists.
     Open,
     /// Close the payment link, unless it has been paid.
     Close,
-    /// Put the link's order on hold in the other shop, so that it is not shipped.
+    /// Put the link's order on hold in the seller's external shop, so that it is not shipped.
     Flag,
     /// Read the link's state. Holds the revision of the log entry that requested the read.
     Read(Revision),
-    /// Read the link's state a last time after it was closed.
+    /// Read the payment link's state one last time after it was closed, in case a payment still arrived.
     LastRead,
     /// Read the payment link's state periodically.
     Poll,
-    /// Lift the hold that `Flag` put on the order in the other shop, so that it can be shipped. From
-    /// feature level 5 on.
+    /// Lift the hold that `Flag` put on the order in the seller's external shop, so that it can be
+    /// shipped. From feature level 5 on.
     Release,
 }
 
-/// An order in the other shop, as that shop has reported it.
+/// An order in the seller's external shop, as that shop has reported it.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ExternalOrderState {
     /// The order's state in the seller's other shop.
     pub state: LinkState,
-    /// The order's id in the other shop. Empty if that shop looks the order up by our id.
+    /// The order's id in the seller's external shop. Empty if that shop looks the order up by our id.
     pub reference: String,
     /// The order's number in the seller's other shop.
     pub number: Option<String>,
@@ -138,19 +139,19 @@ pub struct ExternalOrderState {
     pub shop: Option<String>,
 }
 
-/// A payment link: one order in the other shop, at which the buyer can pay.
+/// A payment link: one order in the seller's external shop, at which the buyer can pay.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct PaymentLink {
     /// The link's current phase.
     pub phase: Phase,
-    /// The link's order as the other shop last reported it.
+    /// The link's order as the seller's external shop last reported it.
     pub seen: Option<ExternalOrderState>,
     /// The URL at which the buyer pays, if the link was ever offered to them.
     pub url: Option<Sealed>,
     /// The log entry that requested a new read of the link's state, if a read is pending.
     pub news: Option<Revision>,
-    /// Whether creating the link failed: the other shop refused it, or created it with a different
-    /// total.
+    /// Whether creating the link failed: the seller's external shop refused it, or created it with a
+    /// different total.
     pub is_failed: bool,
 }
 
@@ -184,7 +185,7 @@ impl PaymentLink {
     }
 }
 
-/// Who or what ends an unpaid order.
+/// Why an unpaid order ends.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Ending {
     /// The order's payment deadline has passed.
@@ -201,11 +202,12 @@ pub enum Ending {
     },
     /// Staff canceled the order's whole sale. A separate mail tells buyers about that.
     CalledOff,
-    /// Its link was closed in the other shop, by staff or by the buyer. From level 5 on.
+    /// The order's payment link was closed in the seller's external shop, by staff or by the buyer. From
+    /// level 5 on.
     ClosedElsewhere,
 }
 
-/// A difference between an order and one of its payment links in the other shop.
+/// A difference between an order and one of its payment links in the seller's external shop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Mismatch {
     /// The link's number.
@@ -216,15 +218,16 @@ pub struct Mismatch {
     pub total: Option<i64>,
 }
 
-/// The state that is kept for comparing an order with its payment links in the other shop. From feature
-/// level 5 on.
+/// The state that is kept for comparing an order with its payment links in the seller's external shop.
+/// From feature level 5 on.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Comparison {
-    /// The total that each link had when it was offered, by the link's number.
+    /// The total that each payment link had when it was offered to the buyer, by the link's number.
     pub offered_totals: BTreeMap<u32, i64>,
     /// The differences between the order and its payment links that staff have reviewed and accepted.
     pub accepted: Vec<Mismatch>,
-    /// The link that was paid in time, but for another total. The order keeps its units until staff decide.
+    /// The payment link that was paid in time, but for a total that differs from the order's. The order
+    /// keeps its units until staff decide.
     pub disputed_link: Option<u32>,
     /// Whether the payment deadline was extended for a bank transfer, which happens only once.
     pub was_held_for_transfer: bool,
@@ -240,18 +243,18 @@ pub struct Comparison {
 /// The state of a payment whose checkout is in the seller's other shop.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct External {
-    /// The other shop may add tax to the total.
+    /// The seller's external shop may add tax to the total.
     pub adds_tax: bool,
     /// The order's payment links, oldest first and numbered from 1. Only the last can be paid.
     pub links: Vec<PaymentLink>,
-    /// When the buyer first asked for a link.
+    /// When the buyer first asked for a payment link.
     pub asked_at: Option<Millis>,
     /// Whether the buyer has requested a payment link and is still waiting for it.
     pub is_asked: bool,
     /// Set while the order waits for its payment link to close: how the order will then end, unless the
     /// link turns out to be paid.
     pub ending: Option<Ending>,
-    /// The order has reached a final status.
+    /// Whether the order has reached a final status.
     pub is_final: bool,
     /// The id of the original order, if this order replaces an ended one and took over its payment
     /// links. The external shop still knows those links by that id.

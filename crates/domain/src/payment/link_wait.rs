@@ -9,7 +9,8 @@ use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::order::row::{Order, Status};
 
-/// Waits shorter than this are normal for any link, so they do not extend the deadline or publish an event.
+/// Waits shorter than this are normal for any payment link, so they do not extend the order's deadline
+/// or publish an event.
 const NOTICED_MS: i64 = 1_000;
 /// The smallest extension of the payment deadline while the buyer is still waiting for a payment link.
 const STEP_MS: i64 = 60_000;

@@ -29,7 +29,8 @@ pub fn fits(order: &Order, theirs: Option<i64>) -> bool {
     theirs.is_some_and(|it| allowed_totals(order.total, amounts, adds_tax).contains(&it))
 }
 
-/// Returns whether a link's total fits the order, and is still the one that the buyer was offered.
+/// Returns whether a payment link's total in the external shop matches the order's, and is unchanged
+/// since the link was offered to the buyer.
 pub(super) fn has_right_total(order: &Order, number: u32, theirs: Option<i64>) -> bool {
     let comparison = order.payment.extra.comparison.as_ref();
     let offered = comparison.and_then(|it| it.offered_totals.get(&number));
@@ -130,8 +131,8 @@ pub fn allows_cancellation(order: &Order) -> bool {
 pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     let link = order.payment.extra.external.as_ref().and_then(|it| it.link(mismatch.link));
     match mismatch.review {
-        // A late payment can be accepted only once the other shop has shipped the goods, which can then
-        // only be written off.
+        // A late payment can be accepted only once the seller's external shop has shipped the goods,
+        // which can then only be written off.
         Review::PaidLate => link.and_then(PaymentLink::state) == Some(LinkState::Fulfilled),
         Review::ClosedElsewhere => order.status == Status::Confirmed,
         Review::AddressDiffers
@@ -143,17 +144,17 @@ pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
     }
 }
 
-/// Updates the payment link that had paid for an order, after that order has ended without a sale. An
-/// open link is scheduled to be closed, and one that still has the money is put on hold, so that the
-/// external shop does not ship. Also clears any dispute about the total, and recomputes the staff
-/// review.
+/// Updates the payment link that had paid for an order, after that order has ended and no longer counts
+/// as sold. An open link is scheduled to be closed, and one that still has the money is put on hold, so
+/// that the external shop does not ship. Also clears any dispute about the total, and recomputes the
+/// staff review.
 pub(crate) fn after_end(order: &mut Order) {
     let Some(external) = &mut order.payment.extra.external else { return };
     for link in external.links.iter_mut().filter(|it| it.phase.pays()) {
         link.phase = match (link.phase, link.state()) {
             (_, Some(LinkState::Closed) | None) => Phase::Over,
             (Phase::Paid, Some(LinkState::Open | LinkState::OnHold)) => Phase::Closing,
-            // The other shop still has the money, and must not ship.
+            // The seller's external shop still has the money, and must not ship.
             _ => Phase::Flagging,
         };
     }

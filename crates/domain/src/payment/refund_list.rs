@@ -34,7 +34,7 @@ pub fn listed(order: &Order) -> Cow<'_, [RefundEntry]> {
     all
 }
 
-/// Returns why a capture is being refunded.
+/// Returns why a capture (a sum of money received) is being refunded.
 pub(crate) fn reason_for(order: &Order, capture: u32) -> RefundReason {
     let was_paid = order.reason != Some(EndReason::PaymentRefused)
         && order.payment.captures.first().is_some_and(|first| first.amount == order.amount_due());

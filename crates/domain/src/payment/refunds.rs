@@ -235,7 +235,7 @@ pub(super) fn trim(payment: &mut Payment, capture: u32) {
 fn announce(draft: &mut Draft<'_>, order: &mut Order, before: &[RefundEntry]) {
     update(order);
     for refund in order.payment.extra.refunds.clone() {
-        // A refund whose amount grew is announced again.
+        // Publish a refund's event again if its amount has grown.
         let was = before.iter().find(|it| it.id == refund.id && it.amount >= refund.amount);
         let was = was.map(|was| was.status);
         if was == Some(refund.status) {
@@ -282,7 +282,7 @@ fn was_announced_to_buyer(failed: &RefundEntry, before: &[RefundEntry]) -> bool 
     failed.reason != RefundReason::AtProvider && !before.iter().any(is_retried)
 }
 
-/// Closes the review of a failed refund once other refunds make up for it.
+/// Closes the staff review of a failed refund once other refunds cover the money that was owed.
 pub(crate) fn end_failure_review(order: &mut Order) {
     if to_retry(order).is_empty() {
         order.payment.extra.review.take_if(|review| *review == Review::RefundFailed);

@@ -13,10 +13,10 @@ use crate::kernel::extra::optional_fields;
 use crate::kernel::id::RefundId;
 use crate::kernel::value::{Currency, Millis, Revision, Sealed};
 
-/// What an order remembers about its buyer's attempts to pay, and the extra time that they were given.
+/// The buyer's attempts to pay for an order, and the extra time that they were given to pay.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Grace {
-    /// The grace period was given, which happens only once.
+    /// Whether the deadline was extended because the buyer had begun to pay, which happens only once.
     pub was_given: bool,
     /// Whether the payment deadline was extended for an authorised payment, which happens only once.
     pub was_held_for_capture: bool,
@@ -28,7 +28,7 @@ pub struct Grace {
     /// Since when the buyer has been waiting for a payment link, leaving out any time that was already
     /// added to their deadline.
     pub waiting_since: Option<Millis>,
-    /// The total time by which the deadline was extended while the buyer waited for links.
+    /// The total time by which the deadline was extended while the buyer waited for payment links.
     pub given_back_ms: i64,
 }
 
@@ -42,7 +42,7 @@ pub enum PaymentStatus {
     Confirming,
     /// The order's exact total was captured.
     Paid,
-    /// Declined for good.
+    /// The payment was declined for good.
     Failed,
     /// The order ended before money moved.
     Canceled,
@@ -132,10 +132,10 @@ pub struct Method {
     pub client_secret: Option<Sealed>,
 }
 
-/// The refund state of one capture.
+/// The refund state of one capture (a sum of money received).
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum RefundState {
-    /// Kept.
+    /// The shop keeps the money.
     None,
     /// Being refunded.
     Pending,
@@ -175,7 +175,7 @@ pub struct Payment {
     pub to_void: Option<Box<Method>>,
     /// The captures: each amount that was received for this payment.
     pub captures: Vec<Capture>,
-    /// The last decline's code.
+    /// The code of the payment's latest decline.
     pub last_code: Option<String>,
     /// The payment's optional fields.
     pub extra: PaymentExtra,
@@ -212,10 +212,10 @@ optional_fields! {
         /// The times at which bank transfers arrived, as staff entered them, each with the position of
         /// its capture.
         pub received: Vec<(u32, Millis)>,
-        /// The payment links, if the order's checkout is in the other shop.
+        /// The payment links, if the order's checkout is in the seller's external shop.
         pub external: Option<Box<External>>,
-        /// The state that is kept for comparing the order with its payment links in the other shop. From
-        /// feature level 5 on.
+        /// The state that is kept for comparing the order with its payment links in the seller's
+        /// external shop. From feature level 5 on.
         pub comparison: Option<Box<Comparison>>,
         /// The bank transfers that staff have recorded. From level 5 on.
         pub balance: Option<Box<Balance>>,
@@ -223,7 +223,7 @@ optional_fields! {
         /// route, and that must be refunded. Cleared when staff request a refund of the same amount, so
         /// that the buyer is not refunded twice. From feature level 6 on.
         pub surplus: Option<u32>,
-        /// The extra time that the buyer has been given. From level 6 on.
+        /// The extra time that the buyer has been given to pay. From level 6 on.
         pub grace: Option<Box<Grace>>,
         /// All disputes of the payment, oldest first, each with the position of its capture. Read them
         /// with [`Payment::disputes`]. This field and the ones after it are set from feature level 7 on.
@@ -240,7 +240,7 @@ optional_fields! {
 /// A call to a payment provider.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Call {
-    /// Create the provider's object for the payment.
+    /// Create the payment's record at the provider.
     Create,
     /// Take the money.
     Confirm {
@@ -270,7 +270,7 @@ pub enum Call {
         /// The provider.
         provider: Provider,
     },
-    /// Ask the other shop about a link. From level 4 on.
+    /// Send a request about a payment link to the seller's external shop. From feature level 4 on.
     Link {
         /// The link's number.
         link: u32,
@@ -382,7 +382,7 @@ impl Payment {
         self.extra.comparison.as_ref()?.disputed_link
     }
 
-    /// Returns whether the order ends, or has ended, because its link was closed in the external
+    /// Returns whether the order ends, or has ended, because its payment link was closed in the external
     /// shop.
     pub fn was_closed_there(&self) -> bool {
         self.extra.comparison.as_ref().is_some_and(|it| it.was_closed_there)
@@ -427,8 +427,8 @@ impl Payment {
         captures.find(|(_, it)| it.provider_ref == provider_ref).map(|(position, _)| position)
     }
 
-    /// Returns the sum of all money that was taken, including late and duplicate payments and the
-    /// deposit.
+    /// Returns the sum of all money that was taken, including late and duplicate payments and the bank
+    /// transfers received for an order that is still unpaid.
     pub fn captured(&self) -> i64 {
         self.captures.iter().map(|capture| capture.amount).fold(self.deposit(), i64::saturating_add)
     }
@@ -450,7 +450,7 @@ impl Payment {
         if self.extra.is_surplus_known || self.extra.surplus.is_some() {
             return None;
         }
-        // Capture 0 paid for the order, and capture 1 holds the surplus.
+        // The first capture paid for the order, and the second holds the overpayment.
         let from_transfers = &self.extra.balance.as_ref()?.captures;
         if from_transfers.starts_with(&[0, 1]) && self.owed_of(1) > 0 {
             Some(self.owed_of(1))
@@ -469,7 +469,7 @@ impl Payment {
         self.extra.balance.as_ref().is_some_and(|it| it.captures.contains(&position))
     }
 
-    /// Returns the record of bank transfers, which is created if there is none yet.
+    /// Returns the record of bank transfers, creating it if there is none yet.
     pub(crate) fn balance_mut(&mut self) -> &mut Balance {
         self.extra.balance.get_or_insert_default()
     }
@@ -540,12 +540,12 @@ impl Payment {
         }
     }
 
-    /// Returns what lost disputes have taken back from a capture.
+    /// Returns how much of a capture (a sum of money received) the shop has lost in disputes.
     pub(crate) fn charged_back(&self, capture: u32) -> i64 {
         self.lost_in_disputes(|position| position == capture)
     }
 
-    /// Returns what lost disputes have taken back from all captures.
+    /// Returns how much of the whole payment the shop has lost in disputes.
     pub fn charged_back_in_all(&self) -> i64 {
         self.lost_in_disputes(|_| true)
     }
@@ -571,7 +571,7 @@ impl Payment {
         self.extra.checks.push((provider, news));
     }
 
-    /// Returns whether a capture's refund has no entry in the list, because it was started at
+    /// Returns whether a capture's refund has no entry in the list of refunds, because it was started at
     /// feature level 1 and has not been touched since.
     pub(crate) fn is_unlisted(&self, position: u32) -> bool {
         self.capture(position).is_some_and(|capture| capture.refund != RefundState::None)

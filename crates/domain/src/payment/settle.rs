@@ -385,7 +385,8 @@ fn resolve(draft: &mut Draft<'_>, command: &PaymentResolve) -> Result<Done, Refu
             if let Some(provider) = provider
                 && draft.has(Feature::ProviderReports)
             {
-                // Only staff say that no money was taken, so verify that with the payment provider.
+                // So far only staff have said that no money was taken, so verify that with the payment
+                // provider.
                 order.payment.check(provider, draft.stamp().revision);
             }
             Ok(decline(draft, order, attempt, RESOLVED, false))

@@ -43,11 +43,12 @@ pub struct StatementRecord {
     pub money: Money,
     /// When the money arrived.
     pub received_at: Millis,
-    /// The line's payer and text.
+    /// The payer's name and the text of the bank statement line.
     pub reference: Option<BuyerText>,
     /// How the money is applied to the order.
     pub purpose: Purpose,
-    /// Staff have confirmed that this is a further transfer, although one of this amount is recorded.
+    /// Whether staff have confirmed that this is a separate bank transfer, although a similar one is
+    /// already recorded.
     pub is_repeat: bool,
 }
 
@@ -60,7 +61,7 @@ pub enum Purpose {
     /// The money is exactly the amount still due on an unpaid order. This is the only purpose that needs
     /// no decision by staff.
     PayExactly,
-    /// It counts towards an unpaid order, even if it is too little or too much.
+    /// The money counts towards an unpaid order, even if it is too little or too much.
     Pay,
     /// The money pays for a new order, which replaces one that has ended.
     Reinstate {

@@ -1,4 +1,4 @@
-//! What every transfer must satisfy before it is recorded.
+//! The checks that every bank transfer must pass before it is recorded.
 
 use std::sync::Arc;
 
@@ -67,8 +67,8 @@ pub fn require_new_reference(
     field::require(!is_known, "/reference", "already_recorded")
 }
 
-/// Returns the order, and every unarchived order that reinstates it or that it reinstates, directly or
-/// indirectly.
+/// Returns all unarchived orders of the same purchase: this order, and those that replace it or that it
+/// replaces, directly or indirectly.
 pub(crate) fn purchase(rows: &dyn RowSource, order: &Order) -> Vec<Arc<Order>> {
     let steps: [fn(&Order) -> Option<OrderId>; 2] =
         [|it| it.extra.reinstates, |it| it.extra.reinstated_as];

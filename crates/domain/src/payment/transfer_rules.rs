@@ -56,7 +56,8 @@ impl TransferAdd {
         require_room(draft, &order, unique)?;
         let transfer =
             deposit::arrived(draft, self.amount, self.received_at, self.reference.clone());
-        // Money for an ended order is owed back, unless staff ask to reinstate the order with it.
+        // Money for an ended order must be refunded, unless staff ask to place the order again and pay
+        // it with this money.
         match self.reinstate_as {
             Some(id) if order.status != Status::PaymentPending => {
                 reinstate_and_pay(draft, order, id, transfer, &self.extra)

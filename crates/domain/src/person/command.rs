@@ -1,4 +1,5 @@
-//! The command that adds mailbox hashes to existing accounts.
+//! The command that adds the hash of the normalised e-mail address (the mailbox hash) to existing
+//! accounts.
 
 use serde::{Deserialize, Serialize};
 
@@ -6,7 +7,8 @@ use crate::kernel::id::UserId;
 use crate::kernel::identity::Digest;
 use crate::kernel::version::Versioned;
 
-/// Adds the mailbox hash to accounts that were created without it. Proposed by the leader.
+/// Adds the hash of the normalised e-mail address (the mailbox hash) to accounts that were created
+/// without it. Proposed by the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailboxesFill {
     /// Each user's id and mailbox hash.

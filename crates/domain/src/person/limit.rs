@@ -63,7 +63,8 @@ pub(crate) fn has_blocked_mailbox(draft: &mut Draft<'_>, sale: &Sale, customer: 
     !draft.base().scan::<BlockedByMailbox>(first, last, 1).is_empty()
 }
 
-/// Returns how many units of the sale count against a mailbox. That is 0 unless the sale limits by mailbox.
+/// Returns how many units of the sale were reserved or bought under any spelling of one e-mail address
+/// (a mailbox). That is 0 unless the sale limits purchases per mailbox.
 pub(crate) fn used_by_mailbox(draft: &mut Draft<'_>, sale: &Sale, mailbox: Digest) -> u64 {
     if !limit_by(draft, sale).mailbox {
         return 0;

@@ -8,12 +8,14 @@ use crate::kernel::identity::Digest;
 use crate::kernel::row::{Row, TableId};
 use crate::kernel::version::Versioned;
 
-/// The purchase count of one person (a mailbox or a token claim) in a sale, over all their accounts.
+/// The purchase count of one person in a sale, over all their accounts. A person is recognised by their
+/// e-mail address, or by a claim in their access token.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PersonUsage {
     /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
-    /// The keyed hash that identifies the person: of their mailbox, or of a claim in their token.
+    /// The keyed hash that identifies the person: of their normalised e-mail address, or of a claim in
+    /// their token.
     pub identity: Digest,
     /// The units that this identity holds or has bought.
     pub used: u64,

@@ -1,4 +1,4 @@
-//! Adds mailbox hashes to accounts that were created without one.
+//! Adds the hash of the normalised e-mail address to accounts that were created without one.
 
 use std::sync::Arc;
 

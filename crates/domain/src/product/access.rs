@@ -16,7 +16,7 @@ pub(super) fn load(draft: &mut Draft<'_>, id: ProductId) -> Result<Product, Refu
     draft.get::<Product>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Product))
 }
 
-/// Writes a new product or variant with its pool and its initial stock.
+/// Writes a new product or variant with its stock record and its initial stock.
 pub(super) fn insert(draft: &mut Draft<'_>, product: Product, stock: u64) -> Done {
     let product = draft.put(product);
     publish(draft, &product, ProductEvent::Created);
@@ -57,7 +57,7 @@ pub(super) fn variant_rows(draft: &mut Draft<'_>, parent: &Product) -> Vec<Arc<P
 }
 
 impl Variant {
-    /// Returns the variants of a product with their general stock; none unless it is a parent.
+    /// Returns the variants of a product with their general stock; empty if it has no variants.
     pub fn all_of(view: &dyn RowSource, parent: &Product) -> Vec<Self> {
         let variant = |id: &ProductId| {
             let product = view.get::<Product>(*id)?;

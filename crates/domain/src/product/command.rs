@@ -58,7 +58,7 @@ pub struct ProductUpdate {
 }
 
 optional_fields! {
-    /// Changes of a [`ProductExtra`], from level 2 on.
+    /// Changes to a product's optional fields ([`ProductExtra`]), from feature level 2 on.
     pub struct ProductChanges {
         /// Whether the product is excluded from returns.
         pub is_final_sale: Option<bool>,

@@ -118,7 +118,7 @@ pub fn sku_key(sku: &str) -> u128 {
 }
 
 indexes! {
-    /// All products but variants, by the log entry that created them.
+    /// All products except variants, by the log entry that created them.
     ProductsByTicket(1010, "products_by_ticket", IndexKind::Appended { term_bytes: 0 }):
         (Revision, ProductId);
     /// Products that are not discontinued.
@@ -129,7 +129,8 @@ indexes! {
     ProductsBySku(1110, "products_by_sku", IndexKind::Stored): (u128, ProductId);
 }
 
-/// A part of a word of a name: lower case, cut to 22 bytes, padded with zeros.
+/// A suffix of a word in a product's name, as an index key: lower case, cut to 22 bytes, padded with
+/// zeros.
 pub type NamePart = [u8; 22];
 
 /// Truncates or zero-pads a text's bytes to a fixed-size [`NamePart`], for use in an index key.

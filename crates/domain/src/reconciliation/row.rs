@@ -18,7 +18,7 @@ pub enum Difference {
     /// The provider took money that the order had no record of. The capture has been recorded, so
     /// the order is paid or the money is refunded.
     CaptureMissingHere,
-    /// The order was paid with money that the provider knows nothing of.
+    /// The order is recorded as paid, but the payment provider has no record of that money.
     CaptureMissingThere,
     /// The provider's amount or currency differs from the order's.
     AmountDiffers,
@@ -61,7 +61,8 @@ pub struct Finding {
 /// The result of a reconciliation.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Report {
-    /// Log time at which comparing began. What happened later may be missing.
+    /// When the comparison with the provider's transactions began. Later changes may be missing from the
+    /// report.
     pub begun_at: Millis,
     /// The number of the provider's payments and of our captures that were compared.
     pub compared: u64,
@@ -78,7 +79,7 @@ pub struct Reconciliation {
     pub day: u32,
     /// Which provider.
     pub provider: Provider,
-    /// When staff last requested a report that is still pending.
+    /// When staff last requested a reconciliation report that is still pending.
     pub wanted_at: Option<Millis>,
     /// The newest report.
     pub report: Option<Report>,
@@ -99,7 +100,7 @@ impl Reconciliation {
 }
 
 indexes! {
-    /// Reports that are requested and still pending.
+    /// Reconciliation reports that are requested and still pending.
     ReconciliationsWanted(1075, "reconciliations_wanted", IndexKind::Stored): (u8, u32);
 }
 

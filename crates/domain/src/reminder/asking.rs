@@ -1,4 +1,4 @@
-//! Makes and withdraws the requests to hear of a product's next sale.
+//! Records and cancels buyers' requests to be told of a product's next sale.
 
 use std::sync::Arc;
 
@@ -17,7 +17,7 @@ use crate::rule::Rule;
 use crate::view::{RowSource, View as _};
 
 impl NextDropRequest {
-    /// Returns all requests of a buyer.
+    /// Returns all of a buyer's requests to be told of a product's next sale.
     pub fn of_buyer(view: &dyn RowSource, customer: UserId) -> Vec<Arc<Self>> {
         let mut requests = view.rows::<Self>((customer, ProductId::new(0)), Self::PER_BUYER_MAX);
         requests.retain(|request| request.customer == customer);
@@ -83,8 +83,8 @@ impl Rule for NextDropCancel {
     }
 }
 
-/// Deletes a request, and decrements its product's count of requests. Deletes the product's request list
-/// if this was the last one.
+/// Deletes a buyer's request to be told of a product's next sale, and decrements its product's count of
+/// requests. Deletes the product's request list if this was the last one.
 pub(super) fn remove(draft: &mut Draft<'_>, request: &NextDropRequest) {
     draft.delete::<NextDropRequest>(request.key());
     let Some(list) = draft.get::<NextDropList>(request.product) else { return };

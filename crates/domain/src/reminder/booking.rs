@@ -16,7 +16,7 @@ use crate::user::row::User;
 use crate::view::{RowSource, View as _};
 use crate::waitlist::row::{WaitlistByCustomer, WaitlistEntry};
 
-/// The most mails that one buyer gets about one sale, however often it is postponed.
+/// The most reminder mails that one buyer gets about one sale, however often it is postponed.
 const MAILS_MAX: usize = 3;
 /// The most reminders of one buyer that are read at once. A buyer has at most one for each scheduled sale.
 const PER_BUYER_MAX: usize = 500;
@@ -43,9 +43,9 @@ pub enum MailStatus {
 pub struct Booking {
     /// The sale. For a sale with variants, this is the parent sale.
     pub sale: SaleId,
-    /// The sale of the chosen variant.
+    /// The child sale of the product variant that the buyer chose.
     pub variant: Option<SaleId>,
-    /// When it was booked.
+    /// When the buyer asked for the reminder.
     pub booked_at: Millis,
     /// When the sale opens.
     pub opens_at: Millis,

@@ -81,7 +81,7 @@ impl Row for NextDropList {
 }
 
 impl NextDropRequest {
-    /// The most requests that one buyer can have.
+    /// The most products for which one buyer can ask to be told of the next sale.
     pub const PER_BUYER_MAX: usize = 100;
 }
 

@@ -27,7 +27,7 @@ pub struct SaleReminder {
     /// The login sessions from which the buyer asked for the reminder. They are kept from expiring
     /// through inactivity until after the sale opens.
     pub sessions: Vec<SessionId>,
-    /// The opening times for which a mail was queued.
+    /// The sale's opening times for which a reminder mail was already queued.
     pub mailed_for: Vec<Millis>,
 }
 
@@ -41,7 +41,8 @@ pub struct ReminderList {
     /// The time after which no more reminders are mailed: the sale's opening, or an hour after it if
     /// staff opened the sale early.
     pub mail_until: Millis,
-    /// Reminders that are booked and not canceled. The number stays after their rows are deleted.
+    /// The number of reminders that were requested and not canceled. It is kept after their rows are
+    /// deleted.
     pub booked: u32,
     /// The number of active reminders that the mailing job has not reached yet. The job's position is
     /// `next_mail`.

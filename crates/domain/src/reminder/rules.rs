@@ -127,7 +127,8 @@ impl Rule for ReminderCancel {
     }
 }
 
-/// Deletes all reminders and requests of a user who is being erased.
+/// Deletes the sale reminders of a user who is being erased, and their requests to be told of a
+/// product's next sale.
 pub(crate) fn forget(draft: &mut Draft<'_>, customer: UserId) {
     for reminder in SaleReminder::of_buyer(draft.base(), customer) {
         remove(draft, &reminder);

@@ -34,7 +34,8 @@ const BATCH_MAX: usize = 128;
 /// The next background task for a sale's reminders.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Task {
-    /// Extend the buyers' sessions, starting with the reminder that was booked at this revision.
+    /// Extend the buyers' login sessions, starting with the reminder that was requested at this log
+    /// index.
     ExtendSessions(Revision),
     /// Queue the reminder mails. The leader starts this only when the opening is near.
     Mail,
@@ -139,7 +140,7 @@ fn batch(view: &dyn RowSource, sale: SaleId, from: Revision) -> Vec<(Revision, U
     keys.into_iter().map(|(_, revision, customer)| (revision, customer)).collect()
 }
 
-/// Returns the next revision.
+/// Returns the next log index.
 const fn after(revision: Revision) -> Revision {
     Revision::new(revision.get().saturating_add(1))
 }

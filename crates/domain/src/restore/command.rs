@@ -29,7 +29,8 @@ pub enum RestoreSource {
 /// `DELETE /v1/cluster/alarms/restored`: ends the hold that a restore put on the shop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EffectsRelease {
-    /// For the audit log: the operator did not wait for payments to be reconciled.
+    /// Whether the operator reopened the shop without waiting for payments to be reconciled. Recorded in
+    /// the audit log.
     pub is_forced: bool,
 }
 
@@ -43,7 +44,7 @@ pub struct CredentialsDrop {
     pub keeps_connections: bool,
 }
 
-/// Records what the restored data is for, and forgets the alarms of the shop that it came from.
+/// Records what the restored data is for, and clears the alarms of the shop that it came from.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RestoreDeclare {
     /// The purpose that the operator declared for the restored data.
@@ -77,7 +78,7 @@ pub struct UnknownPaymentRefund {
     pub letter: Option<(EffectId, Sealed)>,
 }
 
-/// Records the provider's answer to the refund of a payment without an order.
+/// Records the provider's answer to the refund of a payment whose order was lost in a restore.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LostPaymentClose {
     /// The payment provider that received the payment.
@@ -108,7 +109,7 @@ pub enum ReopeningStep {
     /// The attempt to reopen the shop has taken over the backup bucket, which fences off the old hosts.
     /// It has also compared the shop's data with the bucket's.
     Compare,
-    /// The attempt has ended without opening the shop.
+    /// The attempt to reopen the shop has ended without opening it.
     Abort,
     /// The last step: either the backup bucket was cleaned up after an aborted attempt, or the reopened
     /// shop was compared with the bucket and nothing is missing.

@@ -10,7 +10,8 @@ use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::view::{RowSource, View as _};
 
-/// Whether the rows allow the shop to work. The mode of a node is derived from this, among other things.
+/// Whether the shop may operate, according to its stored state. This is one of the inputs that decide
+/// what a node may do.
 ///
 /// | Mode | Sells | Runs timers | Runs effects |
 /// |---|---|---|---|

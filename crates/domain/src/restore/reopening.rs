@@ -1,4 +1,5 @@
-//! The progress of a reopening, and the refunds of payments whose orders were lost.
+//! The progress of reopening the shop after a restore, and the refunds of payments whose orders were
+//! lost.
 //!
 //! ```text
 //! on hold:  Begun -> Compared          either may be withdrawn, and a new attempt may then begin
@@ -22,11 +23,11 @@ use crate::payment::state::PROVIDER_REF_CHARS_MAX;
 use crate::permission::Needs;
 use crate::rule::Rule;
 
-/// For how long the mail about a refunded payment is worth sending: 30 days.
+/// How long the mail about a refunded payment stays worth sending: 30 days.
 const LETTER_LIFE_MS: i64 = 30 * 24 * 3_600_000;
 
-/// The refusal for a reopening step that does not fit the current stage, or whose attempt does not hold
-/// the lease.
+/// The refusal for a step of reopening the shop that does not fit the current stage, or whose attempt
+/// does not hold the lease.
 const OUT_OF_TURN: Refusal = Refusal::IdInUse;
 
 impl Rule for ReopeningReport {

@@ -32,7 +32,8 @@ impl Row for Restored {
     stamped!(row);
 }
 
-/// What the operator said that the restored data is for. The row exists for as long as [`Restored`].
+/// The purpose that the operator declared for the restored data. The row exists for as long as
+/// [`Restored`] does.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum RestorePurpose {
     /// The data is the real shop, so its admins are told of alarms even while it is on hold.
@@ -131,7 +132,7 @@ pub struct Reopening {
 /// The stage of a [`Reopening`].
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ReopeningStage {
-    /// The attempt is running, and may have written to the bucket.
+    /// The attempt to reopen the shop is running, and may have written to the backup bucket.
     Begun,
     /// The attempt to reopen the shop has taken over the backup bucket, which fences off the old hosts.
     /// It has then compared the shop's data with the bucket's.
@@ -148,7 +149,7 @@ pub enum ReopeningStage {
 }
 
 impl ReopeningStage {
-    /// Returns whether an attempt holds the lease.
+    /// Returns whether an attempt to reopen the shop is running, and so holds the lease.
     pub const fn is_running(self) -> bool {
         matches!(self, Self::Begun | Self::Compared)
     }

@@ -145,7 +145,7 @@ fn of_transfers(before: Option<&Order>, order: &Order, now: Millis) -> Vec<Trans
             // The money was moved here from the ended order that this one replaces, so it is not a new
             // payment.
             TransferStatus::CarriedOver => of(it.amount),
-            // Staff recorded the transfer by mistake, so its whole amount is taken off again.
+            // Staff recorded the transfer by mistake, so its whole amount is subtracted again.
             TransferStatus::Reversed => of(it.amount.saturating_neg()),
         }
     });

@@ -1,4 +1,4 @@
-//! The transactions that follow from an order's payment.
+//! Derives the revenue transactions, such as payments and refunds, from an order's payment.
 
 use std::collections::BTreeMap;
 
@@ -114,7 +114,7 @@ impl Transaction {
             }
         }
         let kind = match rest {
-            // The refunds explain the whole change.
+            // The refunds account for the whole change in outgoing money.
             0 => return all,
             // Money that was booked as refunded or lost in a dispute stays with the shop after all.
             ..0 => TransactionKind::Reversal,
@@ -143,7 +143,8 @@ impl Transaction {
                 && earlier.is_some_and(|it| it.status == RefundStatus::Pending)
         };
         let mut refunds: Vec<_> = order.payment.extra.refunds.iter().filter(was_pending).collect();
-        // The money belongs to a refund that has just succeeded, rather than to one that still waits.
+        // Attribute the money first to refunds that have just succeeded, and only then to those still
+        // pending.
         refunds.sort_by_key(|it| it.status != RefundStatus::Succeeded);
         let has_dispute_moved_money =
             order.payment.charged_back_in_all() != before.payment.charged_back_in_all();
@@ -197,7 +198,8 @@ impl Transaction {
             // the refund's time can stand in for the time of the capture.
             let refunded_at =
                 refunds.iter().find(|it| it.capture == capture).map(|it| it.created_at);
-            // Only the first capture has paid the order.
+            // Only the first capture can have paid for the order, so only it gets the order's time of
+            // payment.
             let paid_at = if capture == 0 { order.paid_at() } else { None };
             let at = paid_at.or(refunded_at).unwrap_or(order.ticket.now);
             let is_stored = order.payment.received_at(capture).is_some()

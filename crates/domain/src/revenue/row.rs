@@ -8,7 +8,7 @@ use crate::kernel::version::Versioned;
 
 const QUARTER_MS: i64 = 15 * 60 * 1_000;
 
-/// Returns the start of the quarter of an hour that an instant is in.
+/// Returns the start of the 15-minute interval that contains the given instant.
 pub const fn quarter_of(at: Millis) -> Millis {
     Millis::new(at.get().saturating_sub(at.get().rem_euclid(QUARTER_MS)))
 }

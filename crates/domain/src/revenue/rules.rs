@@ -1,4 +1,4 @@
-//! Adding to the revenue.
+//! Updates the revenue sums after each command.
 
 use std::sync::Arc;
 
@@ -85,7 +85,7 @@ fn change(draft: &mut Draft<'_>, at: Millis, account: Account, apply: impl FnOnc
     draft.put(Revenue { from, sums });
 }
 
-/// Adds a booking to the sums by country and tax rate for its quarter of an hour.
+/// Adds a transaction's amounts to the sums by country and tax rate for its 15-minute interval.
 fn add_to_tax_sums(draft: &mut Draft<'_>, booking: &Booking) {
     let from = quarter_of(booking.transaction.at);
     let since = draft.stamp().revision;

@@ -16,7 +16,8 @@ pub struct TaxSums {
     /// The first log entry whose transactions these sums include. Earlier transactions are missing
     /// because they were recorded below feature level 5, which kept no such sums.
     pub since: Revision,
-    /// One entry for each group that had a transaction.
+    /// One entry for each combination of currency, country, tax rate and so on (`TaxGroup`) that had a
+    /// transaction.
     pub lines: Vec<TaxLine>,
 }
 
@@ -29,7 +30,8 @@ pub struct TaxGroup {
     pub country: Option<CountryCode>,
     /// The rate in basis points; `None` for money that is not for goods.
     pub rate: Option<u16>,
-    /// Whether this is money that goes back, as opposed to money that came in.
+    /// Whether the group is for refunds, chargebacks and their reversals, rather than for money
+    /// received.
     pub is_refund: bool,
     /// Whether the orders were paid through the sandbox.
     pub is_test: bool,
@@ -47,7 +49,8 @@ pub struct TaxLine {
 }
 
 impl TaxLine {
-    /// Splits a booking into one line for each tax rate, plus one for any money without a rate.
+    /// Splits a transaction's amounts into one line for each tax rate, plus one for any money without a
+    /// rate.
     pub fn all_of(booking: &Booking) -> impl Iterator<Item = Self> {
         let it = &booking.transaction;
         let is_refund = !matches!(it.kind, TransactionKind::Payment | TransactionKind::Correction);

@@ -1,4 +1,4 @@
-//! Transactions: each movement of money that the revenue counts, from level 4 on.
+//! Transactions: each movement of money that counts towards the shop's revenue, from level 4 on.
 
 use serde::{Deserialize, Serialize};
 

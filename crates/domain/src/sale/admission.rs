@@ -20,7 +20,7 @@ pub struct Admission {
     pub per_second: Option<u32>,
     /// What counts as one person for the purchase limit; `None` uses the shop's setting.
     pub limit_by: Option<LimitBy>,
-    /// Whether orders and entries need an access code.
+    /// Whether orders and waitlist entries need an access code.
     pub needs_code: bool,
 }
 

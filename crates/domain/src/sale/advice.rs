@@ -25,7 +25,7 @@ const OTHER_SALES_MAX: usize = 20;
 /// The terms that a new sale should get unless its seller chooses others.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct SafeDefaults {
-    /// The sale's own time to pay. `None` means that the shop's setting will do.
+    /// The sale's own time to pay. `None` means that the shop's setting is sufficient.
     pub pay_within_seconds: Option<i64>,
     /// Whether the product should be sold only in sales, so that their limits cannot be bypassed.
     pub sale_only: bool,

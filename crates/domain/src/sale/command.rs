@@ -18,13 +18,13 @@ pub const NEEDS_ALLOW_PAST: &str = "needs_allow_past";
 pub struct SaleCreate {
     /// Fresh id.
     pub id: SaleId,
-    /// What is offered.
+    /// The product on sale.
     pub product: ProductId,
     /// 1..=100 characters.
     pub title: String,
-    /// Units to allot, 0..=10^9.
+    /// The units to give the sale, 0..=10^9.
     pub units: u64,
-    /// Price of one unit; `None`: the product's.
+    /// The price of one unit; `None` uses the product's price.
     pub price: Option<Money>,
     /// When it opens.
     pub opens_at: Millis,
@@ -81,9 +81,10 @@ pub struct SaleUpdate {
     pub title: Option<String>,
     /// The new price. It can be changed only before the sale opens, or while the sale is paused.
     pub price: Option<Money>,
-    /// New opening; only before opening.
+    /// The new opening time. It can be changed only before the sale opens.
     pub opens_at: Option<Millis>,
-    /// New closing, later than now; `Some(None)`: until closed by staff.
+    /// The new closing time, which must be in the future. `Some(None)` keeps the sale open until staff
+    /// close it.
     pub closes_at: Option<Option<Millis>>,
     /// The new purchase limit per customer. Lowering it takes no units away from anybody.
     pub per_customer_limit: Option<u32>,
@@ -174,7 +175,7 @@ pub struct SaleVariantAdd {
     pub id: SaleId,
     /// The variant to add, which must be a variant of the sale's product.
     pub product: ProductId,
-    /// Units to allot, 0..=10^9.
+    /// The units to give the variant's sale, 0..=10^9.
     pub units: u64,
     /// Price of one unit; `None` prices it the same way as the other variants.
     pub price: Option<Money>,

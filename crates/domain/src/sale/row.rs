@@ -47,7 +47,7 @@ pub enum Phase {
 pub struct Sale {
     /// `sal_...`
     pub id: SaleId,
-    /// What is offered.
+    /// The product on sale.
     pub product: ProductId,
     /// 1..=100 characters.
     pub title: String,
@@ -227,7 +227,7 @@ impl Sale {
 }
 
 indexes! {
-    /// All sales but those of variants, by the log entry that created them.
+    /// All sales except the child sales of variants, by the log entry that created them.
     SalesByTicket(1020, "sales_by_ticket", IndexKind::Appended { term_bytes: 0 }):
         (Revision, SaleId);
     /// All sales, by whether they are closed.

@@ -42,7 +42,7 @@ const OPENED_AGO_MAX_MS: i64 = DAY;
 /// How far in the future a new sale may open without `allow_past`.
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * DAY;
 
-/// How often a draw with entries can be postponed.
+/// How often a sale's draw that already has entrants can be postponed.
 const POSTPONEMENTS_MAX: usize = 100;
 
 /// Once a log entry has made this many changes, it stops deleting a closed sale's per-person records,
@@ -376,7 +376,7 @@ fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> 
     Ok(store_whole(draft, sale, command.price, SaleEvent::Updated))
 }
 
-/// Moves units between a sale and its product's general stock, or brings new ones in.
+/// Moves units between a sale and its product's general stock, or adds new units to the sale.
 fn allot(draft: &mut Draft<'_>, command: &SaleAllot) -> Result<Done, Refusal> {
     // Validation errors must use the command's field names here, not those of the API request, because a
     // refusal may be stored and replayed when the client retries.
@@ -586,7 +586,7 @@ pub(super) fn done(draft: &mut Draft<'_>, sale: &Sale) -> Done {
     Done::Sale(Box::new(sale.clone()), pool, discontinued)
 }
 
-/// Refuses with `sale_closed` once the sale's window is over.
+/// Refuses with `sale_closed` if the sale was closed, or has reached its closing time.
 pub(crate) fn require_not_over(sale: &Sale, now: Millis) -> Result<(), Refusal> {
     if sale.is_over(now) {
         return Err(Refusal::SaleClosed { closes_at: sale.closes_at });

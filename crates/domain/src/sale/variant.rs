@@ -71,7 +71,7 @@ pub(crate) fn available(draft: &mut Draft<'_>, sale: &Sale) -> u64 {
     current(draft, sale).iter().map(Variant::available).fold(own, u64::saturating_add)
 }
 
-/// Returns the sales of a parent's variants.
+/// Returns the child sales of `parent`, one for each product variant.
 pub(super) fn rows(draft: &mut Draft<'_>, parent: &Sale) -> Vec<Arc<Sale>> {
     parent.extra.variants.iter().filter_map(|id| draft.get::<Sale>(*id)).collect()
 }

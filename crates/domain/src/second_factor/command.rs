@@ -18,7 +18,7 @@ pub struct SecondFactorBegin {
     pub user: UserId,
     /// The version of the password that was verified.
     pub password_version: u32,
-    /// A new secret for the app.
+    /// A new secret for the authenticator app.
     pub secret: Sealed,
 }
 

@@ -1,10 +1,10 @@
-//! A second factor, as its user's row holds it, and the codes that it accepts.
+//! A user's second authentication factor, as stored in the user's row, and the codes that it accepts.
 
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::value::{Millis, Revision, Sealed, Stamp, constant_time_eq};
 
-/// Recovery codes that a user gets at a time.
+/// The number of recovery codes that a user gets at a time.
 pub const RECOVERY_CODES: usize = 10;
 
 /// How long the user has to confirm a new second factor with its first code: enough to install an app.
@@ -13,16 +13,16 @@ const SETUP_MS: i64 = 30 * 60 * 1000;
 /// The secret and the recovery codes that a typed second-factor code is checked against.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Credentials {
-    /// The secret shared with the app, sealed under the user's data key.
+    /// The secret shared with the authenticator app, encrypted with the user's data key.
     pub secret: Sealed,
     /// The MACs of the unused recovery codes.
     pub recovery_codes: Vec<[u8; 32]>,
 }
 
-/// The result of a node's check of a typed code.
+/// The result of a node's check of a second-factor code that the user typed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum CheckedCode {
-    /// A code of the app.
+    /// A code from the authenticator app.
     App {
         /// The log entry that stored the authenticator secret against which the code was checked.
         secret: Revision,

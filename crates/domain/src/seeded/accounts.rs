@@ -1,4 +1,4 @@
-//! Seeded bugs of users, sessions and codes.
+//! Deliberate bugs in users, sessions and codes, which tests can switch on.
 
 use firstcome_fault::{Bug, armed};
 

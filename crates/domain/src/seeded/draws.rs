@@ -77,8 +77,9 @@ pub(crate) fn removed_winner() -> PlaceStatus {
     if armed(Bug::RemovedWinnerUnpaid) { PlaceStatus::Unpaid } else { PlaceStatus::RemovedByShop }
 }
 
-/// Returns whether a staff intervention of this kind is left out of a draw's report. That holds
-/// only for withdrawn units, while the deliberate bug [`Bug::WithdrawnUnitsOverlooked`] is armed.
+/// Returns whether a staff intervention of this kind is left out of a draw's report. That holds only for
+/// units that staff took out of the sale, while the deliberate bug [`Bug::WithdrawnUnitsOverlooked`] is
+/// armed.
 pub(crate) fn overlooks(kind: ActKind) -> bool {
     kind == ActKind::UnitsWithdrawn && armed(Bug::WithdrawnUnitsOverlooked)
 }

@@ -1,4 +1,4 @@
-//! Seeded bugs of orders and their payments.
+//! Deliberate bugs in orders and their payments, which tests can switch on.
 
 use firstcome_fault::{Bug, armed};
 

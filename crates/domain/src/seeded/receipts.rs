@@ -1,4 +1,4 @@
-//! Seeded bugs of receipts.
+//! Deliberate bugs in the outcomes stored for idempotent retries (receipts), which tests can switch on.
 
 use firstcome_fault::{Bug, armed};
 

@@ -1,4 +1,4 @@
-//! Seeded bugs of values and rows.
+//! Deliberate bugs in values and rows, which tests can switch on.
 
 use firstcome_fault::{Bug, armed, shuffle};
 

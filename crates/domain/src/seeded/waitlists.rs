@@ -1,4 +1,4 @@
-//! Seeded bugs of waitlists.
+//! Deliberate bugs in waitlists, which tests can switch on.
 
 use firstcome_fault::{Bug, armed};
 

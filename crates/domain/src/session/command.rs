@@ -9,7 +9,7 @@ use crate::kernel::version::Versioned;
 use crate::second_factor::row::CheckedCode;
 use crate::throttle::row::Device;
 
-/// `POST /v1/auth/login`, after the password was right.
+/// `POST /v1/auth/login`, after the node has verified the password.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SessionOpen {
     /// Fresh id.
@@ -22,7 +22,7 @@ pub struct SessionOpen {
     pub refresh_key: u32,
     /// A new hash of the same password, if the stored one was made with old parameters.
     pub rehashed: Option<Sealed>,
-    /// Where the password was typed.
+    /// Whether the password was typed on a device that has logged in to this account before.
     pub device: Device,
 }
 
@@ -35,7 +35,7 @@ pub struct SessionOpenWithCode {
     pub code: CheckedCode,
 }
 
-/// `POST /v1/auth/refresh`, after the MAC of the token was right.
+/// `POST /v1/auth/refresh`, after the node has verified the refresh token's MAC.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SessionRotate {
     /// Which session.

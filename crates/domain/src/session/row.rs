@@ -17,7 +17,7 @@ pub const fn rotation_grace_ms(level: Level) -> i64 {
     if level.0 >= Level::SECOND.0 { 5 * 60 * 1000 } else { 30 * 1000 }
 }
 
-/// Logins that one user may have open.
+/// The most login sessions that one user may have open.
 const LOGINS_MAX: usize = 10;
 /// The most open sessions that the seller's own server may have for one customer. Each access token that
 /// the server requests for a page takes up one session until the token expires.
@@ -58,7 +58,7 @@ pub struct Session {
     pub refresh_key: u32,
     /// How many times the session was renewed. The refresh token contains this number.
     pub generation: u32,
-    /// When it was renewed last.
+    /// When the session was last renewed.
     pub rotated_at: Millis,
     /// When the session ends unless it is renewed.
     pub idle_until: Millis,

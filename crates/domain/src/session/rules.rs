@@ -233,7 +233,8 @@ fn issue(draft: &mut Draft<'_>, command: &SessionIssue) -> Result<Done, Refusal>
     field::require(lifecycle.contains(&command.life_ms), "/ttl_seconds", "out_of_range")?;
     let user = draft.get::<User>(command.user);
     field::require(user.as_ref().is_none_or(|user| user.is_active()), "/user_id", "blocked")?;
-    // A shop's server must not be able to act as staff.
+    // The seller's own server, which requests these sessions for customers, must not be able to act as
+    // staff.
     let is_customer = user.as_ref().is_none_or(|user| user.role == Role::Customer);
     field::require(is_customer, "/user_id", "not_a_customer")?;
     require_fresh(draft, command.id)?;

@@ -14,12 +14,12 @@ pub struct SettingsUpdate {
     pub settings: Settings,
 }
 
-/// A [`SettingsUpdate`] that names a setting of level 3.
+/// A [`SettingsUpdate`] that also changes a setting added in feature level 3 or later.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SettingsExtraUpdate {
     /// The settings of levels 1 and 2.
     pub update: SettingsUpdate,
-    /// All settings of level 3.
+    /// All settings that were added in feature level 3 or later.
     pub extra: SettingsExtra,
 }
 

@@ -25,14 +25,14 @@ pub struct Settings {
     pub pay_within_ms: i64,
     /// How far payment attempts may extend an order's payment deadline, `pay_by`: 1 min..=10 min.
     pub confirm_grace_ms: i64,
-    /// Tries per payment: 1..=10.
+    /// The most attempts per payment: 1..=10.
     pub pay_attempts: u32,
     /// The most that support and operators may refund of one order, in minor units of its currency;
     /// `None` for no limit.
     pub refund_limit: Option<i64>,
-    /// Unpaid orders one customer may have: 1..=100.
+    /// The most unpaid orders that one customer may have: 1..=100.
     pub max_pending_orders: u32,
-    /// Entries on the waitlist of one pool: 1..=5,000,000.
+    /// The most entries on the waitlist of one product or sale: 1..=5,000,000.
     pub waitlist_cap: u32,
     /// Only cluster outages longer than this extend the deadlines of unpaid orders: 1 s..=1 h.
     pub outage_grace_min_ms: i64,
@@ -59,9 +59,11 @@ pub struct Settings {
     pub refresh_idle_ms: i64,
     /// How long a session lasts at most: 1 h..=365 days.
     pub refresh_absolute_ms: i64,
-    /// How long a finished order stays after its last change, 1 day..=100 years; `None`: forever.
+    /// How long a finished order is kept after its last change before it is archived, 1 day..=100 years;
+    /// `None`: forever.
     pub order_retention_ms: Option<i64>,
-    /// How long a movement stays in the ledger, 1 day..=100 years; `None`: forever.
+    /// How long a stock movement stays in the ledger before it is archived, 1 day..=100 years; `None`:
+    /// forever.
     pub ledger_retention_ms: Option<i64>,
     /// Whether staff need a second factor. From level 2 on.
     pub require_second_factor: bool,
@@ -112,9 +114,9 @@ pub const PAY_WITHIN_MS: RangeInclusive<i64> = MINUTE..=14 * DAY;
 /// The longest time to pay at feature level 1.
 pub(crate) const LEVEL_1_HOLD_MS: i64 = DAY;
 
-/// The highest cap on a waitlist.
+/// The highest limit that may be set on the size of a waitlist.
 pub const WAITLIST_CAP_MAX: u32 = 5_000_000;
-/// The highest cap on a waitlist at level 1.
+/// The highest limit that may be set on the size of a waitlist at feature level 1.
 pub(crate) const LEVEL_1_WAITLIST_CAP: u32 = 1_000_000;
 
 impl Settings {

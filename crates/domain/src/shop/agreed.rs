@@ -7,7 +7,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::value::Revision;
 use crate::view::{RowSource, View as _};
 
-/// The terms, returns policy and delivery time that the shop's profile had at one revision.
+/// The terms, returns policy and delivery time that the shop's profile had at one log index.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Agreed {
     /// The terms of sale.

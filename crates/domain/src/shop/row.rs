@@ -47,9 +47,9 @@ optional_fields! {
         pub name: Option<String>,
         /// The shop's time zone, as an IANA name. It has no effect on how commands are processed.
         pub time_zone: Option<String>,
-        /// The currency of prices that are typed without one.
+        /// The currency of prices that are entered without a currency.
         pub currency: Option<Currency>,
-        /// The country of addresses that are sent without one.
+        /// The country of addresses that are submitted without a country.
         pub country: Option<CountryCode>,
         /// Its logo.
         pub logo: Option<ImageId>,
@@ -62,7 +62,7 @@ optional_fields! {
         /// Where the shop delivers, and the shipping fees. If the list is empty, delivery is free
         /// everywhere.
         pub shipping: Vec<ShippingRule>,
-        /// The tax rate of products without their own.
+        /// The tax rate of products that have no rate of their own.
         pub tax_basis_points: Option<u16>,
         /// For each shipping rule, an optional tax rate for everything shipped under it. Empty if
         /// no rule has one.
@@ -100,7 +100,7 @@ optional_fields! {
 optional_fields! {
     /// The appearance of the shop's pages. The string values are the same as in the API.
     pub struct Look {
-        /// Light or dark; without one, the reader's system decides.
+        /// Light or dark. If unset, the visitor's system setting decides.
         pub color_scheme: Option<String>,
         /// The background colour of the pages, as red, green and blue.
         pub background_color: Option<[u8; 3]>,
@@ -170,12 +170,12 @@ impl ShippingRule {
 }
 
 impl Profile {
-    /// Returns the rule that names a country, or else the one for the rest of the world.
+    /// Returns the shipping rule that names this country, or else the rule for the rest of the world.
     pub fn shipping_rule(&self, country: CountryCode) -> Option<&ShippingRule> {
         self.shipping.get(self.rule_of(country)?)
     }
 
-    /// Returns the tax rate of everything that is shipped to a country, if its rule has one.
+    /// Returns the tax rate of everything that is shipped to a country, if its shipping rule has one.
     pub fn shipping_tax_of(&self, country: CountryCode) -> Option<u16> {
         *self.shipping_tax.get(self.rule_of(country)?)?
     }

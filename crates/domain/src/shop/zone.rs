@@ -8,7 +8,7 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// The most offsets in the row. Two changes a year fill it in 32 years.
+/// The most UTC offsets that are stored. With two clock changes a year, that covers 32 years.
 pub const OFFSETS_MAX: usize = 64;
 
 /// The past and future UTC offsets of the shop's time zone.

@@ -56,7 +56,7 @@ pub enum OrderStep {
     Waiting(String),
     /// The certificate order is about to be sent.
     Begun,
-    /// The authority has issued the certificate.
+    /// The certificate authority has issued the certificate.
     Issued(AcmeCertificate),
     /// The certificate order has failed.
     Failed {
@@ -73,12 +73,12 @@ pub enum FailureCause {
     /// The certificate authority could not be reached, so the attempt counts against none of its rate
     /// limits.
     NotConnected,
-    /// The authority has refused the order, or sent something unusable.
+    /// The certificate authority has refused the order, or sent something unusable.
     Refused,
     /// The certificate authority has refused the order, and one of the domain's IP addresses did not
     /// answer our own probe either.
     RefusedWhileUnreachable,
-    /// The authority has asked us to wait for this many milliseconds.
+    /// The certificate authority has asked us to wait for this many milliseconds.
     RetryAfter(i64),
 }
 

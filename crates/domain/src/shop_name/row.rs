@@ -8,7 +8,7 @@ use crate::kernel::row::{Row, TableId};
 use crate::kernel::value::Millis;
 use crate::kernel::version::Versioned;
 
-/// The most names that a shop can have.
+/// The most domain names that a shop can have.
 pub const NAMES_MAX: usize = 10;
 
 /// The shop's list of domain names. This single row exists from feature level 5 on, in a shop that
@@ -21,7 +21,7 @@ pub struct ShopNames {
     pub reached: Vec<ReachedAddress>,
     /// The current problem, if any, with the IP addresses that the shop's domain names point to.
     pub fault: Option<NameFault>,
-    /// The latest changes, the oldest first. Mails to the admins refer to them.
+    /// The latest changes to the list of domain names, oldest first. Mails to the admins refer to them.
     pub changes: Vec<RecordedChange>,
 }
 
@@ -61,7 +61,7 @@ pub struct ReachedAddress {
     pub address: String,
 }
 
-/// Why buyers may not reach the shop under one of its names.
+/// A problem that may keep buyers from reaching the shop at one of its domain names.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct NameFault {
     /// Which addresses fail, and how.
@@ -83,10 +83,10 @@ pub enum ChangeKind {
     Remove,
 }
 
-/// A change of the list.
+/// A change to the shop's list of domain names.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct RecordedChange {
-    /// Counts the changes, from 1.
+    /// The change's sequence number, from 1.
     pub number: u64,
     /// What was done.
     pub kind: ChangeKind,

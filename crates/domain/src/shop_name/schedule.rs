@@ -1,4 +1,4 @@
-//! When the next certificate order for a name is due.
+//! Decides when the next TLS certificate order for a domain name is due.
 
 use super::command::{FailureCause, OrderStep};
 use super::row::ListedName;
@@ -19,7 +19,8 @@ const RECONNECT_MS: i64 = 10_000;
 /// The retry delay after a certificate order for which the leader reported no result. It doubles each
 /// time.
 const TAKE_OVER_MS: i64 = 20_000;
-/// The longest wait that an authority can ask for: a week, the period of Let's Encrypt's longest limit.
+/// The longest wait that a certificate authority can ask for: a week, the period of Let's Encrypt's
+/// longest limit.
 const RETRY_AFTER_MAX_MS: i64 = 7 * 24 * 60 * MINUTE_MS;
 /// The maximum length of an ACME directory URL, in characters.
 const URL_CHARS_MAX: usize = 500;

@@ -9,7 +9,7 @@ use crate::kernel::value::{EmailIndex, Sealed};
 use crate::kernel::version::Versioned;
 use crate::user::row::Account;
 
-/// A code, as it is sent or typed.
+/// A sign-in code, either one to be mailed or one that a user has typed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SignInCode {
     /// The hash of the e-mail address that the code is sent to. It is the same for all spellings of the

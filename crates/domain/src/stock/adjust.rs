@@ -47,7 +47,8 @@ impl Rule for StockAdjust {
     }
 }
 
-/// Adds, takes, scraps or unscraps units of a pool.
+/// Adds or removes units of a product's or sale's stock, scraps them, or makes scrapped units available
+/// again.
 fn adjust(draft: &mut Draft<'_>, command: &StockAdjust) -> Result<Done, Refusal> {
     command.check().refuse()?;
     let sale = match command.pool {

@@ -5,7 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::row::PoolId;
 use crate::kernel::version::Versioned;
 
-/// How units are corrected.
+/// The kind of a stock adjustment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Adjustment {
     /// Adds units to the available stock.
@@ -21,7 +21,7 @@ pub enum Adjustment {
 /// `POST /v1/admin/{products,sales}/{id}/stock-adjustments`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct StockAdjust {
-    /// Which pool.
+    /// The product or sale whose stock is adjusted.
     pub pool: PoolId,
     /// Direction.
     pub adjustment: Adjustment,

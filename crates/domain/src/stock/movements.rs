@@ -20,7 +20,8 @@ pub(crate) struct Cause {
     pub(crate) order: Option<OrderId>,
     /// The note that staff wrote about the stock movement.
     pub(crate) note: Option<String>,
-    /// Whose units move, for the report of a draw.
+    /// Whether the units are a draw winner's, another buyer's or the shop's. The draw's report needs
+    /// this.
     pub(crate) party: Party,
 }
 
@@ -62,7 +63,7 @@ pub(crate) fn shift(
     }
 }
 
-/// Moves available units from one pool to another, as two ledger rows that refer to each other.
+/// Moves available units from one stock pool to another, as two ledger rows that refer to each other.
 pub(crate) fn transfer(
     draft: &mut Draft<'_>,
     (from, to): (PoolId, PoolId),
@@ -108,13 +109,14 @@ pub(crate) fn free_units_of(draft: &mut Draft<'_>, pool: PoolId) -> PoolId {
     draft.get::<Sale>(id).filter(|sale| sale.closed).map_or(pool, |it| PoolId::Product(it.product))
 }
 
-/// Creates the empty pool of a new product or sale.
+/// Creates the empty stock pool of a new product or sale.
 pub(crate) fn open_pool(draft: &mut Draft<'_>, id: PoolId) {
     let row = RowStamp::default(); // The draft sets it.
     draft.put(Pool { id, balances: Balances::default(), waiting: 0, row });
 }
 
-/// Refuses with `not_enough_units` unless the state has at least `quantity` units.
+/// Refuses with `not_enough_units` unless the given stock state, such as available, has at least
+/// `quantity` units.
 pub(crate) fn require_units(pool: &Pool, state: UnitState, quantity: u64) -> Result<(), Refusal> {
     let available = pool.balances.units(state);
     if available < quantity { Err(Refusal::NotEnoughUnits { available }) } else { Ok(()) }

@@ -1,4 +1,4 @@
-//! The balances of a pool, and the movements between them.
+//! The unit counts of a stock pool (a product's or a sale's units), and the movements that change them.
 
 use serde::{Deserialize, Serialize};
 
@@ -14,11 +14,11 @@ use crate::seeded::values as seeded;
 pub enum PoolId {
     /// General stock of a product.
     Product(ProductId),
-    /// Allotment of a sale.
+    /// The units allotted to a sale.
     Sale(SaleId),
 }
 
-/// The balances of one pool.
+/// How many units of one stock pool are available, held, sold and scrapped.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Balances {
     /// Free to be ordered.
@@ -74,7 +74,7 @@ impl Balances {
     }
 }
 
-/// One pool row.
+/// The stock of one product or sale.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Pool {
     /// Which pool.
@@ -87,10 +87,10 @@ pub struct Pool {
     pub row: RowStamp,
 }
 
-/// Where units come from or go to.
+/// The stock state that units move from or to.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum UnitState {
-    /// Not in this pool.
+    /// Not in this stock pool.
     Outside,
     /// Free to be ordered.
     Available,
@@ -171,7 +171,7 @@ impl Reason {
     }
 }
 
-/// Units going from one state of a pool to another.
+/// A stock movement: units going from one state, such as available, to another within a stock pool.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Movement {
     /// The state that the units leave.

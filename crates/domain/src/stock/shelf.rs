@@ -1,4 +1,5 @@
-//! What a warehouse should find when it counts. Sold units stay on the shelf until they are shipped.
+//! Computes the units that a physical stock count should find in the warehouse. Sold units stay on the
+//! shelf until they are shipped.
 
 use super::row::{Pool, PoolId};
 use crate::kernel::id::{OrderId, ProductId, SaleId};
@@ -7,7 +8,7 @@ use crate::order::row::UnshippedByPool;
 use crate::sale::row::SalesByProduct;
 use crate::view::{RowSource, View as _};
 
-/// Returns the sold units of a pool that were neither shipped nor handed over.
+/// Returns the sold units of a product's or sale's stock that were neither shipped nor handed over.
 pub fn unshipped(view: &dyn RowSource, pool: PoolId) -> u64 {
     let first = (pool, OrderId::new(0), 0);
     let last = (pool, OrderId::new(u128::MAX), u32::MAX);

@@ -1,4 +1,4 @@
-//! The command that moves log time.
+//! The command that moves the cluster's clock forward in tests.
 
 use serde::{Deserialize, Serialize};
 

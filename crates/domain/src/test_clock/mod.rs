@@ -1,5 +1,5 @@
-//! The test clock: a command moves log time forward, so that deadlines of days can be tested in
-//! milliseconds. Only nodes started with the test clock enabled accept the command.
+//! The test clock: a command moves the cluster's clock forward, so that deadlines of days can be tested
+//! in milliseconds. Only nodes started with the test clock enabled accept the command.
 
 pub mod command;
 pub mod row;

@@ -1,5 +1,5 @@
-//! The row that stores how far log time is ahead of the nodes' clocks. It does not exist until the test
-//! clock is first advanced.
+//! The row that stores how far the time in log entries is ahead of the nodes' clocks. It does not exist
+//! until the test clock is first advanced.
 
 use serde::{Deserialize, Serialize};
 

@@ -12,7 +12,7 @@ pub struct LoginFail {
     /// The keyed hash of the e-mail address that the login was tried for, whether or not it has an
     /// account.
     pub email: EmailIndex,
-    /// Where the password was typed.
+    /// Whether the password was typed on a device that has logged in with this e-mail address before.
     pub device: Device,
 }
 

@@ -6,7 +6,7 @@ use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
 use crate::kernel::value::{EmailIndex, Millis};
 use crate::kernel::version::Versioned;
 
-/// Where a password is typed.
+/// Whether a login comes from a device that has logged in with this e-mail address before.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Device {
     /// Any device that is not known.
@@ -57,7 +57,7 @@ impl LoginFailures {
 }
 
 indexes! {
-    /// Wrong passwords by the instant at which they are forgotten.
+    /// Counts of failed logins, by the time at which they expire.
     LoginFailuresByEnd(1095, "login_failures_by_end", IndexKind::Stored): (Millis, u32);
 }
 

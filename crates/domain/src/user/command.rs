@@ -21,7 +21,7 @@ pub struct NewCustomer {
     pub id: UserId,
     /// The customer's data key, which encrypts the personal data in the command.
     pub data_key: Sealed,
-    /// The user's identity at the shop's own token issuer.
+    /// The user's identity at the seller's own identity provider.
     pub external: Option<Sealed>,
 }
 
@@ -94,9 +94,9 @@ pub struct PasswordChange {
 /// `POST /v1/auth/password-resets/confirm`
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct PasswordReset {
-    /// The user whom the link names.
+    /// The user that the password reset link is for.
     pub user: UserId,
-    /// SHA-256 of the secret in the link.
+    /// SHA-256 of the secret in the password reset link.
     pub secret: [u8; 32],
     /// The hash of the new password.
     pub password: Sealed,
@@ -107,7 +107,7 @@ pub struct PasswordReset {
 pub struct EmailChangeRequest {
     /// The version of the password that was verified.
     pub password_version: u32,
-    /// The new address.
+    /// The keyed hash of the new e-mail address.
     pub email: EmailIndex,
     /// The MAC of the code that confirms the change of e-mail address. It covers the user, their address
     /// and their password version, so the code works for no other account, and stops working if the

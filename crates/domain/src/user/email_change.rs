@@ -27,7 +27,8 @@ use crate::rule::Rule;
 use crate::throttle::row::Device;
 use crate::throttle::rules as throttle;
 
-/// How long the notice to the old address is retried: a day, like other notices.
+/// How long the mail that tells the old e-mail address of the change is retried: a day, like other
+/// notifications.
 const NOTICE_LIFE_MS: i64 = 24 * 60 * 60 * 1000;
 
 impl Rule for EmailChangeRequest {
@@ -55,7 +56,8 @@ impl Rule for EmailChangeRequest {
             effect: self.effect,
             letter: self.letter.clone(),
         };
-        // A repeated request issues no code, so it must not push a real one off the user's short list.
+        // A repeated request issues no code, so do not record it. The user's list of pending address
+        // changes is limited, and this request could push out one that has a valid code.
         let is_repeated =
             is_repeat(&draft.after(), (code.purpose, self.email), self.email, draft.now());
         let done = request(draft, &code)?;

@@ -156,13 +156,13 @@ indexes! {
     StaffByRole(1052, "staff_by_role", IndexKind::Stored): (u8, Revision, UserId);
     /// Admins who can sign in.
     ActiveAdmins(1053, "active_admins", IndexKind::Stored): UserId;
-    /// Users by the version of the master key that wraps their data key.
+    /// Users by the version of the master key that wraps (encrypts) their data key.
     UsersByMaster(1067, "users_by_master", IndexKind::Stored): (u32, UserId);
     /// Users, by which of the numbered hashing keys was used to hash their e-mail address.
     UsersByEmailKey(1068, "users_by_email_key", IndexKind::Stored): (u32, UserId);
     /// See [`User::lacks_mailbox`].
     UsersWithoutMailbox(1116, "users_without_mailbox", IndexKind::Stored): UserId;
-    /// Blocked users by their mailbox.
+    /// Blocked users by the hash of their normalised e-mail address.
     BlockedByMailbox(1139, "blocked_by_mailbox", IndexKind::Stored): (Digest, UserId);
 }
 

@@ -14,7 +14,7 @@ use crate::stock::row::PoolId;
 pub struct WaitlistJoin {
     /// Fresh id.
     pub id: WaitlistEntryId,
-    /// The pool of the named sale or product.
+    /// The sale or product whose waitlist the buyer joins.
     pub target: PoolId,
     /// Units, 1..=100.
     pub quantity: u32,

@@ -120,7 +120,7 @@ fn changed(draft: &mut Draft<'_>) -> Vec<PoolId> {
     pools
 }
 
-/// Returns whether the pool takes orders now.
+/// Returns whether the product or sale `pool` takes orders now.
 fn is_orderable(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     create::target(draft, pool).is_ok_and(|(product, sale)| {
         create::require_open(draft, &once((&*product, sale.as_deref()))).is_ok()
@@ -132,7 +132,7 @@ fn is_orderable(draft: &mut Draft<'_>, pool: PoolId) -> bool {
 enum Turn {
     /// The first entry in the waitlist's index that wants no more units than are available.
     Listed(Head),
-    /// The entry at the cursor of this draw.
+    /// The waitlist entry at the next position to be served in this draw.
     Drawn(Arc<Draw>),
 }
 
@@ -331,7 +331,8 @@ fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry) -> bool {
             if is_not_served {
                 places::mark_order_blocked(draft, &order);
             }
-            // A free order that is paid at once gets its confirmation mail instead.
+            // Send the mail about the new order only if it is unpaid. A free order that is paid at once
+            // gets its confirmation mail instead.
             let waits = order.status == Status::PaymentPending;
             if waits && !is_silent && user.is_some_and(|user| user.account.is_some()) {
                 notify(draft, &order);

@@ -1,4 +1,4 @@
-//! The waitlist of one pool: which entry is next, and how an entry ends.
+//! The waitlist of one product or sale: which entry is next, and how an entry ends.
 //!
 //! `Pool::waiting` counts the entries, so that an empty waitlist costs no index scan.
 
@@ -32,7 +32,7 @@ use crate::stock::movements::pool_of;
 use crate::stock::row::{Pool, PoolId};
 use crate::view::View as _;
 
-/// The most entries of a closed sale that are ended in one log entry.
+/// The most waitlist entries of a closed sale that are ended in one log entry.
 pub(crate) const CLOSED_MAX: usize = 256;
 /// The most ended waitlist entries that are deleted at once when their user is erased. Any others can
 /// stay until they expire, because ended entries hold no personal data.
@@ -52,7 +52,7 @@ pub(crate) fn is_spoken_for(draft: &mut Draft<'_>, pool: &Pool, sale: Option<&Sa
         || (pool.waiting > 0 && head(draft, pool.id, 0, fits).is_some())
 }
 
-/// Returns the pools whose waitlist has entries.
+/// Returns the products and sales whose waitlist has entries.
 pub(crate) fn pools(draft: &Draft<'_>) -> Vec<PoolId> {
     let end_of = |pool| (pool, REVISIONS.1, WaitlistEntryId::new(u128::MAX));
     let last = end_of(PoolId::Sale(SaleId::new(u128::MAX)));
@@ -131,7 +131,7 @@ pub(crate) fn end(
     finish(draft, entry, status, Err(reason))
 }
 
-/// Ends an entry that became an order.
+/// Ends a waitlist entry that became an order.
 pub(crate) fn promote(draft: &mut Draft<'_>, entry: &WaitlistEntry, order: &Order) {
     finish(draft, entry, EntryStatus::Promoted, Ok(order.id));
 }
@@ -260,8 +260,8 @@ pub(crate) fn follow_hold(draft: &mut Draft<'_>, customer: UserId, line: &Line, 
     }
 }
 
-/// Ends the customer's entry on a pool's waitlist, if they have one, because they have bought from
-/// that pool.
+/// Ends the customer's entry on the waitlist of a product or sale, if they have one, because they have
+/// bought from its stock.
 pub(crate) fn leave_by_buying(draft: &mut Draft<'_>, customer: UserId, pool: PoolId) {
     if pool_of(draft, pool).waiting == 0 {
         return;
@@ -295,7 +295,7 @@ pub(crate) fn close(draft: &mut Draft<'_>, pool: PoolId) -> bool {
     pool_of(draft, pool).waiting == 0
 }
 
-/// Removes the entries of a user who is erased. Waiting entries leave their waitlist first.
+/// Removes the waitlist entries of a user who is erased. Waiting entries leave their waitlist first.
 pub(crate) fn forget(draft: &mut Draft<'_>, customer: UserId) {
     for entry in own(draft, customer) {
         end(draft, &entry, EntryEnd::ByCustomer);
