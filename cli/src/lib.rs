@@ -85,6 +85,6 @@ fn usage(error: &clap::Error) -> Exit {
         output::note(plain.trim_end());
         return exit;
     }
-    // If the terminal is gone, there is nobody to tell.
+    // If printing fails, there is nowhere to report that, so only return an exit code.
     error.print().map_or(Exit::Io, |()| exit)
 }

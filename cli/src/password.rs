@@ -1,5 +1,5 @@
-//! Passwords, from a file, from standard input, or from a terminal without an echo. Never from an
-//! argument: other users of the machine can see those.
+//! Reads passwords from a file, from standard input, or from a terminal with echo turned off. They are
+//! never taken from an argument, because other users of the machine can see arguments.
 
 use std::fmt::Display;
 use std::fs::File;

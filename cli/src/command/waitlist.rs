@@ -48,7 +48,7 @@ enum Verb {
         /// Number of units.
         #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
         quantity: u32,
-        /// Idempotency key; a retry with the same key takes no second place.
+        /// Idempotency key; a retry with the same key does not create a second entry.
         #[arg(long)]
         key: Option<String>,
         #[command(flatten)]
@@ -66,7 +66,7 @@ enum Verb {
     },
     /// List your waitlist entries, newest first.
     List {
-        /// Only places in line (waiting), or only the others (ended).
+        /// Show only entries that are still waiting (waiting), or only the others (ended).
         #[arg(long)]
         status: Option<String>,
         #[command(flatten)]
@@ -79,7 +79,7 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Ask for fewer units, and keep the place.
+    /// Lower the quantity of a waitlist entry. The entry keeps its place.
     Update {
         /// Waitlist entry id (wle_...).
         #[arg(value_parser = parse::id)]
@@ -88,7 +88,7 @@ enum Verb {
         #[arg(long, value_parser = parse::count::<u32>)]
         quantity: u32,
     },
-    /// Give up a place.
+    /// Leave a waitlist or a draw.
     Leave {
         /// Waitlist entry id (wle_...).
         #[arg(value_parser = parse::id)]

@@ -37,7 +37,7 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Have events sent to a server from now on, and print the secret that signs them.
+    /// Create a webhook that sends new events to a server, and print its signing secret.
     Create {
         /// Where events are sent, such as https://shop.example/events.
         #[arg(long, value_name = "URL")]
@@ -54,7 +54,7 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Change a webhook. What failed is tried again at once.
+    /// Change a webhook. A failed delivery is retried at once.
     #[command(group(clap::ArgGroup::new("change").required(true).multiple(true)))]
     Update {
         /// Webhook id (whk_...).
@@ -111,7 +111,8 @@ enum Verb {
         /// Webhook id (whk_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// The event: REVISION:OFFSET, as `deliveries` and `firstcome event list` print it.
+        /// The event to resume after: REVISION:OFFSET, as `deliveries` and `firstcome event list` print
+        /// it.
         #[arg(long)]
         after: String,
     },

@@ -1,4 +1,4 @@
-//! `firstcome wishlist ...`: what a customer keeps for later, and ordering all of it.
+//! `firstcome wishlist ...`: edits or orders the items that a customer has saved for later.
 
 use clap::Subcommand;
 use firstcome_api_types::list::List;
@@ -52,14 +52,15 @@ enum Verb {
     },
     /// Remove everything from the wishlist.
     Clear,
-    /// Order everything on the wishlist, or nothing.
+    /// Order everything on the wishlist. If one item cannot be ordered, none is.
     Order {
         /// Idempotency key; a retry with the same key never buys twice.
         #[arg(long)]
         key: Option<String>,
         #[command(flatten)]
         delivery: Box<Delivery>,
-        /// Only reserve: nothing is binding before the payment, or `firstcome order commit`.
+        /// Only reserve the units. The order becomes binding when you pay or run
+        /// `firstcome order commit`.
         #[arg(long)]
         reserve: bool,
         /// Reserve the units with a shorter deadline, which applies until you make the order binding.
@@ -69,7 +70,7 @@ enum Verb {
         /// Access code, for a sale that needs one.
         #[arg(long, value_name = "CODE")]
         access_code: Option<String>,
-        /// Buy only at this total with shipping, such as 12.50 or 12.50EUR.
+        /// Order only if the total with shipping is this amount, such as 12.50 or 12.50EUR.
         #[arg(long, value_name = "PRICE")]
         expected_total: Option<Price>,
     },

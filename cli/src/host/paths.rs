@@ -64,7 +64,7 @@ impl InstallPaths {
         self.dir.join(KEY_FILE)
     }
 
-    /// Returns where backups go unless the settings say otherwise.
+    /// Returns the default backup directory.
     pub(crate) fn backup_dir(&self) -> String {
         if self.is_system {
             SYSTEM_BACKUPS.to_owned()

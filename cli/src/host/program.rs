@@ -12,7 +12,7 @@ use super::{template, unit};
 
 /// Where the program is installed, unless it comes from a package.
 pub(crate) const PATH: &str = "/usr/local/bin/firstcome";
-/// Where `upgrade install` keeps the program and the unit that it has replaced.
+/// Where `upgrade install` keeps the program and the systemd unit that it has replaced.
 pub(crate) const PREVIOUS_DIR: &str = "/usr/local/lib/firstcome/previous";
 /// The running program, even if its file was replaced or deleted meanwhile.
 pub(crate) const OWN: &str = "/proc/self/exe";

@@ -46,7 +46,7 @@ pub(crate) fn program_in(text: &str) -> Option<&str> {
     }
 }
 
-/// Returns the `new` unit text, plus the directories and variables that an operator has added to
+/// Returns the `new` systemd unit text, plus the directories and variables that an operator has added to
 /// the `old` one.
 pub(crate) fn with_additions(new: &str, old: &str) -> String {
     const ADDABLE: [&str; 5] =
@@ -64,8 +64,8 @@ pub(crate) fn with_additions(new: &str, old: &str) -> String {
     new.replacen("\n[Install]", &format!("{added}\n[Install]"), 1)
 }
 
-/// Returns the settings of an `old` unit that a `new` one lacks. Ignores `ExecStart`, `After` and
-/// `BindReadOnlyPaths`, which an upgrade is expected to change.
+/// Returns the settings of an `old` systemd unit that a `new` one lacks. Ignores `ExecStart`, `After`
+/// and `BindReadOnlyPaths`, which an upgrade is expected to change.
 pub(crate) fn dropped_lines<'a>(new: &str, old: &'a str) -> Vec<&'a str> {
     const REPLACED: [&str; 4] = ["#", "ExecStart=", "After=", "BindReadOnlyPaths="];
     let is_dropped = |line: &&str| {

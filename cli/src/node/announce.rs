@@ -11,8 +11,9 @@ use firstcome_terminal::output;
 
 use crate::version::Build;
 
-/// Logs the version, addresses and changed settings, so that the log alone explains the node. Warns
-/// of useless CORS origins, and if this node's zone holds a majority of the nodes.
+/// Logs the version, addresses and explicitly set settings, so that the log shows how the node is
+/// configured. Warns about CORS origins that match no site, and if this node's zone holds a majority of
+/// the nodes.
 pub(super) fn announce(
     config: &Config,
     api: SocketAddr,

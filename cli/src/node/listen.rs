@@ -182,7 +182,7 @@ impl Server {
     {
         let (stop, mut stopped) = watch::channel(false);
         let shutdown = async move {
-            // An error means that the sender is gone, which also means stop.
+            // An error means that the `Server` handle was dropped, which also stops the server.
             drop(stopped.wait_for(|stop| *stop).await);
         };
         Self { stop, task: tokio::spawn(serve(Box::pin(shutdown))) }

@@ -1,8 +1,8 @@
 //! The process behind `serve`: starts a node, serves its API, and stops both in order.
 //!
-//! Start: master key, keys of issuers, mail, REST port, data directory, peers. Each step fails with its own exit code
-//! before the next one touches anything. The port is bound before the data directory is opened, so
-//! that a second start of the same node reports "port in use".
+//! The startup order is: master key, keys of token issuers, mail, REST port, data directory, peers. Each
+//! step fails with its own exit code before the next one touches anything. The port is bound before the
+//! data directory is opened, so that a second start of the same node reports "port in use".
 
 mod announce;
 mod browsers;
@@ -56,23 +56,24 @@ const CLOCK_SLACK_MS: i64 = 24 * 60 * 60 * 1000;
 #[derive(Clone, Copy, Default)]
 #[expect(clippy::struct_excessive_bools, reason = "each is a flag of its own")]
 pub(crate) struct Launch {
-    /// Form a new cluster if all data directories are empty.
+    /// Form a new cluster if the data directories of all nodes are empty.
     pub(crate) bootstrap: bool,
     /// Like `bootstrap`, but only if a [`permit`] file exists.
     pub(crate) form_once: bool,
-    /// With an empty data directory, ask the listed nodes what to do.
+    /// If the data directory is empty, join the nodes in `cluster.nodes`, or form a new cluster if none
+    /// of them has data.
     pub(crate) form_or_join: bool,
     /// Serve the no-op route that `bench --ceiling` measures.
     pub(crate) bench_routes: bool,
-    /// Let admins move log time.
+    /// Let admins move the cluster's clock forward, for tests.
     pub(crate) test_clock: bool,
-    /// Check every page on disk first.
+    /// Check every storage page on disk at startup.
     pub(crate) verify: bool,
     /// The offset added to this node's clock, in milliseconds.
     pub(crate) clock_offset_ms: i64,
     /// Exit when stdin is closed.
     pub(crate) stop_with_parent: bool,
-    /// The log is JSON.
+    /// Whether log lines are written as JSON.
     pub(crate) logs_json: bool,
 }
 

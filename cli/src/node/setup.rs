@@ -1,4 +1,4 @@
-//! Turns the settings into the parts of a node.
+//! Builds a node's services, API options and Raft options from its settings.
 
 use std::net::SocketAddr;
 use std::sync::Arc;

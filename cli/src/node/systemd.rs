@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use sd_notify::NotifyState::{self, Ready, Status, Stopping};
 
-/// Time between two checks.
+/// The interval between checks of the node's readiness.
 const PAUSE: Duration = Duration::from_millis(250);
 
 /// Polls `not_ready`, and notifies systemd whenever the node becomes ready or its reasons for not

@@ -79,7 +79,8 @@ unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn realloc(&self, block: *mut u8, layout: Layout, size: usize) -> *mut u8 {
         collect_if_due(size);
-        // SAFETY: as above.
+        // SAFETY: the caller upholds `realloc`'s contract, and `mi_realloc` is aligned enough if
+        // `is_natural` holds.
         unsafe {
             if is_natural(size, layout.align()) {
                 mi_realloc(block.cast(), size).cast()
@@ -92,13 +93,13 @@ unsafe impl GlobalAlloc for Allocator {
     #[inline]
     unsafe fn alloc_zeroed(&self, layout: Layout) -> *mut u8 {
         collect_if_due(layout.size());
-        // SAFETY: the caller's promises are passed on.
+        // SAFETY: the caller upholds `alloc_zeroed`'s contract.
         unsafe { MiMalloc.alloc_zeroed(layout) }
     }
 
     #[inline]
     unsafe fn dealloc(&self, block: *mut u8, layout: Layout) {
-        // SAFETY: as above.
+        // SAFETY: the caller upholds `dealloc`'s contract.
         unsafe { MiMalloc.dealloc(block, layout) }
     }
 }

@@ -5,7 +5,7 @@ use std::borrow::Cow;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-/// How many codes to make.
+/// A request to create access codes for a presale.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "count": 100, "uses": 1 }))]
@@ -38,11 +38,11 @@ pub struct AccessCodesBody {
     pub codes: Vec<String>,
 }
 
-/// Codes to withdraw.
+/// The access codes to revoke.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewRevocation {
-    /// Case, blanks and dashes do not matter.
+    /// The codes to revoke. Case, blanks and dashes do not matter.
     #[schema(min_items = 1, max_items = 10_000, example = json!(["7K3M-Q9XD-2HRT-B8WN"]))]
     pub codes: Vec<String>,
 }
@@ -56,7 +56,7 @@ pub struct RevocationBody {
     pub object: Cow<'static, str>,
     /// `sal_...`
     pub sale_id: String,
-    /// How many different codes were named.
+    /// The number of distinct access codes in the request.
     #[schema(example = 1)]
     pub revoked: u64,
 }

@@ -1,4 +1,4 @@
-//! The audit log, and reveals of personal data.
+//! The audit log, and staff requests to view personal data.
 
 use std::borrow::Cow;
 
@@ -72,7 +72,8 @@ pub struct OrdersRevealBody {
     /// Always `orders_reveal`.
     #[schema(example = "orders_reveal")]
     pub object: Cow<'static, str>,
-    /// In the order of the request, without orders that are unknown or archived.
+    /// One item for each requested order, in the same sequence. Unknown and archived orders are left
+    /// out.
     pub data: Vec<OrderCustomerBody>,
 }
 
@@ -92,7 +93,7 @@ pub struct OrderCustomerBody {
     pub address: Option<DeliveryAddress>,
 }
 
-/// The personal data of a user; `null` without an account.
+/// The personal data of a user. The personal fields are `null` if the user has no account.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = UserReveal)]
 pub struct UserRevealBody {
@@ -112,7 +113,7 @@ pub struct AuditEntryBody {
     /// Always `audit_entry`.
     #[schema(example = "audit_entry")]
     pub object: Cow<'static, str>,
-    /// Counts up from 1 without gaps.
+    /// The entry's sequence number, which counts up from 1 without gaps.
     pub seq: u64,
     /// The index of the replicated log entry that carried the command.
     pub revision: u64,

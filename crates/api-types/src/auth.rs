@@ -123,7 +123,7 @@ pub struct NodeProofRequest {
     pub nonce: String,
 }
 
-/// A node's answer to a challenge.
+/// A node's proof that it belongs to the cluster that issued the caller's login session.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = NodeProof)]
 pub struct NodeProofBody {

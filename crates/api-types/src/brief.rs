@@ -22,9 +22,9 @@ pub struct SaleBrief {
     /// profile change. Fetch those again when it does.
     #[schema(example = "5f1c9a7e03b2d648")]
     pub offer_version: String,
-    /// What is left of the whole sale.
+    /// The remaining stock of the sale, over all its variants.
     pub left: Option<Left>,
-    /// What is left of each variant, in the order of the sale's `variants`.
+    /// The remaining stock of each variant, in the order of the sale's `variants`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub variants: Vec<Option<Left>>,
     /// The indexes of the variants whose available units are kept for buyers on that variant's waitlist.

@@ -1,4 +1,4 @@
-//! The certificates of the members.
+//! The TLS certificates of the cluster's members.
 
 use std::borrow::Cow;
 
@@ -13,10 +13,10 @@ pub struct CertificatesBody {
     #[schema(example = "certificates")]
     pub object: Cow<'static, str>,
     pub members: Vec<MemberCertificates>,
-    /// The certificate of the shop's first name; left out without `tls.acme.name`.
+    /// The certificate of the shop's first domain name; left out without `tls.acme.name`.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub acme: Option<AcmeBody>,
-    /// The certificates of the shop's other names; left out if it has none.
+    /// The certificates of the shop's other domain names; left out if it has none.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub other_names: Vec<AcmeBody>,
 }

@@ -1,4 +1,4 @@
-//! Whether a sale can be paid for in the seller's other shop.
+//! The checkout test, which checks that buyers can pay for a sale in the seller's external shop.
 
 use std::borrow::Cow;
 
@@ -7,7 +7,7 @@ use utoipa::ToSchema;
 
 use crate::money::MoneyBody;
 
-/// How thoroughly to test.
+/// The options of a checkout test.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[schema(example = json!({ "order": true }))]
 pub struct NewCheckoutTest {
@@ -17,7 +17,8 @@ pub struct NewCheckoutTest {
     pub order: bool,
 }
 
-/// What would keep buyers from paying for a sale in the other shop.
+/// The result of a checkout test: anything that would keep buyers from paying for a sale in the seller's
+/// external shop, such as WooCommerce.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = CheckoutTest)]
 pub struct CheckoutTestBody {
@@ -29,7 +30,7 @@ pub struct CheckoutTestBody {
     /// Whether the test found no faults. A passed test proves that buyers can pay only when it included
     /// a real order, that is, when `ordered` is also true.
     pub passed: bool,
-    /// Whether a real order was made in the other shop.
+    /// Whether the test placed a real order in the seller's external shop.
     #[serde(default)]
     #[schema(required = true)]
     pub ordered: bool,
@@ -58,7 +59,8 @@ pub struct CheckoutFinding {
     #[serde(default)]
     #[schema(required = true, example = "The other shop has no product with this SKU.")]
     pub detail: String,
-    /// For `order_refused`, the bridge's code. For `test_order_left`, the number of that order.
+    /// For `order_refused`, the error code from the bridge, the seller's program that connects the
+    /// external shop. For `test_order_left`, the number of the test order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "unknown_sku")]
     pub value: Option<String>,

@@ -34,7 +34,7 @@ pub struct ClusterBody {
     pub can_lose: u64,
     /// Problems that an operator should look into, as seen by the responding node.
     pub warnings: Vec<String>,
-    /// What is wrong with the cluster, and with the members that were asked.
+    /// The alarms of the cluster, and of the members that were asked for their status.
     pub alarms: Vec<Alarm>,
     pub feature_level: u16,
     pub members: Vec<MemberBody>,

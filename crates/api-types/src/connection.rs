@@ -73,7 +73,7 @@ patch! {
         /// For a payment provider: the URL of its API, if that differs from the default.
         #[schema(example = "https://api.stripe.com")]
         pub api_url: String,
-        /// For `external`: `woocommerce` or `bridge`.
+        /// For `external`, the kind of the seller's external shop: `woocommerce` or `bridge`.
         #[schema(example = "woocommerce")]
         pub kind: String,
         /// For a payment provider: confirms that the new API keys belong to a different account at that

@@ -108,9 +108,9 @@ pub struct BeaconBody {
     /// The BLS public key that verifies the signature of each beacon round.
     #[schema(example = "9f86d081884c7d65")]
     pub public_key: String,
-    /// When round 1 came, in seconds since 1970.
+    /// The time of the beacon's first round, in seconds since 1970.
     pub genesis_time: i64,
-    /// Seconds between two rounds.
+    /// Seconds between two rounds of the beacon.
     pub period: u32,
 }
 

@@ -17,14 +17,14 @@ pub struct EffectBody {
     /// `eff_...`. For a mail, this is also used in its `Message-ID`.
     pub id: String,
     pub kind: words::EffectKind,
-    /// What the mail is about, or what the provider is asked.
+    /// What the mail is about, or which call is made to the payment provider.
     pub subject: words::EffectSubject,
-    /// The user that a mail is for, if it is for one.
+    /// For a mail to a user: that user's id.
     pub user_id: Option<String>,
     /// The order that this mail or provider call is about, if any.
     pub order_id: Option<String>,
     pub state: words::EffectState,
-    /// Attempts that failed.
+    /// The number of failed attempts.
     pub attempts: u32,
     /// The error code of the last failed attempt.
     pub last_code: Option<String>,
@@ -38,7 +38,7 @@ pub struct EffectBody {
     pub updated_at: String,
 }
 
-/// A page of effects.
+/// A page of outbox entries: mails and calls to payment providers.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = EffectList)]
 pub struct EffectsBody {

@@ -33,7 +33,7 @@ pub struct EventBody {
     /// When the event happened, by the cluster's clock (log time).
     #[schema(format = DateTime)]
     pub at: String,
-    /// `usr_...`, or `node` for timers and for orders made from a waitlist.
+    /// Who caused the event: `usr_...`, or `node` for timers and for orders made from a waitlist.
     pub actor: String,
     /// IDs, amounts and quantities; depends on the type.
     #[schema(value_type = Object)]

@@ -20,7 +20,7 @@ pub struct NewExtension {
     pub add_seconds: Option<i64>,
 }
 
-/// More time for the unpaid orders of a sale.
+/// An extension of the payment deadlines of a sale's unpaid orders.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Extension)]
 pub struct ExtensionBody {

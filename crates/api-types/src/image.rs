@@ -35,7 +35,7 @@ pub struct ImageBody {
     pub created_at: String,
 }
 
-/// An uploaded picture, as staff list it.
+/// An uploaded picture, as it appears in the list for staff.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = ListedImage)]
 pub struct ListedImageBody {

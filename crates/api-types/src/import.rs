@@ -20,7 +20,7 @@ pub struct ImportBody {
     /// Always `import`.
     #[schema(example = "import")]
     pub object: Cow<'static, str>,
-    /// Whether the lines were only checked.
+    /// Whether the file was only checked, and nothing was imported.
     pub dry_run: bool,
     /// Lines that were imported; in a dry run, those that would be.
     pub imported: usize,
@@ -36,7 +36,7 @@ pub struct ImportBody {
     pub skipped: usize,
     /// Lines that were valid when the file was checked, but no longer when they were applied.
     pub refused: Vec<RefusedLine>,
-    /// The lines that `imported` counts, and what each does.
+    /// The imported lines, each with the change that it makes to a product or an order.
     #[serde(default)]
     #[schema(required = true)]
     pub lines: Vec<ImportedLine>,
@@ -83,10 +83,10 @@ pub struct ImportedColumn {
 #[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
 pub struct ImportedLine {
     pub line: usize,
-    /// For a product `create` or `update`, for an order `ship` or `correct`.
+    /// What the line does: `create` or `update` for a product, `ship` or `correct` for an order.
     #[schema(example = "update")]
     pub action: Cow<'static, str>,
-    /// The product or the order.
+    /// The id of the product or order that the line changes.
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
     /// The product's name with its options, or the tracking number.
@@ -98,7 +98,8 @@ pub struct ImportedLine {
     pub price: Option<MoneyBody>,
     /// The product's available units; `null` if the stock belongs to its variants.
     pub stock: Option<u64>,
-    /// Buyers see a product that is `listed` or `sale_only`, but not a `draft` or a `discontinued` one.
+    /// The product's visibility. Buyers see it if this is `listed` or `sale_only`, but not if it is
+    /// `draft` or `discontinued`.
     #[schema(example = "listed")]
     pub visibility: Option<Cow<'static, str>>,
 }
@@ -109,7 +110,7 @@ pub struct ImportNote {
     /// See `/manual/reference/imports#notes`.
     #[schema(example = "stock_ignored")]
     pub code: Cow<'static, str>,
-    /// The remark, for people.
+    /// The note as human-readable text.
     #[schema(example = "An update never changes stock.")]
     pub detail: String,
     pub lines: Vec<usize>,

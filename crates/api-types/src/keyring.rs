@@ -23,7 +23,7 @@ pub struct KeyringBody {
     pub keys: Vec<ClusterKeyBody>,
 }
 
-/// A key of the cluster.
+/// One of the cluster's own keys, such as the one that signs access tokens.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = ClusterKey)]
 pub struct ClusterKeyBody {
@@ -107,7 +107,7 @@ impl KeyringBody {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "checks": ["9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"] }))]
 pub struct KeyCopyProof {
-    /// A check value of each version in the copy, in hexadecimal.
+    /// A check value for each master key version in the copy, in hexadecimal.
     #[schema(example = json!(["9f86d081884c7d659a2feaa0c55ad015a3bf4f1b2b0b822cd15d6c15b0f00a08"]))]
     pub checks: Vec<String>,
 }
@@ -125,7 +125,7 @@ pub struct KeyCopyBody {
     /// Always `key_copy_check`.
     #[schema(example = "key_copy_check")]
     pub object: Cow<'static, str>,
-    /// The active version.
+    /// The active version of the master key.
     pub version: u32,
 }
 

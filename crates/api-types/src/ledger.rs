@@ -9,7 +9,7 @@ use utoipa::ToSchema;
 use crate::rfc3339;
 use crate::words::{self, actor_text, pool_text, stock_account_word};
 
-/// One movement of units.
+/// A row of the stock ledger: one movement of units between two states, such as available and held.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = LedgerRow)]
 pub struct LedgerRowBody {
@@ -32,7 +32,7 @@ pub struct LedgerRowBody {
     pub order_id: Option<String>,
     /// The other product or sale, if the units moved between two of them.
     pub peer: Option<String>,
-    /// `usr_...`, or `node` for timers.
+    /// Who moved the units: `usr_...`, or `node` for timers.
     pub actor: String,
     pub note: Option<String>,
     pub decided_at: String,

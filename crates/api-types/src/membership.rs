@@ -67,7 +67,8 @@ pub struct NewAddress {
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "to": 2 }))]
 pub struct Transfer {
-    /// ID of a voter that is in sync; default: the most advanced one.
+    /// ID of the voter that becomes the leader, which must be in sync. Defaults to the eligible voter
+    /// with the longest log.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub to: Option<u64>,
 }

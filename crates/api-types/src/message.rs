@@ -22,7 +22,7 @@ pub struct MessageBody {
     /// How many mails have been queued for sending so far: one for each recipient who has an account.
     #[schema(example = 4210)]
     pub queued: u64,
-    /// `null` for a notice that the shop writes itself.
+    /// The message's subject. `null` for an automatic notice.
     #[schema(example = "Your lamp ships in June")]
     pub subject: Option<String>,
     /// The message's text. `null` for an automatic notice.
@@ -65,7 +65,7 @@ impl MessageBody {
     }
 }
 
-/// A message.
+/// A message from staff, to be mailed to the buyers or the waitlist of a sale or product.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewMessage {
@@ -140,7 +140,7 @@ pub struct AudienceBody {
     #[serde(default)]
     #[schema(required = true, example = 3)]
     pub unpaid_mixed_orders: u64,
-    /// The buyers' orders that staff marked as handed over.
+    /// The buyers' orders that staff marked as handed over without a parcel, as with a pickup.
     #[serde(default)]
     #[schema(required = true, example = 0)]
     pub handed_over_orders: u64,

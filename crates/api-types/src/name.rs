@@ -1,4 +1,4 @@
-//! The shop's names in DNS.
+//! The shop's domain names.
 
 use std::borrow::Cow;
 
@@ -18,7 +18,7 @@ pub struct NewName {
     pub force: bool,
 }
 
-/// One of the shop's names.
+/// One of the shop's domain names.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = Name)]
 pub struct NameBody {
@@ -27,7 +27,7 @@ pub struct NameBody {
     pub object: Cow<'static, str>,
     #[schema(example = "shop.example")]
     pub name: String,
-    /// The shop's home page under this name, without a slash at the end.
+    /// The shop's home page under this domain name, without a slash at the end.
     #[schema(example = "https://shop.example")]
     pub url: String,
     /// Whether this is the shop's first domain name. Page requests to the other names are redirected to

@@ -3,9 +3,9 @@
 //! A route of the server names its `OPERATION`, and adds who may call it. A client calls the function:
 //! `client.send(op::pause_sale(id))`.
 //!
-//! `#[since(Feature)]` marks what a cluster has only from that feature's level on: the operation, or the
-//! fields after the colon. Pages leave those out. The pipeline refuses an operation or a query
-//! parameter that is not available, and a command refuses such a field of the body.
+//! `#[since(Feature)]` marks an operation, or the fields listed after a colon, as available only from
+//! that feature's level on. Below that level, the web pages leave them out, the request pipeline refuses
+//! such an operation or query parameter, and the command refuses such a field of the body.
 
 use crate::list::List;
 use crate::{

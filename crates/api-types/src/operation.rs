@@ -1,4 +1,4 @@
-//! What an operation of the API is, and a typed request for one. [`crate::op`] lists them all.
+//! The types that describe an API operation and a request for it. [`crate::op`] lists all operations.
 
 use std::borrow::Cow;
 use std::fmt::{self, Write as _};
@@ -18,7 +18,7 @@ use crate::list::List;
 /// The media type of most bodies.
 pub const JSON: &str = "application/json";
 
-/// How the paths of the versioned API begin.
+/// The path prefix of the versioned API.
 pub const PREFIX: &str = "/v1/";
 
 /// The request header that makes the node refuse a staff write if the write could change who gets the
@@ -51,7 +51,8 @@ impl Verb {
 /// The definition of one API route, shared by the server and its clients.
 #[derive(Clone, Copy)]
 pub struct Operation {
-    /// Unique: the `operationId` of OpenAPI, and the scope of idempotency keys.
+    /// The operation's unique name. It is the `operationId` of OpenAPI, and the scope of idempotency
+    /// keys.
     pub name: &'static str,
     pub verb: Verb,
     /// The path template, with placeholders such as `{id}`.
@@ -120,7 +121,7 @@ impl<T: ToSchema> ResponseBody for List<T> {
 /// The response type of an operation that returns a file or a stream instead of JSON.
 pub struct Document;
 
-/// A request whose success has a body of type `T`.
+/// An API request whose successful response has a body of type `T`.
 #[must_use]
 pub struct Request<T> {
     pub call: Call,

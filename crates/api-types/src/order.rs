@@ -103,7 +103,7 @@ pub struct OrderBody {
     /// When packing of the order began. Present when an order that is being packed is read or listed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub packed_at: Option<String>,
-    /// The buyer's request to cancel it while it was being packed.
+    /// The buyer's request to cancel the order while it was being packed.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub cancellation_request: Option<CancellationRequestBody>,
     /// The actions that the caller may take on the order now. Present only when a single order is read.
@@ -115,7 +115,7 @@ pub struct OrderBody {
     /// reported by somebody.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub status_assumed: bool,
-    /// When it was paid, if that is known.
+    /// When the order was paid, if that is known.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub paid_at: Option<String>,
     /// Present while the buyer has yet to give a delivery address. Until then, the order cannot be paid.
@@ -125,7 +125,7 @@ pub struct OrderBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub returnable_until: Option<String>,
-    /// The private note of staff. Present when staff read or list an order that has one.
+    /// The staff's private note on the order. Present when staff read or list an order that has one.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Gift wrap, please.")]
     pub staff_note: Option<String>,
@@ -233,7 +233,7 @@ pub struct OrderBody {
     pub ticket: u64,
 }
 
-/// The private note of staff on an order.
+/// A private note on an order, which only staff see.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct StaffNote {
@@ -551,7 +551,7 @@ pub struct NewOrderFor {
     pub email: Option<String>,
 }
 
-/// How the order was paid.
+/// A payment that staff record by hand, such as a bank transfer.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "reference": "Bank transfer 4711" }))]
@@ -607,7 +607,7 @@ pub struct OrderAddress {
     pub address: Option<DeliveryAddress>,
 }
 
-/// The report of a delivery.
+/// A report that an order was delivered.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "delivered_at": null }))]
@@ -644,7 +644,7 @@ pub struct ReturnReceipt {
     pub lines: Option<Vec<ReceivedLine>>,
 }
 
-/// Units that came back.
+/// The returned units of one order line.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "sale_id": "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA", "quantity": 1, "restock": false }))]
@@ -694,7 +694,7 @@ pub struct Acknowledgement {
     pub order_ids: Vec<String>,
 }
 
-/// What becomes of the units of a canceled order.
+/// The options for canceling an order: whether its units go back into stock.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "restock": false }))]
@@ -736,7 +736,7 @@ pub struct NewExchange {
     pub from_other_sale: bool,
 }
 
-/// How an expired order is placed again.
+/// The options for reinstating an expired order, which places it again as a new order.
 #[derive(Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "from_other_sale": false }))]

@@ -34,7 +34,7 @@ pub struct NewOrderBatch {
     /// For `print` and `export`: also includes the orders that are already being packed.
     #[serde(default)]
     pub include_packed: bool,
-    /// Says what would happen, and changes nothing.
+    /// Only reports what the action would do, without changing anything.
     #[serde(default)]
     pub dry_run: bool,
 }

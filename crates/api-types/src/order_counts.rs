@@ -12,7 +12,7 @@ pub struct OrderCountsBody {
     /// Always `order_counts`.
     #[schema(example = "order_counts")]
     pub object: Cow<'static, str>,
-    /// Unpaid and binding.
+    /// Unpaid orders, not counting non-binding reservations.
     pub awaiting_payment: OrderCount,
     /// Paid orders whose parcel is due to ship, and is not being packed yet.
     pub to_pack: OrderCount,
@@ -24,15 +24,15 @@ pub struct OrderCountsBody {
     pub to_hand_over: OrderCount,
     /// Orders that need the attention of staff.
     pub attention: OrderCount,
-    /// A return is requested.
+    /// Orders for which a return is requested.
     pub returns: OrderCount,
 }
 
 /// A count of orders. Only the newest 2000 orders in the relevant status are examined.
 #[derive(Clone, Copy, Default, Serialize, Deserialize, ToSchema)]
 pub struct OrderCount {
-    /// How many were counted.
+    /// The number of orders that were counted.
     pub count: usize,
-    /// Whether older orders were not looked at, so that there may be more.
+    /// Whether older orders were not examined, so that the true count may be higher.
     pub has_more: bool,
 }

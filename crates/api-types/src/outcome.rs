@@ -228,17 +228,17 @@ pub struct UnitsBody {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawFates)]
 pub struct FatesBody {
-    /// Places whose entrant has an order that is still unpaid.
+    /// Entrants whose order is still unpaid.
     pub holding: u32,
-    /// Places whose order was paid, including orders that were shipped or handed over.
+    /// Entrants whose order was paid, including orders that were shipped or handed over.
     pub paid: u32,
-    /// Places whose order expired, or whose order's payment failed.
+    /// Entrants whose order expired, or whose order's payment failed.
     pub unpaid: u32,
-    /// The buyer gave up the place, canceled the order, or erased the account.
+    /// Entrants who left the draw, canceled their order, or erased their account.
     pub left: u32,
-    /// Places whose entrant had already reached the limit per customer.
+    /// Entrants who had already reached the limit per customer.
     pub over_limit: u32,
-    /// Places that were passed over and are still waiting.
+    /// Entrants whom the draw has skipped, and who are still waiting.
     pub waiting: u32,
     /// The number of entrants who lost their chance to buy, or any of their units, because of a staff
     /// action or a setting.
@@ -252,7 +252,7 @@ pub struct PlacesBody {
     /// Always `list`.
     #[schema(example = "list")]
     pub object: Cow<'static, str>,
-    /// The places, from the first.
+    /// The results for the positions in the drawn order, first position first.
     pub data: Vec<PlaceBody>,
     /// The `cursor` of the next page; `null` on the last.
     pub next_cursor: Option<String>,
@@ -260,7 +260,7 @@ pub struct PlacesBody {
     pub revision: u64,
 }
 
-/// One place of a draw.
+/// The result for one position in the drawn order.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = DrawPlace)]
 pub struct PlaceBody {

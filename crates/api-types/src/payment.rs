@@ -99,12 +99,12 @@ pub struct PaymentBody {
 #[expect(clippy::struct_excessive_bools, reason = "each is a field of the API")]
 pub struct ExternalBody {
     pub state: words::LinkState,
-    /// The order's number in the other shop.
+    /// The order's number in the seller's external shop.
     #[schema(example = "1042")]
     pub number: Option<String>,
-    /// The order's total in the other shop; `null` if it is in another currency.
+    /// The order's total in the seller's external shop; `null` if it is in another currency.
     pub total: Option<MoneyBody>,
-    /// The host of that shop.
+    /// The host name of the seller's external shop.
     #[schema(example = "shop.example")]
     pub shop: Option<String>,
     /// Whether this shop is closing the order's payment link in the seller's other shop. Once the link
@@ -128,10 +128,11 @@ pub struct ExternalBody {
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_be_charged: bool,
     /// Present if the latest payment link could not be offered to the buyer, for example because the
-    /// other shop computed a different total.
+    /// seller's external shop computed a different total.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub link_failed: bool,
-    /// Whether the buyer paid a different total in the other shop, and staff have to review it.
+    /// Whether the buyer paid a different total in the seller's external shop, and staff have to review
+    /// it.
     #[serde(default)]
     #[schema(required = true)]
     pub total_differs: bool,
@@ -171,7 +172,7 @@ pub struct CheckoutBody {
     /// The part of the total whose tax rate is 0, if there is one. For Toss: `taxFreeAmount`.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tax_free_amount: Option<i64>,
-    /// For the other shop: where the buyer pays.
+    /// For a payment in the seller's external shop: the URL at which the buyer pays.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(example = "https://shop.example/checkout/order-pay/1042/")]
     pub url: Option<String>,
@@ -192,7 +193,7 @@ pub struct RefundBody {
     pub tax: MoneyBody,
     /// A refund that has succeeded may still fail, for up to 30 days.
     pub status: words::RefundProgress,
-    /// Why the money goes back: what staff wrote, or else `order_canceled`, `order_returned`,
+    /// The reason for the refund: what staff wrote, or else `order_canceled`, `order_returned`,
     /// `granted_by_staff`, `withdrawn_by_customer`, `payment_not_accepted` or `refunded_at_provider`.
     #[schema(example = "order_canceled")]
     pub reason: Cow<'static, str>,
@@ -255,7 +256,7 @@ pub struct PaymentDetailsBody {
     pub payment: PaymentBody,
     /// `usr_...`
     pub customer_id: String,
-    /// The order's short name; `null` for orders of feature level 1.
+    /// The order's short number; `null` for orders that were placed at feature level 1.
     #[schema(example = "K0F3QZ")]
     pub order_number: Option<String>,
     /// Whether the payment was made through the sandbox provider, so that no real money moved.

@@ -17,7 +17,7 @@ pub struct SandboxCallback {
     pub payment_id: String,
 }
 
-/// The callback was received.
+/// Acknowledges a payment provider's callback.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WebhookReceipt)]
 pub struct ReceivedBody {

@@ -14,7 +14,7 @@ use crate::{rfc3339, words};
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "day": "2026-12-21", "provider": "toss" }))]
 pub struct NewReconciliation {
-    /// In UTC; not later than today.
+    /// The day to reconcile, in UTC; not later than today.
     #[schema(example = "2026-12-21")]
     pub day: String,
     /// `toss` or `stripe`.
@@ -29,7 +29,7 @@ pub struct ReconciliationBody {
     /// Always `reconciliation`.
     #[schema(example = "reconciliation")]
     pub object: Cow<'static, str>,
-    /// In UTC.
+    /// The day that is reconciled, in UTC.
     #[schema(example = "2026-12-21")]
     pub day: String,
     pub provider: words::PaymentProvider,
@@ -57,7 +57,7 @@ impl ReconciliationBody {
 pub struct ReportBody {
     /// When the comparison began. Later transactions may be missing.
     pub began_at: String,
-    /// Payments that were compared.
+    /// The number of payments that were compared.
     pub compared: u64,
     /// The differences between the provider's transactions and the shop's orders; at most 100.
     pub findings: Vec<FindingBody>,

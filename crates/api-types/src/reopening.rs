@@ -39,7 +39,7 @@ pub struct PlanBody {
     /// The changes in the backup bucket that are newer than the restored data; `null` if there is no
     /// bucket, or it does not answer.
     pub later_changes: Option<LaterChanges>,
-    /// Why the reopening needs `force`.
+    /// The problems that prevent reopening the shop, unless `force` is set.
     pub obstacles: Vec<Obstacle>,
     /// Warnings for the operator that do not prevent the reopening.
     #[schema(example = json!([]))]
@@ -55,7 +55,7 @@ pub struct StoppedSale {
     pub title: String,
 }
 
-/// A product or variant that a restore has withdrawn.
+/// A product or variant that a restore has taken off sale.
 #[derive(Serialize, Deserialize, ToSchema)]
 pub struct StoppedProduct {
     /// The product or variant.
@@ -113,7 +113,7 @@ pub struct LaterChanges {
     /// How many changes to orders or money the restore left out on purpose.
     #[schema(example = 0)]
     pub left_out: u64,
-    /// Whether the shop was reopened on another host after the restored point.
+    /// Whether the shop was reopened on another host after the time that the data was restored to.
     pub reopened_elsewhere: bool,
     /// Whether some of the changes in the backup bucket could not be read.
     pub has_unknown: bool,
@@ -144,7 +144,7 @@ pub struct NewReopening {
     /// reopening plan. Any other payment without an order still prevents the reopening.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub provider_refs: Option<Vec<String>>,
-    /// Reopen in spite of obstacles.
+    /// Reopens the shop in spite of the `obstacles` in the reopening plan.
     pub force: bool,
     /// The ids of the sales whose draw may go ahead, chosen from `draws` in the reopening plan, which
     /// lists the draws that may already have taken place. The other sales in that list stay paused, and

@@ -136,7 +136,7 @@ pub struct SaleContext<'a> {
     pub variants: &'a [Variant],
     pub discontinued: bool,
     pub now: Millis,
-    /// Staff see exact stock, whatever is disclosed to the public.
+    /// Whether the response is for staff, who see the exact stock regardless of the sale's `disclosure`.
     pub staff: bool,
 }
 

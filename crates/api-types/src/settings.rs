@@ -13,7 +13,7 @@ use crate::admission::{Identity, limit_by, limit_by_words};
 use crate::patch::patch;
 use crate::words;
 
-/// The replicated settings that decisions depend on.
+/// The shop-wide settings, which are replicated to all nodes and govern how commands are decided.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = Settings)]
 #[expect(clippy::struct_excessive_bools, reason = "independent flags of the JSON object")]
@@ -224,9 +224,9 @@ patch! {
         pub access_token_seconds: i64,
         pub refresh_idle_seconds: i64,
         pub refresh_absolute_seconds: i64,
-        /// `null`: never archive.
+        /// Time from the last change of a finished order until it is archived; `null`: never.
         pub order_retention_seconds: Option<i64>,
-        /// `null`: never archive.
+        /// Age at which a row of the stock ledger is archived; `null`: never.
         pub ledger_retention_seconds: Option<i64>,
         /// A change applies only to later logins. This setting cannot be changed with an API key.
         pub require_second_factor: bool,

@@ -45,15 +45,15 @@ pub struct StockBody {
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
 #[schema(as = StockNumbers)]
 pub struct Numbers {
-    /// All units.
+    /// All units: available, held, sold and scrapped.
     pub stocked: u64,
-    /// Can be ordered.
+    /// Units that can be ordered.
     pub available: u64,
-    /// Held by unpaid orders.
+    /// Units that unpaid orders hold.
     pub held: u64,
-    /// Paid for.
+    /// Units that were paid for.
     pub sold: u64,
-    /// Scrapped.
+    /// Units that were scrapped.
     pub scrapped: u64,
     /// The number of customers on the waitlist.
     pub waiting: u32,

@@ -87,7 +87,7 @@ pub struct TransferReversal {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1)]
     pub amount: Option<i64>,
-    /// The right time of arrival, up to 366 days ago.
+    /// The correct time at which the transfer arrived, up to 366 days ago.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = DateTime)]
     pub received_at: Option<String>,

@@ -14,9 +14,9 @@ pub struct UpgradeBody {
     /// Always `upgrade`.
     #[schema(example = "upgrade")]
     pub object: Cow<'static, str>,
-    /// The level that the cluster uses.
+    /// The cluster's current feature level (version of the rules and stored formats).
     pub feature_level: u16,
-    /// The highest level that any member knows.
+    /// The highest feature level that any member's release supports.
     pub feature_level_max: u16,
     /// Why the upgrade cannot be finalized yet, one sentence for each member.
     pub blockers: Vec<String>,

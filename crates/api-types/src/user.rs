@@ -42,7 +42,7 @@ pub struct UserBody {
     #[serde(default)]
     #[schema(required = true)]
     pub second_factor: bool,
-    /// The version of the shop's terms that they accepted at sign-up, if any.
+    /// The version of the shop's terms that the user accepted at sign-up, if any.
     pub terms_version: Option<u64>,
     pub created_at: Option<String>,
     pub updated_at: Option<String>,
@@ -76,7 +76,7 @@ pub struct StaffUserBody {
     #[serde(default)]
     #[schema(required = true)]
     pub second_factor: bool,
-    /// The version of the shop's terms that they accepted at sign-up, if any.
+    /// The version of the shop's terms that the user accepted at sign-up, if any.
     pub terms_version: Option<u64>,
     pub created_at: Option<String>,
     pub updated_at: Option<String>,

@@ -16,7 +16,7 @@ use crate::{rfc3339, words};
 /// there.
 pub const POSITION_MAX: u32 = 1_000;
 
-/// A place in the line for a sale or a product.
+/// A customer's entry on the waitlist of a sale or a product.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WaitlistEntry)]
 pub struct WaitlistEntryBody {
@@ -25,7 +25,7 @@ pub struct WaitlistEntryBody {
     pub object: Cow<'static, str>,
     /// `wle_...`
     pub id: String,
-    /// `promoted`: it became the order `order_id`; `left`: the customer gave it up; `closed`: the
+    /// `promoted`: the entry became the order `order_id`; `left`: the customer gave it up; `closed`: the
     /// shop ended it.
     pub status: words::WaitlistEntryStatus,
     /// `sal_...`; absent when waiting for general stock.
@@ -205,7 +205,7 @@ pub struct StaffEntryBody {
     #[schema(example = "Entered with many accounts.")]
     pub removal_reason: Option<String>,
     pub created_at: String,
-    /// The log entry that put the customer in line.
+    /// The index of the log entry with which the customer joined the waitlist.
     pub ticket: u64,
 }
 

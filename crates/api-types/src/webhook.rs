@@ -36,7 +36,7 @@ pub struct WebhookBody {
     /// The webhook's position in the event log, as `REVISION:OFFSET`. All events up to it were
     /// delivered, or are of types that the webhook does not receive.
     pub after: String,
-    /// Attempts that failed since the last success.
+    /// The number of delivery attempts that have failed since the last success.
     pub failures: u32,
     #[schema(format = DateTime)]
     pub failing_since: Option<String>,
@@ -145,7 +145,7 @@ pub struct DeliveriesBody {
     /// Always `list`.
     #[schema(example = "list")]
     pub object: Cow<'static, str>,
-    /// The last 20 that succeeded and the last 20 that failed, newest first.
+    /// The last 20 successful and the last 20 failed delivery attempts, newest first.
     pub data: Vec<DeliveryBody>,
     /// Always `null`.
     pub next_cursor: Option<String>,

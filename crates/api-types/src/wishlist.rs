@@ -91,7 +91,7 @@ impl WishBody {
     }
 }
 
-/// How many units.
+/// The quantity to set for a wishlist item.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewQuantity {

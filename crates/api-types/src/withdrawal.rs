@@ -50,7 +50,7 @@ pub struct WithdrawnLine {
     pub quantity: u32,
 }
 
-/// The decision of staff about a withdrawal.
+/// The staff's decision on a buyer's withdrawal from a purchase.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = WithdrawalVerdict)]
 pub struct DecisionBody {
@@ -95,7 +95,7 @@ impl WithdrawalBody {
     }
 }
 
-/// How staff decide about the open withdrawals of an order.
+/// Accepts or rejects the buyer's pending withdrawals from an order.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 #[schema(example = json!({ "accept": true }))]

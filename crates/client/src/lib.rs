@@ -11,10 +11,10 @@ use serde::de::DeserializeOwned;
 
 /// Sends typed requests.
 pub trait Client: Sync {
-    /// A refusal, or a failure of the transport.
+    /// An error response from the API, or a failure of the transport.
     type Error;
 
-    /// Sends a call. Any response but a success is an error.
+    /// Sends an API request. Any response but a success is an error.
     fn exchange(
         &self,
         call: Call,
@@ -51,12 +51,12 @@ pub trait Client: Sync {
     }
 }
 
-/// Returns the HTTP request of a call. `base` is the URL of a node without a final slash, or empty
-/// in process.
+/// Builds the HTTP request for an API call. `base` is a node's URL without a trailing slash, or empty
+/// for an in-process call.
 ///
 /// # Errors
 ///
-/// If `base` is no URL, or the token, the key or the version cannot be a header.
+/// If `base` is not a URL, or the token, idempotency key or version is not a valid header value.
 pub fn encode(call: &Call, base: &str, token: Option<&str>) -> http::Result<http::Request<Bytes>> {
     let mut target = call.target();
     target.insert_str(0, base);
@@ -79,11 +79,11 @@ pub fn encode(call: &Call, base: &str, token: Option<&str>) -> http::Result<http
     request.body(call.body.clone().unwrap_or_default())
 }
 
-/// Reads a JSON body. An empty one is `()`.
+/// Decodes a JSON body. An empty body is read as `null`, which decodes to `()`.
 ///
 /// # Errors
 ///
-/// If it is not a `T`.
+/// If the body is not valid JSON for `T`.
 pub fn decode<T: DeserializeOwned>(body: &[u8]) -> serde_json::Result<T> {
     serde_json::from_slice(if body.is_empty() { b"null" } else { body })
 }

@@ -51,11 +51,11 @@ impl<T: FromStr<Err: Display> + Display> Parsed for T {
 
 /// A value as it was written, before it is parsed for its setting.
 pub(super) enum Raw<'a> {
-    /// A string of the file.
+    /// A string from the settings file.
     Text(&'a str),
-    /// An integer of the file.
+    /// An integer from the settings file.
     Integer(&'a str),
-    /// A boolean of the file.
+    /// A boolean from the settings file.
     Boolean(bool),
     /// Text from the environment or the command line.
     Bare(&'a str),

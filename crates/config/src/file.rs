@@ -63,7 +63,7 @@ impl<'a> File<'a> {
     /// Applies the settings in a TOML table and its subtables. `above` is the table's dotted path.
     fn section(&mut self, above: &str, table: &DeTable<'_>) -> Result<(), ExitError> {
         self.require_distinct(table)?;
-        // In file order, so that the first error is the topmost.
+        // Process the keys in file order, so that the error reported is the first one in the file.
         let mut entries: Vec<_> = table.iter().collect();
         entries.sort_by_key(|(key, _)| key.span().start);
         for (key, value) in entries {

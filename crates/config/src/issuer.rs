@@ -8,7 +8,7 @@ use toml::de::{DeTable, DeValue};
 use super::keys;
 use super::value::{one_of, quote};
 
-/// Every key of an entry.
+/// The keys that an entry of `auth.issuers` may have.
 const KEYS: [&str; 11] = [
     "issuer",
     "audience",
@@ -25,7 +25,7 @@ const KEYS: [&str; 11] = [
 /// The maximum number of entries in `auth.issuers`. It is low because the list is searched for every
 /// token from an external issuer.
 const ISSUERS_MAX: usize = 16;
-/// Names longer than this are a mistake.
+/// The maximum length of a string in an entry of `auth.issuers`. A longer one is surely a mistake.
 const TEXT_BYTES_MAX: usize = 255;
 /// Issuer names that `auth.issuers` may not use. `firstcome` is the issuer of this cluster's own tokens,
 /// and `self` is the name used when no issuer is configured.
@@ -33,7 +33,7 @@ const OWN_ISSUERS: [&str; 2] = ["firstcome", "self"];
 /// The registered JWT claims that cannot be used to identify a user.
 const CLAIMS: [&str; 6] = ["iss", "aud", "exp", "nbf", "iat", "jti"];
 
-/// What is wrong with an entry, and where.
+/// An error in an entry of `auth.issuers`, with its position.
 pub(super) struct IssuerError {
     /// Byte offset in the file; `None` for the entry as a whole.
     pub(super) at: Option<usize>,
@@ -180,8 +180,8 @@ fn texts(value: &DeValue<'_>) -> Result<Vec<String>, String> {
     }
 }
 
-/// Parses a list of web origins. Refuses what no browser sends as its `Origin`, because it would
-/// never match.
+/// Parses a list of web origins. Rejects values that a browser never sends as its `Origin`, because they
+/// would never match.
 fn origins(value: &DeValue<'_>) -> Result<Vec<String>, String> {
     let origins = texts(value)?;
     let is_origin = |text: &str| {

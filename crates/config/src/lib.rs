@@ -6,9 +6,9 @@
 //! - `settings`: every setting with its default; `field`: how one value is parsed and shown
 //! - `layers`: puts the layers on top of each other; `file`: the layer that is a file
 //! - `keys`: which keys exist, and which one a misspelt key probably meant
-//! - `syntax`: what an editor has done to a line that does not parse
+//! - `syntax`: guesses the cause of a TOML syntax error
 //! - `issuer`: an entry of `auth.issuers`
-//! - `address`: `host:port` and what may be reachable from outside; `shop_url`: where buyers go
+//! - `address`: `host:port` and what may be reachable from outside; `shop_url`: the shop's URL
 //! - `listeners`: checks the addresses in the settings
 
 #![expect(

@@ -1,4 +1,4 @@
-//! Commands: what is proposed. One log entry carries one command.
+//! Commands: requests to change the state, proposed through Raft. One log entry carries one command.
 //!
 //! Each command is one line in `commands!`: its tag, which is part of the stored format and never
 //! reused, and the type that holds its fields. That type's [`Rule`] defines who may send it, what

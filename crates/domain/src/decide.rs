@@ -66,7 +66,7 @@ pub enum Answer {
     Replayed {
         /// The stored outcome.
         outcome: OutcomeBytes,
-        /// The stamp of that earlier entry.
+        /// The index and time of the log entry that decided the first attempt.
         decided: Stamp,
     },
 }
@@ -76,7 +76,8 @@ pub enum Answer {
 pub struct Recorded {
     /// The answer, encoded.
     pub outcome: OutcomeBytes,
-    /// The stamp of the log entry that decided it; an earlier one for a replay.
+    /// The index and time of the log entry that decided the command. For a retry, that is an earlier
+    /// entry.
     pub decided: Stamp,
     /// Whether the outcome was replayed from an idempotency receipt.
     pub replayed: bool,
@@ -251,9 +252,9 @@ fn serve_waitlists(draft: &mut Draft<'_>, mut done: Done) -> Done {
     done
 }
 
-/// Refuses from a read, without proposing, when the rules would certainly refuse too. This covers
-/// orders, and wishlist items or waitlist entries with an invalid target. `None` means that the
-/// command must be proposed. Success is never answered here.
+/// Returns a refusal based on a read alone, without a log entry, if the rules would certainly refuse the
+/// command too. This covers orders, and wishlist items or waitlist entries with an invalid target.
+/// `None` means that the command must be proposed. A command never succeeds here.
 ///
 /// `log_time` is the view's log time; `clock` is the calling node's clock, if it can be trusted.
 /// `sale_closed` is judged by log time. `sold_out` and `sale_not_open` are judged by the later of
@@ -288,7 +289,7 @@ pub fn early_refusal(
     // Use a few reads per order line to check whether the order could be refused without a log entry.
     // Most orders cannot.
     let possible = create::sums(&fields.lines).into_iter().any(|(pool, quantity)| {
-        // If the pool does not exist, neither does the product or sale.
+        // If the stock pool does not exist, neither does the product or sale.
         let Some(units) = draft.get::<Pool>(pool) else { return true };
         let (product, closed) = match pool {
             PoolId::Product(id) => (Some(id), false),

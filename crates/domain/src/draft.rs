@@ -69,7 +69,7 @@ impl<'a> Draft<'a> {
         }
     }
 
-    /// Attributes later movements and events to this actor.
+    /// Attributes later stock movements and events to this actor.
     pub(crate) fn act_as(&mut self, actor: Actor) {
         self.acting = actor;
     }
@@ -107,8 +107,8 @@ impl<'a> Draft<'a> {
         id
     }
 
-    /// Returns how many changes the draft holds so far, to bound the work of one log entry. A
-    /// movement counts as one change, because it costs about as much as a row.
+    /// Returns how many changes this write buffer holds so far, to bound the work of one log entry. A
+    /// stock movement counts as one change, because it costs about as much as a row.
     pub(crate) fn changes(&self) -> usize {
         self.written.saturating_add(self.movements.len())
     }
@@ -271,7 +271,7 @@ impl<'a> Draft<'a> {
         self.written = self.written.saturating_add(is_first.into());
     }
 
-    /// Records a movement in the ledger. The caller has already changed the balances.
+    /// Records a stock movement in the ledger. The caller has already updated the stock balances.
     pub(crate) fn record_movement(&mut self, mut entry: LedgerEntry) {
         entry.by_node = self.acting == Actor::Node;
         self.attributed_to = self.attribution();

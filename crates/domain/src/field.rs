@@ -24,7 +24,7 @@ use crate::outcome::Refusal;
 use crate::session::row::ISSUED_LIFE_MAX_MS;
 use crate::shop::row::{RULE_COUNTRIES_MAX, SHIPPING_RULES_MAX};
 
-/// The cause of an `invalid` text that has control characters, or no visible characters.
+/// The `cause` of an `invalid` error for a text with control characters, or with no visible characters.
 pub const HIDDEN_CHARACTERS: &str = "hidden_characters";
 
 /// One invalid field.
@@ -207,7 +207,7 @@ impl Errors {
         self.range(pointer, quantity, 1..=LINE_QUANTITY_MAX)
     }
 
-    /// Validates the initial stock of a pool.
+    /// Validates the initial stock of a product or sale.
     pub fn units(self, pointer: &str, units: u64) -> Self {
         self.range(pointer, units, 0..=STOCK_QUANTITY_MAX)
     }

@@ -153,8 +153,8 @@ pub fn check<R: Rows>(rows: &R) -> Result<Vec<Violation>, R::Error> {
     Ok(check.finish())
 }
 
-/// The stock sums of one pool. They are signed and wide, so that even a corrupt state cannot overflow
-/// them.
+/// The stock sums of one product or sale. They are signed and wide, so that even a corrupt state cannot
+/// overflow them.
 #[derive(Clone, Copy, Default)]
 struct PoolSums {
     /// Net flow into each state, according to the ledger.
@@ -185,7 +185,7 @@ struct UsageSums {
     holds: u32,
 }
 
-/// The waitlist of one pool.
+/// The waitlist of one product or sale.
 #[derive(Default)]
 struct Waiters {
     customers: BTreeSet<UserId>,
@@ -198,9 +198,9 @@ struct Waiters {
 
 #[derive(Default)]
 struct Check {
-    /// The last instant at which anything was decided, as far as the rows tell.
+    /// The time of the latest decision, as far as the stored rows show.
     now: Millis,
-    /// The last revision whose movements are archived.
+    /// The last revision whose stock movements are archived.
     archived_until: Option<Revision>,
     is_on_hold: bool,
     lines: BTreeMap<PoolId, Waiters>,
@@ -210,7 +210,7 @@ struct Check {
     /// or the units are kept for an entrant who wants more than is available.
     undrawn: BTreeSet<SaleId>,
     passed_over: Vec<(PoolId, UserId)>,
-    /// The customers with an unpaid order, by whole sale.
+    /// The customers with an unpaid order, by sale. For a variant, that is its parent sale.
     holds: BTreeSet<(SaleId, UserId)>,
     wholes: BTreeMap<PoolId, SaleId>,
     not_offered: BTreeSet<ProductId>,

@@ -1,6 +1,6 @@
 //! `firstcome upgrade install`: replaces this host's program with the running one, and restarts its node.
 //!
-//! Everything that can be refused is checked before the node is drained. The old program and unit are saved
+//! All preconditions are checked before the node is drained. The old program and systemd unit are saved
 //! first, and put back if the new program exits. The command can be repeated after an interruption.
 
 use std::fs;
@@ -79,15 +79,15 @@ pub(super) async fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// This host's service, with its program and unit before and after the upgrade.
+/// This host's service, with its program and systemd unit before and after the upgrade.
 struct Host<'a> {
     name: &'a str,
     client: Client,
     old_unit: String,
-    /// The program that the old unit starts.
+    /// The path of the program that the old systemd unit starts.
     old_path: String,
     unit: String,
-    /// The program that the new unit starts.
+    /// The path of the program that the new systemd unit starts.
     path: String,
 }
 
@@ -120,7 +120,7 @@ impl<'a> Host<'a> {
         Ok(Self { name: config.settings.node_name(), client, old_unit, old_path, unit, path })
     }
 
-    /// Returns whether the node runs this program already, from the right path and unit.
+    /// Returns whether the node already runs this program, with the expected path and systemd unit.
     fn is_current(&self) -> bool {
         self.unit == self.old_unit
             && program::is_same(program::OWN, &self.path)
@@ -131,11 +131,11 @@ impl<'a> Host<'a> {
         unit::running_program(self.name).is_some_and(|it| program::is_same(program::OWN, it))
     }
 
-    /// Drains the node, replaces its program and unit, restarts it, and waits until it is ready. If
-    /// the new program exits, tries to roll back unless the upgrade is already finalized, and fails
-    /// in any case. Also fails if the service then runs another program. Asks for confirmation
-    /// instead of draining if the restart will interrupt the shop. A node that does not answer is
-    /// restarted without either.
+    /// Drains the node, replaces its program and systemd unit, restarts it, and waits until it is ready.
+    /// If the new program exits, tries to roll back unless the upgrade is already finalized, and fails
+    /// in any case. Also fails if the service then runs another program. Asks for confirmation instead
+    /// of draining if the restart will interrupt the shop. A node that does not answer is restarted
+    /// without draining or confirmation.
     ///
     /// Fails before changing anything if this program is too old, or if the cluster cannot spare
     /// the node now.
@@ -305,7 +305,7 @@ impl<'a> Host<'a> {
 const STAYS_FINALIZED: &str =
     "The upgrade is finalized, so the earlier program cannot run the data, and the new one stays.";
 
-/// Returns the paths at which the replaced program and unit are saved.
+/// Returns the paths at which the replaced program and systemd unit are saved for a rollback.
 fn previous_files() -> [PathBuf; 2] {
     ["firstcome", "firstcome@.service"].map(|name| Path::new(program::PREVIOUS_DIR).join(name))
 }
@@ -346,7 +346,7 @@ fn require_way_back(installed: &str) -> Result<(), ExitError> {
     )))
 }
 
-/// Returns the release that a program prints, or an empty text if it prints none.
+/// Returns the release that `program --version` prints, or an empty string if it prints none.
 fn release_of(program: &Path) -> String {
     let printed = unit::run(&program.to_string_lossy(), &["--version"]).unwrap_or_default();
     printed.split([' ', '+']).nth(1).unwrap_or_default().trim().to_owned()

@@ -1,4 +1,4 @@
-//! `firstcome upgrade ...`: a rolling upgrade, from the first host to its last step.
+//! `firstcome upgrade ...`: the steps of a rolling upgrade, from installing a release to finalizing it.
 //!
 //! - `install`: replaces the program of this host; `spare`: whether the shop can do without its node
 

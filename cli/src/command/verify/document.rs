@@ -49,7 +49,7 @@ pub(super) struct Receipt {
     pub(super) path: Option<Vec<Hash>>,
 }
 
-/// The fields of a waitlist entry that a receipt needs.
+/// The fields of a waitlist entry that make up its draw receipt.
 #[derive(Deserialize)]
 struct Entry {
     id: String,

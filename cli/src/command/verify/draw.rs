@@ -55,7 +55,7 @@ pub(super) struct Args {
     /// unless the draw passes verification.
     #[arg(long, value_name = "FILE")]
     order: Option<PathBuf>,
-    /// Fail unless the shop has signed an outcome without any intervention.
+    /// Fail unless the shop has signed an outcome of the draw that shows no intervention by staff.
     #[arg(long)]
     strict: bool,
     /// Also trust the drand randomness chain with this public key; by default only drand's quicknet

@@ -1,9 +1,9 @@
 //! `firstcome verify ...`: integrity checks; the exit code gives the result.
 //!
-//! The modules are those of `verify draw`:
+//! The submodules implement `verify draw`:
 //!
 //! - `draw`: its arguments and its steps
-//! - `source`, `files`: a shop or saved files; `document`, `leaves`: what they hold
+//! - `source`, `files`: reading from a shop or saved files; `document`, `leaves`: parsing
 //! - `check`, `outcome`: the checks; `report`, `order`: what is printed and written
 
 mod check;

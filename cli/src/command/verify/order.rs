@@ -1,4 +1,4 @@
-//! The whole order of a verified draw, as CSV.
+//! Writes all entries of a verified draw as CSV, in the order in which they were drawn.
 
 use std::fs::File;
 use std::io::{self, BufWriter, Write as _};

@@ -18,7 +18,7 @@ use super::document::Document;
 /// The result of one check, as a sentence: `Ok` if it passed, `Err` if it failed.
 pub(super) type Finding = Result<String, String>;
 
-/// What a shop says became of a draw.
+/// The outcome of a draw, as the shop reports it.
 pub(super) struct Outcome {
     /// The original JSON, as received.
     pub(super) json: Value,
@@ -26,7 +26,7 @@ pub(super) struct Outcome {
     pub(super) places: Vec<PlaceBody>,
 }
 
-/// An outcome, or why there is none.
+/// A draw's published outcome, or the reason why there is none.
 pub(super) type Reported = Result<Outcome, Missing>;
 
 /// Why a draw has no outcome to check. Each variant has a sentence for the user.

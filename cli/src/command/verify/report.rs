@@ -1,4 +1,4 @@
-//! What the checks of a draw found, in words and as JSON.
+//! The result of verifying a draw, as text and as JSON.
 
 use firstcome_api_types::words::Fate;
 use firstcome_terminal::exit::Exit;
@@ -35,7 +35,7 @@ pub(super) struct Report {
     /// The draw's outcome as the shop signed it. This and `interventions` are `None` unless the draw is
     /// verified.
     pub(super) outcome: Option<Value>,
-    /// The outcome in words, or why there is none.
+    /// A readable summary of the draw's outcome, or the reason why there is no outcome.
     pub(super) summary: Option<String>,
     pub(super) interventions: Option<u64>,
     pub(super) intervention_details: Vec<String>,

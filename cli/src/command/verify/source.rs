@@ -1,4 +1,4 @@
-//! Where a draw is read from: a shop, which is asked without a token, or files.
+//! Loads a draw from a shop, without authentication, or from saved files.
 
 use std::path::{Path, PathBuf};
 use std::time::Duration;
@@ -29,7 +29,7 @@ const OUTCOME_ATTEMPTS: usize = 5;
 
 pub(super) enum Source {
     Shop(Box<Client>, SaleId),
-    /// Pairs of files: a draw document and its list of leaves.
+    /// Pairs of files: a draw document and its list of leaf hashes.
     Files(Vec<(PathBuf, PathBuf)>),
 }
 

@@ -60,7 +60,7 @@ pub struct OrderExtendedData {
     pub pay_by: String,
 }
 
-/// An order has entered a status.
+/// An order's status has changed.
 #[derive(Serialize, ToSchema)]
 pub struct OrderStatusData {
     #[serde(flatten)]
@@ -132,7 +132,7 @@ pub struct WithdrawnData {
     pub effect: words::WithdrawalEffect,
 }
 
-/// Staff decided about a withdrawal.
+/// Staff accepted or rejected a buyer's withdrawal from the purchase.
 #[derive(Serialize, ToSchema)]
 pub struct WithdrawalDecidedData {
     #[serde(flatten)]
@@ -240,7 +240,7 @@ pub struct WaitlistLoweredData {
     pub quantity: u32,
 }
 
-/// The event has no data: read the object again.
+/// The event carries no data. Fetch the object again to see what changed.
 #[derive(Serialize, ToSchema)]
 pub struct NoData {}
 

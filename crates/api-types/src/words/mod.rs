@@ -104,7 +104,7 @@ words! {
         DrawWithoutEntries "draw_without_entries", ShipsFromPast "ships_from_past",
         LastSalePreOrder "last_sale_pre_order"
     }
-    /// How an order came about.
+    /// How an order was placed.
     OrderSource { Direct "direct", Wishlist "wishlist", Waitlist "waitlist" }
     /// Why an order ended early.
     OrderEnd {
@@ -167,7 +167,7 @@ words! {
         UnpaidElsewhere "unpaid_elsewhere", AddressDiffers "address_differs",
         AwaitingCapture "awaiting_capture", PaymentInterrupted "payment_interrupted"
     }
-    /// What an order in the other shop is on hold for.
+    /// Why the seller's external shop has put an order on hold.
     LinkHold { Transfer "transfer", Authorized "authorized", OtherPayment "other" }
     /// Why a provider does not take a payment.
     ProviderRefusal {
@@ -178,7 +178,7 @@ words! {
     PaymentProvider { Sandbox "sandbox", Toss "toss", Stripe "stripe", External "external" }
     /// Where new orders are paid.
     CheckoutPlace { Here "here", External "external" }
-    /// Whether the other shop may add tax to a total.
+    /// Whether the seller's external shop may add tax to an order's total.
     ExternalTotal { Exact "exact", PlusTax "plus_tax" }
     /// The state of an order in the seller's other shop, as that shop reports it.
     LinkState { Open "open", Paid "paid", Fulfilled "fulfilled", Closed "closed" }
@@ -212,7 +212,7 @@ words! {
         UnitsHeldBack "units_held_back", UnitsTakenBack "units_taken_back", Terms "terms", Item "item",
         Shipping "shipping", Settings "settings", Order "order", Account "account"
     }
-    /// What became of a place in a draw.
+    /// What happened to the entrant at one position in the drawn order.
     Fate {
         Holding "holding", Paid "paid", Unpaid "unpaid", Left "left", OverLimit "over_limit",
         Waiting "waiting", RemovedByShop "removed_by_shop"
@@ -230,12 +230,12 @@ words! {
         Available "available", OutOfStock "out_of_stock", Scheduled "scheduled", Open "open",
         Closed "closed", SoldOut "sold_out", Paused "paused", Discontinued "discontinued"
     }
-    /// What became of a place in line.
+    /// The status of a waitlist entry.
     WaitlistEntryStatus { Waiting "waiting", Promoted "promoted", Left "left", Closed "closed" }
     /// The sending status of a message. `sent` means that all of its mails are queued in the outbox or
     /// have already left it.
     MessageStatus { Sending "sending", Sent "sent", Stopped "stopped" }
-    /// Why a place in line ended without an order.
+    /// Why a waitlist entry ended without an order.
     WaitlistEntryEnd {
         ByCustomer "by_customer", Bought "bought", SaleClosed "sale_closed",
         UserBlocked "user_blocked", AlreadyHolding "already_holding",
@@ -266,7 +266,7 @@ words! {
     ClusterKeyState { Next "next", Active "active", Retiring "retiring" }
     /// The kind of an effect: a mail or a call to a payment provider.
     EffectKind { Mail "mail", Payment "payment" }
-    /// What a mail is about, or what a provider is asked.
+    /// What a mail is about, or which call is made to a payment provider.
     EffectSubject {
         Code "code", AlreadyRegistered "already_registered", PasswordChanged "password_changed",
         SessionReuse "session_reuse", Promoted "promoted", Order "order", Create "create",
@@ -276,7 +276,7 @@ words! {
         Mailing "mailing", PlaceEnded "place_ended", UsePassword "use_password",
         AdminNotice "admin_notice", Reminder "reminder"
     }
-    /// Whether there will be another attempt.
+    /// Whether a mail or a call to a payment provider will be attempted again.
     EffectState { Waiting "waiting", Failed "failed" }
     /// The state of a circuit breaker, which decides whether attempts are allowed.
     BreakerState { Closed "closed", Open "open", HalfOpen "half_open" }

@@ -1,4 +1,4 @@
-//! The commands that add and withdraw access codes.
+//! The commands that add and revoke access codes.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,4 +1,4 @@
-//! Adding and withdrawing access codes.
+//! Adding and revoking access codes.
 
 use super::command::{AccessCodesAdd, AccessCodesRevoke, CODES_MAX, USES_MAX};
 use super::row::AccessCode;
@@ -45,7 +45,7 @@ impl Rule for AccessCodesAdd {
     }
 }
 
-/// Orders and entries that already use a withdrawn code are not affected.
+/// Existing orders and waitlist entries that use a revoked access code are not affected.
 impl Rule for AccessCodesRevoke {
     const SINCE: Level = Feature::KeptCodeUses.level();
 

@@ -29,7 +29,8 @@ pub(crate) fn require(
     if is_valid { Ok(shown) } else { Err(Refusal::AccessCodeInvalid) }
 }
 
-/// Refuses with `access_code_invalid` if an order's code has since been used up.
+/// Refuses with `access_code_invalid` if the access code with this hash has no use left. Called when an
+/// expired order that used the code is reinstated.
 pub(crate) fn require_left(draft: &mut Draft<'_>, hash: Option<Digest>) -> Result<(), Refusal> {
     let code = hash.and_then(|hash| draft.get::<AccessCode>(hash));
     if code.is_none_or(|code| code.used < code.uses) {

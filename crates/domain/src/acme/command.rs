@@ -12,17 +12,17 @@ pub const PROBLEM_CHARS_MAX: usize = 1000;
 /// A step in ordering a TLS certificate, as reported by the leader.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum AcmeReport {
-    /// The authority has created an account.
+    /// The certificate authority has created an ACME account for the shop.
     Registered(AcmeAccount),
     /// The certificate order is delayed, because the listed addresses do not answer ACME challenges.
     Waiting(String),
-    /// The order is about to be sent.
+    /// The certificate order is about to be sent.
     Begun,
     /// The certificate order succeeded.
     Issued(AcmeCertificate),
     /// The certificate order failed.
     Failed {
-        /// Why the order failed.
+        /// Why the certificate order failed.
         problem: String,
         /// Whether the certificate authority no longer knows the shop's ACME account, so that a new
         /// account is needed for the next certificate order.

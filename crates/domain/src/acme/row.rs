@@ -1,4 +1,4 @@
-//! The one row with the account, the certificate, and the state of its renewal.
+//! The single row that stores the ACME account, the shop's certificate, and the state of its renewal.
 
 use serde::{Deserialize, Serialize};
 
@@ -9,11 +9,11 @@ use crate::kernel::version::Versioned;
 /// The cluster's ACME state. The table has a single row.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Acme {
-    /// The account at the authority.
+    /// The shop's account at the certificate authority.
     pub account: Option<AcmeAccount>,
     /// The newest certificate.
     pub certificate: Option<AcmeCertificate>,
-    /// When the next order is due.
+    /// When the next certificate order is due.
     pub next_at: Millis,
     /// The number of certificate orders that have failed since the last successful one.
     pub failures: u32,
@@ -27,10 +27,10 @@ pub struct Acme {
     pub is_paused: bool,
 }
 
-/// An account at an authority.
+/// An ACME account at a certificate authority.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AcmeAccount {
-    /// The URL of the authority's directory.
+    /// The URL of the certificate authority's ACME directory.
     pub directory: String,
     /// The thumbprint of the account's key, which ends every response to an ACME challenge. It is not
     /// secret.
@@ -39,12 +39,12 @@ pub struct AcmeAccount {
     pub sealed: Sealed,
 }
 
-/// A certificate for the shop's name.
+/// A certificate for the shop's domain name.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct AcmeCertificate {
     /// The domain name that the certificate is for.
     pub name: String,
-    /// The URL of the authority's directory.
+    /// The URL of the certificate authority's ACME directory.
     pub directory: String,
     /// When the certificate becomes valid.
     pub begins_at: Millis,

@@ -12,14 +12,15 @@ use crate::permission::Needs;
 use crate::rule::Rule;
 use crate::shop_name::row::ShopNames;
 
-/// The wait after a first failure. Let's Encrypt allows five failed validations an hour.
+/// The wait after the first failed certificate order. Let's Encrypt allows five failed validations an
+/// hour.
 const RETRY_MS: i64 = 15 * 60_000;
 /// The wait before a new certificate order, if the leader that began the previous one reported no
 /// result.
 const TAKE_OVER_MS: i64 = 20_000;
 /// The upper limit for the exponential backoff of `RETRY_MS` and `TAKE_OVER_MS`.
 const WAIT_MAX_MS: i64 = 6 * 3_600_000;
-/// The most characters of a URL, a name or a thumbprint.
+/// The maximum length, in characters, of a URL, a domain name or a key thumbprint in an `AcmeReport`.
 const TEXT_CHARS_MAX: usize = 500;
 
 impl Rule for AcmeReport {

@@ -47,7 +47,7 @@ pub struct AddressRemove {
 pub struct CountriesFill {
     /// Saved addresses, each with the version that was decrypted.
     pub addresses: Vec<((UserId, AddressId), u64, CountryCode)>,
-    /// Waiting entries, each with the version that was decrypted.
+    /// Waitlist entries, each with the version that was decrypted.
     pub entries: Vec<(WaitlistEntryId, u64, CountryCode)>,
 }
 

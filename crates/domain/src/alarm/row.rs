@@ -42,7 +42,7 @@ pub struct MailedAlarm {
 pub struct AlarmMails {
     /// One entry for each alarm and node, the oldest first.
     pub all: Vec<MailedAlarm>,
-    /// The highest number that an entry ever had.
+    /// The highest number that was ever assigned to a mailed alarm.
     pub last_number: u64,
 }
 
@@ -60,8 +60,8 @@ impl AlarmMails {
         !self.all.iter().any(|it| it.is_about(text) && now < it.mailed_at.plus(REPEAT_AFTER_MS))
     }
 
-    /// Returns the record of the mailed alarm with this number, or `None` if there is none, as
-    /// after a later mail has replaced it.
+    /// Returns the record of the mailed alarm with this number. Returns `None` if there is no such
+    /// record, for example because the same alarm was mailed again under a new number.
     pub fn find(&self, number: u64) -> Option<&MailedAlarm> {
         self.all.iter().find(|it| it.number == number)
     }

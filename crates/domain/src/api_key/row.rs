@@ -44,8 +44,8 @@ pub struct ApiKey {
     pub secret: [u8; 32],
     /// The key's permissions. Each applies only while the owner has it too.
     pub scopes: Scopes,
-    /// Where it may be used; empty for anywhere. The API checks this, because rules never see IP
-    /// addresses.
+    /// The IP networks from which the key may be used; empty for any. The API checks this, because rules
+    /// never see IP addresses.
     pub networks: Vec<Network>,
     /// When the key expires. It is refused from this instant on.
     pub expires_at: Millis,

@@ -19,9 +19,9 @@ use crate::rule::Rule;
 use crate::user::row::User;
 use crate::view::{RowSource, View as _};
 
-/// The longest life: 365 days.
+/// The maximum lifetime of an API key: 365 days.
 pub const LIFE_MAX_MS: i64 = 365 * 24 * 60 * 60 * 1000;
-/// The most keys in a cluster, including expired ones that are still listed.
+/// The maximum number of API keys in a cluster, including expired ones that are still listed.
 const KEYS_MAX: usize = 1_000;
 
 impl Rule for ApiKeyCreate {
@@ -77,14 +77,14 @@ fn create(draft: &mut Draft<'_>, command: &ApiKeyCreate) -> Result<Done, Refusal
     })))
 }
 
-/// Returns the ids of all keys, oldest first.
+/// Returns the ids of all API keys, oldest first.
 fn all_ids(rows: &dyn RowSource) -> Vec<ApiKeyId> {
     let first = (REVISIONS.0, ApiKeyId::new(0));
     let last = (REVISIONS.1, ApiKeyId::new(u128::MAX));
     rows.scan::<ApiKeysByTicket>(first, last, KEYS_MAX).into_iter().map(|(_, id)| id).collect()
 }
 
-/// Returns a user's keys that have not expired, oldest first.
+/// Returns a user's API keys that have not expired, oldest first.
 pub fn keys_of(rows: &dyn RowSource, owner: UserId, now: Millis) -> Vec<Arc<ApiKey>> {
     let keys = all_ids(rows).into_iter().filter_map(|id| rows.get::<ApiKey>(id));
     keys.filter(|key| key.owner == owner && now < key.expires_at).collect()

@@ -85,7 +85,7 @@ pub enum ClusterRequest {
     PromoteMember(u64),
     /// `DELETE /v1/cluster/members/{id}`
     RemoveMember(u64),
-    /// `POST /v1/cluster/leader-transfers`, to a certain member or to any.
+    /// `POST /v1/cluster/leader-transfers`, with the id of the target member if the request names one.
     TransferLeader(Option<u64>),
     /// `POST /v1/cluster/members/{id}/addresses`
     MoveMember(u64),
@@ -118,9 +118,9 @@ pub enum AutomaticChange {
         /// The name of the joining node.
         name: String,
     },
-    /// A node that joined has been in sync for long enough.
+    /// Makes a node that joined a voter, because it has been in sync for long enough.
     Promote(u64),
-    /// A learner has not answered for too long.
+    /// Removes a Raft learner that has not responded for too long.
     RemoveDeadLearner(u64),
     /// A member was started with another address.
     Move(u64),

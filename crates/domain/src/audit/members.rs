@@ -73,7 +73,8 @@ pub fn is_removed_by_staff(view: &dyn RowSource, name: &str, old_id: u64) -> boo
     false
 }
 
-/// Returns the member that staff asked to remove or to replace, if that is what this target says.
+/// Parses the `target` of an audit entry, and returns the id of the member that staff asked to remove or
+/// replace. Returns `None` for any other target.
 fn removed_id(target: &str) -> Option<u64> {
     let rest = target.strip_prefix("remove member ").or(target.strip_prefix("replace member "))?;
     rest.split(' ').next()?.parse().ok()

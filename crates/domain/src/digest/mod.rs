@@ -1,7 +1,8 @@
 //! The daily mail that tells admins what is waiting for them.
 //!
-//! The leader counts what is waiting, because the day depends on the shop's time zone. The row here keeps the
-//! counts for the mail, and keeps a restart or a new leader from sending a second mail on the same day.
+//! The leader counts the waiting work outside the rules, because the day depends on the shop's time
+//! zone. The `Digest` row stores the counts for the mail, and prevents a restart or a new leader from
+//! sending a second mail on the same day.
 
 pub mod command;
 pub mod row;

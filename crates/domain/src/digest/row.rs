@@ -14,16 +14,16 @@ pub const COUNTED_MAX: u32 = 100;
 pub struct Digest {
     /// The morning on which the mail became due.
     pub morning: Millis,
-    /// What was waiting then.
+    /// The work that was waiting for staff on that morning.
     pub waiting: Waiting,
 }
 
-/// How many orders wait for staff, by list.
+/// The number of orders in each of the staff's to-do lists.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Waiting {
-    /// Paid orders whose parcel may leave.
+    /// Paid orders whose parcel is due to ship.
     pub to_ship: u32,
-    /// Withdrawals that staff have to decide.
+    /// Buyers' withdrawals from a purchase that staff have yet to accept or reject.
     pub withdrawals: u32,
     /// Orders that need the attention of staff for any other reason.
     pub listed: u32,

@@ -1,4 +1,4 @@
-//! Draws: a fair order for everybody who entered before the opening.
+//! Draws: a fair, random ordering of everybody who entered before a sale opened.
 //!
 //! A draw orders the first part of a sale's waitlist. Each entry before `opens_at` adds a leaf to a
 //! Merkle tree ([`tree`]), and the opening fixes its root. One command then supplies the randomness,

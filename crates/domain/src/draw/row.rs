@@ -131,7 +131,7 @@ pub struct DrawLeaf {
     pub subtrees: Vec<Hash>,
 }
 
-/// A tree backed by a function that looks up leaves by index.
+/// A Merkle tree backed by a function that looks up leaves by index.
 pub struct Leaves<F>(pub F);
 
 impl<F: Fn(u32) -> Option<Arc<DrawLeaf>>> Tree for Leaves<F> {

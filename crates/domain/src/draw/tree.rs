@@ -25,7 +25,8 @@ pub fn node_hash(left: &Hash, right: &Hash) -> Hash {
     Sha256::new_with_prefix([1]).chain_update(left).chain_update(right).finalize().into()
 }
 
-/// A tree whose full subtrees are stored. Each function gives `None` if one of them is missing.
+/// A Merkle tree that stores the hashes of its complete subtrees. Each method returns `None` if a hash
+/// that it needs is missing.
 pub trait Tree {
     /// Returns the Merkle hash of the `2^height` leaves that end with index `last`, or `None` if it
     /// is not stored.

@@ -1,11 +1,12 @@
-//! Keeps the mails about an order true, however late they are sent. From level 6 on.
+//! Keeps the mails about an order accurate, however late they are sent. From feature level 6 on.
 //!
-//! Each such mail gets a copy of the order as its decision left it, and waits until the earlier mails
-//! about that order have left or failed. An order and the orders that reinstate it share one sequence.
-//! Both follow from the rows that a decision has written, so no rule can forget them.
+//! Each such mail gets a copy of the order as it was when the mail was queued, and waits until the
+//! earlier mails about that order were sent or have failed. An order and the orders that reinstate it
+//! share one sequence. The copies and the sequence are derived from the rows that a decision has
+//! written, so no rule can forget them.
 //!
-//! The notices of a mailing are composed from the current order. They need no copy, and no other mail
-//! waits for them, because the mailing's pace may delay them for a long time.
+//! The notices of a bulk mailing are composed from the current order. They need no copy, and no other
+//! mail waits for them, because the mailing's pace may delay them for a long time.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;

@@ -25,11 +25,12 @@ pub enum Priority {
     /// Mail to admins about an alarm. Such mails are few, and must not wait behind a backlog of
     /// verification codes.
     Alarm,
-    /// Somebody is waiting for it, and it expires: codes, reset links, and waitlist promotions.
+    /// A mail that somebody is waiting for, and that expires: a code, a reset link, or the news that a
+    /// waitlist entry became an order.
     Urgent,
     /// All other mails that go to a single recipient.
     Normal,
-    /// Mails queued by mailings, and reminders of an opening.
+    /// Bulk mailings, and reminders that a sale is about to open.
     Bulk,
 }
 

@@ -57,7 +57,7 @@ pub struct PaymentCall {
     /// received the call. From feature level 7 on, a call about a payment link (an order in the seller's
     /// external shop) keeps the time of its first attempt instead.
     pub begun_at: Option<Millis>,
-    /// The provider to call; absent at level 1, where only the order names it.
+    /// The payment provider to call; absent at feature level 1, where only the order names it.
     pub provider: Option<Provider>,
 }
 
@@ -116,7 +116,8 @@ pub enum Notice {
         /// What happened to the order.
         change: OrderNotice,
     },
-    /// Their second factor was set up or removed, or got new recovery codes. From level 2 on.
+    /// The user's second factor was set up or removed, or got new recovery codes. From feature level 2
+    /// on.
     SecondFactorChanged,
     /// The user's password was entered correctly, but with six wrong second-factor codes in a row. From
     /// feature level 2 on.
@@ -126,7 +127,8 @@ pub enum Notice {
     /// The user's waitlist entry ended without an order, either when its turn came or because staff
     /// removed it. From feature level 3 on.
     PlaceEnded(WaitlistEntryId),
-    /// Somebody requested a sign-in code, but their account needs its password. From level 3 on.
+    /// Somebody requested a sign-in code for an account that must sign in with its password. From
+    /// feature level 3 on.
     UsePassword,
     /// Something happened that every admin must know of. From level 4 on.
     Admin(AdminNotice),
@@ -137,7 +139,7 @@ pub enum Notice {
     /// The daily summary of what was waiting for staff on the morning with this timestamp. From feature
     /// level 5 on.
     Digest(Millis),
-    /// A sale that they asked to be reminded of opens soon. From level 5 on.
+    /// A sale that the user asked to be reminded of opens soon. From feature level 5 on.
     Reminder {
         /// The sale or, for a variant, its parent sale.
         sale: SaleId,
@@ -210,16 +212,17 @@ pub enum OrderNotice {
     WithdrawalRejected(Millis),
     /// The buyer paid in the seller's other shop after their payment link had ended.
     PaidLate,
-    /// A transfer arrived or was reversed, and the order is still unpaid. From level 5 on.
+    /// A bank transfer arrived or was reversed, and the order is still unpaid. From feature level 5 on.
     BalanceChanged,
-    /// A transfer was reversed or corrected, so what they were told about the money has changed. From
-    /// level 5 on.
+    /// A bank transfer was reversed or corrected, so what the buyer was told about their payment has
+    /// changed. From feature level 5 on.
     TransferReversed,
     /// The buyer's request to cancel the order has reached staff. From feature level 6 on.
     CancellationRequested,
     /// Staff rejected the buyer's request to cancel the order. From feature level 6 on.
     CancellationRejected,
-    /// Their authorised payment in the other shop has failed, so they must pay again. From level 6 on.
+    /// The buyer's authorised payment in the seller's external shop has failed, so they must pay again.
+    /// From feature level 6 on.
     AuthorizationFailed,
 }
 
@@ -246,9 +249,9 @@ pub struct Effect {
 }
 
 indexes! {
-    /// Effects to be done, by lane and the instant of the next attempt.
+    /// Pending outbox entries, by lane (mail or payment) and the time of the next attempt.
     EffectsByNext(1057, "effects_by_next", IndexKind::Live): (u8, Millis, EffectId);
-    /// Failed effects, by the instant at which they are dropped.
+    /// Failed outbox entries, by the time at which they are cleaned up.
     EffectsFailed(1058, "effects_failed", IndexKind::Stored): (Millis, EffectId);
     /// Outbox entries (mails and calls to payment providers), by the log entry that created them.
     EffectsByTicket(1059, "effects_by_ticket", IndexKind::Stored): (Revision, EffectId);
@@ -309,7 +312,7 @@ impl Effect {
         }
     }
 
-    /// Returns whether this mail waits until an earlier mail about its order has left.
+    /// Returns whether this mail is held back until an earlier mail about the same order has been sent.
     pub fn is_behind(&self) -> bool {
         self.last_code.as_deref() == Some(BEHIND)
     }
@@ -392,12 +395,13 @@ impl Row for MailedOrder {
 pub struct BuyerMails {
     /// The buyer.
     pub user: UserId,
-    /// When each mail stops counting, the earliest first.
+    /// When each recent mail stops counting towards the buyer's daily limit, the earliest first.
     pub counted_until: Vec<Millis>,
 }
 
 indexes! {
-    /// Buyers with counted mails, by the instant at which the last one stops counting.
+    /// Buyers with mails that count towards their daily limit, by the time at which the last one stops
+    /// counting.
     BuyerMailsByEnd(1130, "buyer_mails_by_end", IndexKind::Stored): (Millis, UserId);
 }
 

@@ -1,4 +1,4 @@
-//! Creating effects and recording the results.
+//! Queues mails and calls to payment providers in the outbox, and records the results of attempts.
 
 use super::cap::{self, Cap};
 use super::command::{Attempt, EffectReport};
@@ -83,7 +83,7 @@ pub(crate) fn notify_of_order(draft: &mut Draft<'_>, order: &Order) {
         // handled their request sends its own mail, or nothing changes for the customer.
         Status::PaymentPending | Status::ReturnRequested | Status::Confirmed => false,
     };
-    // Once an external order is paid, the other shop sends the buyer's mails.
+    // Once an order is paid in the seller's external shop, that shop sends the buyer's mails.
     let is_elsewhere = order.is_external() && order.paid_at().is_some();
     if is_notifiable && !is_elsewhere {
         notify_about(draft, order, Notice::Order { order: order.id, status });

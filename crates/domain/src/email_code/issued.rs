@@ -38,7 +38,7 @@ pub struct IssuedCode {
     pub attempts: u32,
     /// When the code expires. Using the code sets this to the time of use.
     pub expires_at: Millis,
-    /// The code's mail, until it is sent.
+    /// The id of the mail that carries the code; `None` once it is sent.
     pub mail: Option<EffectId>,
 }
 

@@ -135,7 +135,7 @@ impl Sends {
 struct Request<'c> {
     command: &'c EmailCodeRequest,
     address: EmailIndex,
-    /// The row that counts the requests.
+    /// The row that counts code requests for the rate limit, as it was before this request.
     before: Option<Arc<EmailCode>>,
     owner: Option<Arc<User>>,
 }

@@ -41,7 +41,7 @@ pub enum CodePurpose {
 }
 
 impl CodePurpose {
-    /// Every purpose whose rows are keyed by the address.
+    /// Every purpose of a code except signing in. Their rows are keyed by the hashed e-mail address.
     pub const ALL: [Self; 4] =
         [Self::SignUp, Self::PasswordReset, Self::EmailChange, Self::Withdrawal];
     /// The purposes whose codes give access to the account of their e-mail address.
@@ -64,7 +64,7 @@ pub struct Sends {
     pub last_at: Millis,
     /// The start of the period that `count` covers.
     pub counted_from: Millis,
-    /// Requests since then.
+    /// The number of code requests since `counted_from`.
     pub count: u32,
 }
 
@@ -87,13 +87,13 @@ pub struct EmailCode {
     pub mac: [u8; 32],
     /// The number of wrong guesses of the code that was sent last.
     pub attempts: u32,
-    /// When it was sent.
+    /// When the last code was sent.
     pub sent_at: Millis,
     /// When the code expires. Using the code sets this to the time of use.
     pub expires_at: Millis,
     /// The start of the period that `sends` counts.
     pub counted_from: Millis,
-    /// Codes sent since then.
+    /// The number of codes sent since `counted_from`.
     pub sends: u32,
     /// The proof that the address is verified, issued when the correct code was entered.
     pub proof: Option<Proof>,
@@ -101,7 +101,8 @@ pub struct EmailCode {
     pub row: RowStamp,
 }
 
-/// Key of an [`EmailCode`]: the position of its purpose in [`CodePurpose`], and its address.
+/// Key of an [`EmailCode`]: the position of its purpose in [`CodePurpose`], and its hashed e-mail
+/// address.
 pub type EmailCodeKey = (u8, [u8; 32]);
 
 impl EmailCode {

@@ -1,4 +1,4 @@
-//! A bulk extension, for many orders at once.
+//! A bulk extension, which moves the payment deadlines of many orders at once.
 
 use serde::{Deserialize, Serialize};
 

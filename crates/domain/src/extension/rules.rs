@@ -21,7 +21,7 @@ use crate::sale::row::Sale;
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
 use crate::view::View as _;
 
-/// How many extensions are scanned to find the last outage.
+/// How many payment deadline extensions are scanned to find the last outage.
 const LATELY_MAX: usize = 1_000;
 
 impl Rule for OrderExtend {

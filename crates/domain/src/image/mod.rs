@@ -1,8 +1,8 @@
 //! Pictures, named by the hash of their bytes.
 //!
-//! A picture arrives in chunks, one log entry each, so that no entry holds up a heartbeat or a
-//! purchase. A final command makes it an [`Image`]. Until then an [`ImageUpload`] lists the chunks,
-//! and a Tick drops the chunks of an abandoned upload.
+//! A picture arrives in chunks, one log entry each, so that no entry holds up a heartbeat or a purchase.
+//! A final command makes it an [`Image`]. Until then an [`ImageUpload`] lists the chunks, and the
+//! periodic `Tick` command deletes the chunks of an abandoned upload.
 //!
 //! Rules check sizes only. The node that receives the request checks the type and the hash.
 

@@ -54,7 +54,8 @@ pub struct ImageChunk {
     pub bytes: ChunkBytes,
 }
 
-/// Bytes that are encoded in one piece, and that `Debug` does not print.
+/// The bytes of a picture's chunk. They are serialized as one byte string, and `Debug` does not print
+/// them.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
 pub struct ChunkBytes(#[serde(with = "serde_bytes")] pub Vec<u8>);
 

@@ -27,7 +27,7 @@ pub enum Size {
     Thumbnail,
     /// For phones, product lists and mails.
     Small,
-    /// A product's page on a large screen.
+    /// For a product's page on a large screen.
     Large,
 }
 
@@ -36,7 +36,8 @@ pub enum Size {
 pub struct SizeFile {
     /// Which of the picture's sizes this copy has.
     pub size: Size,
-    /// The key of its chunks: a hash of the file and of its picture's id.
+    /// The id under which this copy's chunks are stored: a hash of the file and of the original
+    /// picture's id.
     pub id: ImageId,
     /// Its format.
     pub format: ImageFormat,

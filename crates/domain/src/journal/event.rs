@@ -184,7 +184,7 @@ pub enum Event {
     /// `stock.changed`: published once per log entry for each product or sale whose stock the entry
     /// touched.
     StockChanged {
-        /// The pool.
+        /// The product or sale whose stock changed.
         pool: PoolId,
         /// The number of units in each state, such as available or sold, after the log entry was
         /// applied.
@@ -235,7 +235,7 @@ pub enum Event {
         entry: WaitlistEntryId,
         /// The product or sale that the waitlist entry waits for.
         pool: PoolId,
-        /// Its status after the log entry.
+        /// The waitlist entry's status after this log entry.
         status: EntryStatus,
         /// The order that the waitlist entry became, if any.
         order: Option<OrderId>,
@@ -323,7 +323,7 @@ pub enum OrderEvent {
     TotalChanged(i64),
     /// The order's arrival was reported, without changing its status. From feature level 5 on.
     DeliveryReported,
-    /// The customer asked staff to cancel it while it is being packed. From level 6 on.
+    /// The customer asked staff to cancel the order while it is being packed. From feature level 6 on.
     CancellationRequested,
     /// Staff rejected the customer's request to cancel the order. From level 6 on.
     CancellationRejected,
@@ -369,7 +369,7 @@ pub enum PaymentEvent {
     /// The order is paid. The amount excludes earlier partial payments, which had their own `Received`
     /// events.
     Paid,
-    /// Declined for good.
+    /// The payment was declined, and cannot be tried again.
     Failed,
     /// The order ended before money moved.
     Canceled,
@@ -414,7 +414,7 @@ pub enum SaleEvent {
     Closed,
     /// The last available unit was taken.
     SoldOut,
-    /// Units came back.
+    /// A sold-out sale has available units again.
     AvailableAgain,
     /// The sale's draw took place, which puts the entrants in a random order.
     Drawn,

@@ -34,16 +34,16 @@ pub struct Journal {
     pub node_events: Vec<u16>,
 }
 
-/// Units that moved in one pool, and why.
+/// A stock movement of one product or sale, and its cause.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct LedgerEntry {
-    /// The pool whose balances changed.
+    /// The product or sale whose stock changed.
     pub pool: PoolId,
     /// What moved.
     pub movement: Movement,
     /// The order that caused the stock movement, if any.
     pub order: Option<OrderId>,
-    /// The other pool, if the units moved between two pools.
+    /// The other product or sale, if the units moved between two of them.
     pub peer: Option<PoolId>,
     /// Whether a timer or a waitlist promotion caused the movement, rather than the sender of the
     /// command.
@@ -52,18 +52,18 @@ pub struct LedgerEntry {
     pub note: Option<String>,
 }
 
-/// The key of a ledger row: the pool, then the position in the log.
+/// The key of a row of the stock ledger: the product or sale, then the position in the log.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct LedgerKey {
-    /// The pool whose balances changed.
+    /// The product or sale whose stock changed.
     pub pool: PoolId,
-    /// The deciding log entry.
+    /// The index of the log entry that moved the units.
     pub revision: Revision,
     /// Counts up from 0 over all ledger rows of that log entry.
     pub offset: u32,
 }
 
-/// One row of the ledger, as lists show it.
+/// One row of the stock ledger, as lists show it.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct LedgerRow {
     /// Pool, revision, offset.
@@ -72,7 +72,7 @@ pub struct LedgerRow {
     pub movement: Movement,
     /// The order that caused the stock movement, if any.
     pub order: Option<OrderId>,
-    /// The other pool, if the units moved between two pools.
+    /// The other product or sale, if the units moved between two of them.
     pub peer: Option<PoolId>,
     /// Who caused the stock movement.
     pub actor: Actor,
@@ -124,7 +124,7 @@ impl Journal {
 }
 
 indexes! {
-    /// The log entries that moved units of a pool.
+    /// The log entries that moved units, by product or sale.
     LedgerByPool(1070, "ledger_by_pool", IndexKind::Appended { term_bytes: 17 }):
         (PoolId, Revision);
     /// Idempotency receipts, by the first half of their `ReceiptScope` hash.
@@ -154,7 +154,7 @@ impl Row for Journal {
     }
 }
 
-/// How far retention has progressed through the journal; one row.
+/// The single row that records how far expired receipts and events have been removed from the journal.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Retention {
     /// The receipts of all log entries up to this revision have been removed.

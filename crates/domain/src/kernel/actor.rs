@@ -86,7 +86,7 @@ macro_rules! permissions {
 permissions! {
     /// Health checks and API documentation: tokens are ignored.
     0 Open = "public": _,
-    /// Catalogue, time: anyone, but a token that is sent must be valid.
+    /// Reading the catalogue and the time. No token is needed, but one that is sent must be valid.
     1 PublicRead = "public:read": _,
     /// Sign-up, login and the steps before them: tokens are ignored.
     2 AuthPublic = "auth:public": _,
@@ -119,7 +119,7 @@ permissions! {
     11 SettingsWrite = "settings:write": Role::Admin,
     /// Admins: membership, leadership, snapshots.
     12 ClusterAdmin = "cluster:admin": Role::Admin,
-    /// Admins: which version of the master key is used.
+    /// Admins: choosing which version of the master key is used.
     13 KeysRotate = "keys:rotate": Role::Admin,
     /// Admins: roles, and blocking users.
     14 UsersManage = "users:manage": Role::Admin,

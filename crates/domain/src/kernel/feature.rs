@@ -30,7 +30,7 @@ features! {
     Pictures,
     /// Products have variants, a stock keeping unit, a tax rate, and flags such as `draft`.
     ProductDetails,
-    /// Draws, paced waitlists, access codes, and limits per person.
+    /// Draws, rate-limited waitlists, access codes, and limits per person.
     Admission,
     /// Second factors for staff.
     SecondFactors,
@@ -61,14 +61,14 @@ features! {
     NodeEvents,
     /// After a restore, the whole shop is closed, and no timers run in the log entry that closes it.
     ClosedAfterRestore,
-    /// Backups and the log archive are encrypted whole.
+    /// Backups and the log archive are encrypted in full.
     EncryptedBackups,
     ;
     THIRD:
     /// A sale follows its product's price until it opens. Staff can correct the price of a paused sale
     /// or of one variant, change the time to pay, add a variant, and postpone a draw.
     SaleCorrections,
-    /// Notices, messages, and calling off a sale.
+    /// Bulk mails (automatic notices and messages from staff), and calling off a sale.
     Mailings,
     /// A waitlist entry keeps its place if it cannot be served for a temporary reason. An entry that
     /// asks for more than the limit per customer gets units up to that limit. Buyers can lower an
@@ -84,7 +84,8 @@ features! {
     /// includes the shipping fee when nothing is left to ship. When staff cancel an order, they choose
     /// whether to restock its units.
     ExactRefunds,
-    /// Buyers cannot cancel tickets that are not returnable, nor anything after `cancel_until`.
+    /// Buyers cannot cancel a paid order after its `cancel_until`, or if it has an item that needs no
+    /// shipping and is not returnable, such as a ticket.
     CancellationTerms,
     /// Buyers can return part of an order, and staff can exchange variants.
     ReturnsAndExchanges,
@@ -114,15 +115,15 @@ features! {
     SmallPictures,
     /// Staff sort the variants of a product.
     VariantOrder,
-    /// The profile has an introduction and payment instructions.
+    /// The shop's profile has an introduction and payment instructions.
     ProfileTexts,
     /// Failures at payment providers are recorded, and a payment that its provider has canceled is
     /// created again.
     ProviderIncidents,
     ;
     FOURTH:
-    /// The cluster stores the payment providers and the mail relay. Admins get a mail when one of
-    /// them changes, or the payment instructions do.
+    /// The cluster stores the settings for the payment providers and the mail relay. Admins get a mail
+    /// when these settings or the payment instructions change.
     Connections,
     /// A new host can join the cluster with an invitation token.
     Invitations,
@@ -158,7 +159,7 @@ features! {
     FIFTH:
     /// Admins get a mail when an alarm is raised, and when it has ended.
     AlarmMail,
-    /// The cluster stores a bucket for its backups.
+    /// The cluster stores the settings of an S3 bucket for its backups.
     BackupBucket,
     /// A restore from backup records whether the restored data is the real shop or only a copy.
     RestorePurpose,
@@ -240,7 +241,7 @@ features! {
     ErasedReferences,
     /// A sale with variants publishes the total stock of all its variants.
     WholeSaleStock,
-    /// The profile can require a phone number in addresses.
+    /// The shop's profile can require a phone number in addresses.
     RequiredPhone,
     /// A payment that is in progress at the deadline gets a grace period, and an order whose payment is
     /// authorised in the other shop keeps its units. The time that a buyer waits for a payment link is
@@ -255,7 +256,7 @@ features! {
     /// More mails go to entrants who did not win a draw, buyers who join a waitlist, and buyers who have
     /// booked a reminder.
     LineNews,
-    /// The profile says where to pick up items that are not shipped.
+    /// The shop's profile says where to pick up items that are not shipped.
     PickUp,
     /// After the payment deadlines of a sale are extended, all of its unpaid orders are updated in
     /// batches, not only the first batch.
@@ -303,7 +304,8 @@ features! {
     /// A buyer can ask to be told of a product's next sale. Staff are warned if a new sale has no first
     /// day of shipping, although the previous sale's first day of shipping is still in the future.
     NextDropRequests,
-    /// Reinstating and exchanging can take units from another sale of the product.
+    /// Reinstating an order or exchanging its units can take units from another sale of the same
+    /// product.
     OtherSaleUnits,
     /// A sale can have its own pick-up instructions, and an order keeps those that its buyer saw.
     KeptPickUps,

@@ -145,9 +145,9 @@ impl fmt::Debug for Key {
     }
 }
 
-/// One part of a key, or a whole one: tuples are keys of their parts in order.
+/// One part of a key, or a whole key. A tuple of parts encodes as those parts in order.
 pub trait KeyPart: Sized {
-    /// Its fixed width in bytes.
+    /// The fixed width of the encoded key part, in bytes.
     const WIDTH: usize;
     /// Appends the encoding of this key part to `key`.
     fn put(&self, key: &mut Key);

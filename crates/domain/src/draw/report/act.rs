@@ -35,7 +35,7 @@ pub enum ActKind {
     Item,
     /// Staff changed the shipping rules to the entrants' disadvantage.
     Shipping,
-    /// A setting changed that buyers depend on.
+    /// Staff changed a setting that affects buyers.
     Settings,
     /// Staff placed an order for a customer, or changed a winner's order.
     Order,

@@ -28,7 +28,7 @@ pub struct DrawReport {
     pub revision: Revision,
     /// The sale's terms when the list of entrants was frozen.
     pub terms: DrawTerms,
-    /// Changes to the terms since the freeze, while entrants were waiting.
+    /// Changes to the sale's terms after the list of entrants was frozen, while entrants were waiting.
     pub changes: Vec<TermsChange>,
     /// Earlier draws of the same product in which some units did not go to a waiting entrant who could
     /// have had them ([`Units::past_entrants`]).
@@ -39,21 +39,21 @@ pub struct DrawReport {
     pub fates: [u32; 7],
 }
 
-/// The state of a report's sale.
+/// The state of a draw's sale, as the draw's report shows it.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum ReportState {
     /// The sale is still open, so the draw may serve further entrants.
     Serving,
     /// The sale has closed, so the draw serves no more entrants.
     Closed,
-    /// Closed, and all unshipped orders are canceled.
+    /// The sale was called off: it is closed, and all unshipped orders are canceled.
     CalledOff,
 }
 
 /// The terms of a sale that apply to the entrants of its draw.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct DrawTerms {
-    /// When the list was frozen.
+    /// When the sale opened, which froze the list of entrants.
     pub opens_at: Millis,
     /// The price of one unit.
     pub price: Money,
@@ -92,13 +92,13 @@ pub enum Term {
 pub struct Units {
     /// Units that were available when the list of entrants was frozen.
     pub at_freeze: u64,
-    /// Put in by staff.
+    /// Units that staff added to the sale.
     pub added: u64,
     /// Available units that staff took out or scrapped.
     pub withdrawn: u64,
     /// Units that winners of the draw ordered, and that are not back in stock.
     pub to_the_draw: u64,
-    /// Ordered by all other buyers, and not back in stock.
+    /// Units that buyers outside the draw ordered, and that are not back in stock.
     pub to_others: u64,
     /// Units that bypassed an entrant who could have been served: they were withdrawn, given to other
     /// buyers, or left over when the sale closed.
@@ -220,7 +220,7 @@ pub struct RemovedAhead {
 pub struct ClosedPlaces {
     /// The draw's sale.
     pub sale: SaleId,
-    /// How many there are.
+    /// The number of winners whose unpaid order was closed in the seller's external shop.
     pub count: u32,
 }
 

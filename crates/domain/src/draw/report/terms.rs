@@ -16,7 +16,8 @@ use crate::view::{RowSource, View as _};
 use crate::waitlist::queue;
 use crate::waitlist::row::WaitingByTicket;
 
-/// Records the terms that this decision changed in the reports of frozen draws.
+/// Records this decision's changes to a sale's terms in the report of each affected draw whose list of
+/// entrants is frozen.
 pub(crate) fn follow(draft: &mut Draft<'_>) {
     if draft.changes() == 0 || !draft.has(Feature::DrawReports) {
         return;

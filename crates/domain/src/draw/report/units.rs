@@ -31,7 +31,7 @@ impl Party {
     }
 }
 
-/// Starts the report of a draw whose list is being frozen.
+/// Starts the report of a draw whose list of entrants is being frozen.
 pub(crate) fn begin(draft: &mut Draft<'_>, sale: &Sale) {
     if !draft.has(Feature::DrawReports) {
         return;
