@@ -6,7 +6,7 @@
 use std::env;
 use std::process::Command;
 
-/// Output of git, or nothing: the sources may come from an archive.
+/// Runs git and returns its output, or `None` if that fails, as it does for sources from an archive.
 fn git(arguments: &[&str]) -> Option<String> {
     let output = Command::new("git").args(arguments).output().ok()?;
     let text = String::from_utf8(output.stdout).ok()?;

@@ -1,11 +1,11 @@
-//! Row codec: the one module that names bincode.
+//! The encoding of rows and other values. This is the only module that uses bincode.
 //!
-//! A value is one byte, the version of its type, followed by bincode 2 in its standard
-//! configuration (variable-width integers, little endian). Rows, outcomes and the fields of
-//! commands say themselves which versions there are ([`Versioned`]); what belongs to storage and
-//! Raft alone has version 1. bincode is no longer maintained, so nothing else may know about it:
-//! the way out is a further version of each type. Field order and enum variant order are the
-//! format; golden bytes in the tests pin them.
+//! A value is one byte, the version of its type, followed by bincode 2 in its standard configuration
+//! (variable-width integers, little endian). Rows, outcomes and the fields of commands declare their own
+//! versions ([`Versioned`]); types that only storage and Raft use have version 1. bincode is no longer
+//! maintained, so no other module may depend on it: it can then be replaced by adding a version to each
+//! type. The order of fields and of enum variants is part of the format, and golden bytes in the tests
+//! pin it.
 
 use std::sync::Arc;
 
@@ -22,7 +22,7 @@ use firstcome_domain::{Action, Command, Outcome};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
-/// The only format so far.
+/// The format version byte that [`encode`] writes. It is the only version so far.
 const FORMAT: u8 = 1;
 
 /// The decoding limit of 16 MiB: far above any row, yet harmless to allocate if a length is forged.
@@ -36,7 +36,7 @@ type Config = Configuration<LittleEndian, Varint, Limit<DECODE_BYTES_MAX>>;
 
 const CONFIG: Config = bincode::config::standard().with_limit::<DECODE_BYTES_MAX>();
 
-/// Bytes that are not a value of the wanted type.
+/// Why bytes could not be decoded as a value of the requested type.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 pub enum DecodeError {
     /// The bytes are damaged, or never encoded a value of the requested type.
@@ -100,7 +100,7 @@ fn decode_exact<T: DeserializeOwned>(body: &[u8]) -> Result<T, DecodeError> {
     }
 }
 
-/// Decodes one value at the front of the bytes, and says how many it took.
+/// Decodes one value from the start of `body`, and returns it with the number of bytes consumed.
 fn decode_prefix<T: DeserializeOwned>(body: &[u8]) -> Result<(T, usize), DecodeError> {
     if body.len() > DECODE_BYTES_MAX {
         return Err(malformed(format!("{} bytes are too many", body.len())));

@@ -15,7 +15,7 @@ pub type FailureHook = Box<dyn Fn(&Error) + Send + Sync>;
 /// A fatal storage error. Every variant stops the node, and none is returned to a client.
 #[derive(Debug, thiserror::Error)]
 pub enum Error {
-    /// The operating system refused (exit code 74).
+    /// An I/O operation failed (exit code 74).
     #[error("cannot access {path}")]
     Io {
         /// What was accessed.

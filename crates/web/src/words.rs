@@ -1,4 +1,5 @@
-//! Catalogue texts that need more than `text!`: labels for the API's names, and texts with markup.
+//! Helpers for translated texts that need more than `text!`: labels for the API's statuses, roles and
+//! fields, and texts that contain markup.
 
 use maud::{Markup, html};
 

@@ -17,7 +17,7 @@ use crate::format::type_config::{Callback, WriteResult};
 use crate::format::types::Proposal;
 use crate::store::state_machine::Raft;
 
-/// Batches that may be undecided at once; see
+/// The most batches of proposals that may await their results at once. See
 /// docs/internals/adr/0018-speed-what-was-kept-and-rejected.md.
 const UNDECIDED_MAX: usize = 1;
 

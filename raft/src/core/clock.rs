@@ -13,7 +13,8 @@ use std::time::{SystemTime, UNIX_EPOCH};
 use firstcome_domain::Millis;
 use parking_lot::Mutex;
 
-/// A clock that refuses to jump.
+/// The clock that timestamps log entries. It ignores sudden jumps of the system clock until the other
+/// voters' clocks confirm them.
 pub(crate) struct Clock {
     /// Added to the wall clock; tests set it to simulate a machine whose clock is wrong.
     offset_ms: i64,
@@ -23,7 +24,8 @@ pub(crate) struct Clock {
     is_fit: AtomicBool,
     /// This clock's offset in ms from the median of the voters' clocks, as last measured.
     offset_from_median_ms: AtomicI64,
-    /// How far a test has moved log time ahead of the clocks.
+    /// How many ms a test has advanced the cluster's clock. It is added to the timestamps of new log
+    /// entries.
     ahead_ms: AtomicI64,
     /// How many ms the newest log entry's timestamp is ahead of the nodes' clocks. That happens when a
     /// leader's clock was wrong.

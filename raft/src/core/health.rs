@@ -38,7 +38,7 @@ pub(crate) struct Health {
     /// Whether this node's data is known to be out of date. See [`crate::integrity::stale`].
     is_stale: AtomicBool,
     pub(crate) disk: Mutex<DiskReport>,
-    /// The damage that this node is being repaired for.
+    /// A description of the damaged data that caused this node's current repair, if any.
     pub(crate) repair: Mutex<Option<String>>,
     /// Why this learner is meant to become a voter, if it is. See [`crate::membership::promotion`].
     awaited_vote: Mutex<Option<AwaitedVote>>,
@@ -97,7 +97,7 @@ impl Health {
         }
     }
 
-    /// Returns this node's current faults, as descriptions by name. See
+    /// Returns this node's current faults, as a map from fault name to description. See
     /// [`crate::Member::conditions`].
     pub(crate) fn conditions(&self) -> BTreeMap<String, String> {
         let mut all = self.conditions.lock().clone();

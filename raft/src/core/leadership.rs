@@ -94,7 +94,7 @@ impl Leadership {
         &self.metrics
     }
 
-    /// A receiver of changes of leaders and members.
+    /// Returns a watch channel that reports changes of the leader or the members.
     pub(crate) fn changes(&self) -> WatchReceiverOf<TypeConfig, ServerMetrics> {
         self.server.clone()
     }
@@ -278,7 +278,8 @@ impl Leadership {
         Some(term)
     }
 
-    /// Whether this leader heard from a majority lately; a lone voter always has.
+    /// Returns whether this leader has recently heard from a majority. That is always true for a
+    /// cluster's only voter.
     pub(crate) fn has_quorum(&self) -> bool {
         self.was_acked(&self.metrics.borrow_watched(), self.silence_max)
     }

@@ -1,5 +1,5 @@
-//! The links between members: what this node has measured, and what the others have told it.
-//! [`crate::monitor::pings`] keeps them up to date.
+//! The network links between members: this node's own measurements, and those that the other members
+//! report. [`crate::monitor::pings`] keeps them up to date.
 
 use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::time::Duration;
@@ -42,7 +42,7 @@ impl Peer {
     }
 }
 
-/// What is known of each other member.
+/// The state of this node's network link to each other member, and that member's latest health report.
 pub(crate) struct Links {
     /// How long a peer may go unheard before it counts as silent. This is shorter than the time that
     /// pings must fail before a link counts as blocked, so that a dead peer is seen as silent before it
@@ -183,7 +183,8 @@ impl Links {
     }
 }
 
-/// The state of each link, by caller and callee. One that nobody has reported on counts as up.
+/// The state of each network link between members, keyed by caller and callee. An unreported link counts
+/// as up.
 pub(crate) struct Topology(pub(crate) BTreeMap<(u64, u64), LinkState>);
 
 impl Topology {

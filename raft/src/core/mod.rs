@@ -105,7 +105,7 @@ pub(crate) struct Core {
     pub(crate) counters: Arc<Counters>,
     pub(crate) fatal: FatalErrorSlot,
     pub(crate) memory: Arc<PeerMemory>,
-    /// The tasks by which this node takes part in its cluster.
+    /// The tasks through which this node takes part in its cluster. [`Self::quarantine`] aborts them.
     pub(crate) member_tasks: Mutex<Vec<AbortHandle>>,
 }
 

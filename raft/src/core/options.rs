@@ -52,11 +52,11 @@ impl StartupProgress {
 /// The archive of the committed log.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ArchiveOptions {
-    /// The directory; empty: there is no archive.
+    /// The directory of the log archive. If it is empty, the log is not archived.
     pub dir: String,
-    /// Time between two files.
+    /// The interval between writes to the log archive.
     pub every: Duration,
-    /// How long files are kept.
+    /// How long log archive files are kept.
     pub keep: Duration,
     /// The log size in bytes above which entries are purged even if they have not been archived yet.
     pub backlog_bytes: u64,
@@ -117,7 +117,8 @@ pub struct Options {
     /// checked that the node is not a clone of a host that is still running. See
     /// [`crate::Node::end_original_search`].
     pub awaits_original_search: bool,
-    /// Join a running cluster instead of waiting to be added.
+    /// If set, a node with an empty data directory asks to join a running cluster, instead of waiting to
+    /// be added.
     pub join: Option<JoinOptions>,
     /// How long a node that joins must be in sync before it becomes a voter.
     pub promote_after: Duration,
@@ -144,15 +145,15 @@ pub struct Options {
     pub admission_queue: usize,
     /// How long a caller waits for the commit; then the outcome is unknown.
     pub admission_deadline: Duration,
-    /// redb page cache of the state.
+    /// The size in bytes of redb's page cache for the state file.
     pub state_cache_bytes: usize,
-    /// Log entries kept in memory.
+    /// How many bytes of log entries are cached in memory.
     pub log_cache_bytes: usize,
-    /// Size of a file of the log.
+    /// The size of each log segment file.
     pub log_segment_bytes: u64,
     /// Longest time between checkpoints.
     pub checkpoint_interval: Duration,
-    /// Changed bytes after which a checkpoint starts.
+    /// How many bytes of changes trigger a checkpoint.
     pub checkpoint_bytes: usize,
     /// The number of new entries that triggers a Raft snapshot, after which older log entries can be
     /// purged.
@@ -165,7 +166,8 @@ pub struct Options {
     pub archive: ArchiveOptions,
     /// Bytes from the embedding program that are stored in the header of each encrypted backup.
     pub backup_attachment: Option<BackupAttachment>,
-    /// Check every page of the state and rebuild the live indexes before the node works.
+    /// Whether the node checks every page of the state file and rebuilds its in-memory indexes before it
+    /// starts serving.
     pub verify: bool,
     /// Whether a node with damaged data rejoins its cluster with a fresh copy.
     pub repair: bool,
@@ -185,7 +187,8 @@ pub struct Options {
     pub clock_max: Duration,
     /// Added to this node's clock, in ms; for tests of wrong clocks.
     pub clock_offset_ms: i64,
-    /// Whether [`crate::Application::ahead_ms`] is added to this node's clock; not in production.
+    /// Whether the test clock's offset, [`crate::Application::ahead_ms`], is added to this node's clock.
+    /// It is off in production.
     pub follows_test_clock: bool,
     /// Where the node reports what it is waiting for during startup.
     pub starting: StartupProgress,

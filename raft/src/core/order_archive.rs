@@ -1,5 +1,5 @@
-//! This node's inventory of the order archive. [`crate::recovery::order_archive`] fetches what is
-//! missing.
+//! This node's inventory of the order archive, the files that hold old orders.
+//! [`crate::recovery::order_archive`] fetches the missing files.
 
 use std::collections::BTreeSet;
 

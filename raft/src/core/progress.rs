@@ -38,9 +38,9 @@ impl Stall {
 /// The progress of this node.
 #[derive(Default)]
 pub(crate) struct Progress {
-    /// The stall of the commit index, while this node leads.
+    /// Measures how long the commit index has been stalled, while this node leads.
     pub(crate) commit: Stall,
-    /// The stall of the applied index.
+    /// Measures how long the applied index has been stalled.
     pub(crate) apply: Stall,
     /// The time of the last contact with a quorum. It is set only if this node has caught up and has not
     /// lost contact since.

@@ -20,7 +20,7 @@ const CROWD_PAUSE: Duration = Duration::from_micros(1);
 /// failed.
 pub(crate) type Confirmed = Result<(u64, Instant), Failure>;
 
-/// One waiting reader.
+/// A linearizable read that is waiting for a read index.
 pub(crate) struct PendingRead(oneshot::Sender<Confirmed>);
 
 impl PendingRead {
@@ -53,7 +53,7 @@ impl Rounds {
     }
 }
 
-/// The queue of readers.
+/// The queue of linearizable reads that are waiting for a read index.
 pub(crate) struct ReadQueue {
     queue: mpsc::UnboundedSender<PendingRead>,
     fresh_since: Mutex<Option<Instant>>,

@@ -136,7 +136,7 @@ async fn read_clocks(core: &Arc<Core>) -> Readings {
             match answer {
                 Ok(Response::Clock { now, is_disk_low }) => {
                     full.fetch_add(usize::from(is_disk_low), Ordering::Relaxed);
-                    // The error is half the round trip, so a slow answer is ignored.
+                    // A clock reading may be off by half the round trip, so ignore a slow response.
                     let trip = sent.elapsed();
                     let way = i64::try_from(trip.as_millis() / 2).unwrap_or(0);
                     let is_timely = trip < core.options.clock_max;

@@ -1,8 +1,8 @@
 //! Disk space monitoring.
 //!
-//! A full disk stops its node, and two of three stop the cluster. So a leader whose disk is almost
-//! full transfers leadership, and once that is true of a majority of the voters, no node accepts
-//! commands that add rows. The remaining space is for payments, cancellations and expiries.
+//! A full disk stops its node, and two full disks stop a three-node cluster. So a leader whose disk is
+//! almost full transfers leadership, and once a majority of the voters have almost full disks, no node
+//! accepts commands that add rows. The remaining space is for payments, cancellations and expiries.
 
 use std::sync::Arc;
 use std::time::Duration;

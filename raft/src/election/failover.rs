@@ -1,12 +1,12 @@
 //! Fast failover: starts an election early when the leader's process is gone.
 //!
-//! Followers normally wait out the leader's lease and an election timeout, because silence may be a
-//! pause or a slow network. A connection that ends and a redial that is refused say more: nothing
-//! listens there. A follower that sees both ends the lease, and the voters stand for election one
-//! after the other.
+//! Followers normally wait out the leader's lease and an election timeout, because silence may only mean
+//! a pause or a slow network. But if the leader's connection closes and a new one is refused, nothing is
+//! listening at its address. A follower that sees this ends the lease, and the voters stand for election
+//! one after the other.
 //!
 //! Safety never depends on the lease. A follower that is misled, say by a firewall, only asks for
-//! pre-votes, which those who still hear the leader refuse.
+//! pre-votes, and voters that still hear the leader refuse them.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! A log entry: for openraft its log id and payload, for the log and for peers its bytes.
+//! A Raft log entry. openraft sees its log id and payload, while the log and the peers get these bytes:
 //!
 //! ```text
 //! format u8 | kind u8 | term u64 | leader u64 | index u64 | rest     all little endian
@@ -9,8 +9,9 @@
 //! kind 2  membership  rest is an encoded `Membership`
 //! ```
 //!
-//! The bytes are made once, where an entry gets its place in the log. Log rows, append frames,
-//! the follower's log and apply share them; nobody decodes a command on the way.
+//! An entry is encoded once, when it gets its place in the log. The leader's log, the append frames, the
+//! follower's log and the code that applies entries all use those bytes, and no command is decoded on
+//! the way.
 
 use std::fmt;
 

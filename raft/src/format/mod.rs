@@ -1,4 +1,5 @@
-//! Raft's data types: openraft's with our parameters, and the stable forms that are stored and sent.
+//! Raft's data types: openraft's generic types instantiated for this crate, and the stable formats that
+//! are stored and sent to peers.
 
 pub(crate) mod entry;
 pub(crate) mod stored;

@@ -83,7 +83,8 @@ impl Address {
     }
 }
 
-/// Voters and all members. Decoding refuses a membership that openraft would not accept.
+/// The cluster's membership: the sets of voters, and the addresses of all members. Decoding refuses a
+/// membership that openraft would not accept.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(try_from = "UncheckedMembership")]
 pub(crate) struct Membership {

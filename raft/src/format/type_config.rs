@@ -26,7 +26,7 @@ pub(crate) struct TypeConfig;
 
 impl openraft::RaftTypeConfig for TypeConfig {
     type D = Proposal;
-    /// `None` for entries that carry no command.
+    /// The result of applying a log entry. It is `None` for an entry that carries no command.
     type R = Option<Decided>;
     type NodeId = u64;
     type Node = Address;

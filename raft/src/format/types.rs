@@ -1,7 +1,8 @@
-//! openraft's building blocks with our parameters: ids, votes, memberships, payloads.
+//! openraft's generic types, instantiated for this crate: ids, votes, memberships and payloads.
 //!
-//! What is stored and sent has types of this crate instead, which openraft cannot change: see
-//! [`crate::format::entry`], [`crate::format::stored`] and [`crate::network::protocol`].
+//! Data that is stored or sent to peers uses this crate's own types instead, so that a new openraft
+//! release cannot change its format: see [`crate::format::entry`], [`crate::format::stored`] and
+//! [`crate::network::protocol`].
 
 use std::fmt;
 

@@ -223,7 +223,7 @@ pub(crate) fn record(
     DamageRecord { name: options.name.clone(), kind, reason, at_ms, roster, stage: Stage::Found }
 }
 
-/// Writes the record to the data directory, and returns whether that succeeded.
+/// Writes the damage record to the data directory, and returns whether that succeeded.
 fn save(options: &Options, record: &DamageRecord) -> bool {
     let saved = record.write(&*options.disk, &options.data_dir);
     saved.inspect_err(|error| tracing::error!(?error, "cannot record the damage")).is_ok()

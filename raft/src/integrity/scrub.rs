@@ -12,7 +12,8 @@ use crate::core::{Core, files};
 use crate::interface::mode::Activity;
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// The speed of a scrub. It does not disturb a sale, and is enough for 675 GiB a day.
+/// How fast a scrub rereads the node's files to verify them. This rate does not disturb a sale, and
+/// covers 675 GiB a day.
 const BYTES_PER_SECOND: u64 = 8 << 20;
 /// How long the files that a repair moved aside are kept. They may hold customers who were erased since,
 /// so they are kept no longer than backups.
@@ -25,7 +26,7 @@ pub(crate) async fn run(core: Arc<Core>) {
     loop {
         core.next_period(PERIOD).await;
         let now = core.clock.now();
-        // A clock that was set back must not put the scrub off.
+        // Use the absolute time difference, so that setting the clock back does not postpone the scrub.
         if began.is_none_or(|at| (now.get() - at.get()).abs() >= every_ms) {
             began = Some(now);
             if scrub(&core).await.is_none() {

@@ -1,14 +1,17 @@
-//! Notices that a lone voter was set back, from a backup or a log archive that is ahead of its log.
+//! Detects that a cluster's only voter was rolled back, by finding a backup or a log archive that is
+//! ahead of its log.
 //!
-//! The node then closes: it answers reads and logins, and refuses every other command. That is
-//! recorded, because its log would soon grow past them. A restore or `recover` ends it.
+//! The node then closes the shop: it answers reads and logins, and refuses every other command. It
+//! records this on disk, because its log would soon grow past those copies. A restore or `recover` ends
+//! this state.
 //!
 //! The copies may be on a network disk that is slow or not mounted yet, and an empty mount point looks
 //! like a directory without backups. So the search is repeated for as long as the node runs.
 //!
-//! By then its log may have grown past the revisions that it lost, and it has saved later ones itself. Log
-//! time tells the two apart, because it never goes back. The node remembers the revision and the time at
-//! which it continued after each start. A state with a later revision and an earlier time was lost.
+//! By the time a copy is found, the node's log may have grown past the revisions that it lost, and it
+//! may have saved newer copies itself. The timestamps in the log tell old copies from new ones, because
+//! they never go back. The node remembers the revision and the time at which it resumed after each
+//! start. A copy with a later revision but an earlier time holds data that the node has lost.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -126,8 +129,8 @@ async fn applies(core: &Core) -> bool {
     voters.await.is_ok_and(|voters| voters == [core.id()])
 }
 
-/// Closes the shop and records that, if any backup or archive file in `found` holds revisions that this
-/// node has lost.
+/// Closes the shop and writes a damage record if any backup or log archive file in `found` holds
+/// revisions that this node has lost.
 fn close_if_lost(core: &Core, found: &[SavedState]) -> Result<(), Error> {
     let last = core.log.last_index().unwrap_or(0).max(core.applied.get());
     let starts = core.memory.lone_starts();

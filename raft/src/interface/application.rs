@@ -19,7 +19,8 @@ pub enum EarlyAnswer {
     FromCurrent(Outcome),
 }
 
-/// The application of a node; called on any node, from any task, and must not block.
+/// The hooks through which Raft calls the application. They may be called on any node and from any task,
+/// and must not block.
 pub trait Application: Send + Sync + 'static {
     /// Answers a command from the local state, without a log entry. Returns `None` if it must be
     /// proposed. This is called for every command, so it must be cheap for those that are never
@@ -86,7 +87,8 @@ pub trait Application: Send + Sync + 'static {
         None
     }
 
-    /// Returns whether the rows put the node into [`crate::Mode::OnHold`].
+    /// Returns whether the stored data is marked as restored or out of date, which puts the node into
+    /// [`crate::Mode::OnHold`].
     fn is_on_hold(&self, _rows: &ReadView) -> bool {
         false
     }

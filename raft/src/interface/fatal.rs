@@ -8,7 +8,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
 
-/// The exit codes of docs/reference/cluster-rules.md that this crate decides.
+/// The process exit codes that this crate uses. See docs/reference/cluster-rules.md.
 pub(crate) mod exit {
     pub(crate) const CORRUPT: i32 = 65;
     pub(crate) const BUG: i32 = 70;

@@ -27,7 +27,7 @@ pub enum Mode {
     /// The node has not caught up with the leader since it started, or since it was cut off from the
     /// cluster.
     CatchingUp,
-    /// It belongs to a new cluster that is still waiting for some of its nodes.
+    /// The node belongs to a new cluster that is still waiting for some of its nodes.
     Forming,
     /// The node has joined, for the first time or after a repair, and is waiting to become a voter.
     Repairing,

@@ -10,16 +10,16 @@ use crate::interface::status::{ClusterStatus, DATA_DAMAGED, Member, MemberRole};
 /// A member whose log is at most this many entries behind the leader's is in sync.
 pub(crate) const SYNC_ENTRIES_MAX: u64 = 1000;
 
-/// A change of the member with this id.
+/// A membership change. Each variant holds the ids of the members that it affects.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum MembershipChange {
-    /// A learner in sync becomes a voter.
+    /// A learner that has caught up with the leader becomes a voter.
     Promote(u64),
     /// A voter becomes a learner.
     Demote(u64),
     /// The member leaves for good, and its id is never reused.
     Remove(u64),
-    /// A learner in sync takes the place of a voter, in one joint change.
+    /// A learner that has caught up with the leader replaces a voter, in one joint consensus change.
     Replace {
         /// The voter, which is removed.
         old: u64,
@@ -46,7 +46,7 @@ impl MembershipChange {
     }
 }
 
-/// The voters of a cluster, counted.
+/// How many voters a cluster has, and how many of them are available.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Quorum {
     /// The total number of voters.

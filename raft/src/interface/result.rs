@@ -11,18 +11,18 @@ pub enum Executed {
     Maybe,
 }
 
-/// Why there is no outcome.
+/// Why a request failed without a result.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum FailureReason {
     /// There is no leader, or the leader does not have the support of a majority.
     NoQuorum,
-    /// Too much in flight here or on the leader.
+    /// Too many commands are in flight, on this node or on the leader.
     Overloaded,
     /// The disks of a majority are almost full, and the command would add rows.
     DiskLow,
     /// The state hashes of the voters differ, and none has a majority.
     HashMismatch,
-    /// The command ran into a bug in the rules, and was skipped.
+    /// The command ran into a bug in the business logic, and was skipped.
     RuleFailed,
     /// This node is shutting down or draining.
     Draining,
@@ -34,7 +34,7 @@ pub enum FailureReason {
     Rejected(String),
 }
 
-/// A request without an outcome.
+/// A request that failed without a result: why, and whether it may still have taken effect.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
 #[error("{reason:?} (executed: {executed:?})")]
 pub struct Failure {
@@ -57,7 +57,7 @@ pub(crate) fn outcome_unknown() -> Failure {
 /// The outcome of a command, with the log position at which it was decided.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Reply {
-    /// The answer.
+    /// The command's result: a success or a refusal.
     pub outcome: Outcome,
     /// The log index and time of the entry that executed the command. For a replayed outcome, that is
     /// the entry of the first execution. If the command was refused without a log entry, they are the
@@ -79,7 +79,7 @@ pub enum StartError {
     /// The peer port cannot be bound (exit code 75).
     #[error("cannot listen on {address} for peers")]
     Listen {
-        /// The address.
+        /// The address that could not be bound.
         address: String,
         /// The underlying I/O error.
         #[source]
@@ -106,7 +106,7 @@ pub enum StartError {
     /// The node was removed from its cluster (exit code 77).
     #[error("this node was removed from the cluster")]
     Removed,
-    /// The disk failed, or what is on it is damaged, while Raft read it.
+    /// Raft hit a disk failure or damaged data while reading the node's files.
     #[error("{reason}")]
     Failed {
         /// The process exit code for this failure.

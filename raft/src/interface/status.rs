@@ -35,7 +35,7 @@ pub struct Member {
     pub lag: Option<u64>,
     /// How long ago the leader last heard from the member, or `None` if it never has.
     pub last_contact: Option<Duration>,
-    /// What it says about itself; `None` if it did not answer or was not asked.
+    /// The member's own status report; `None` if it did not answer or was not asked.
     pub report: Option<NodeReport>,
     /// The member's log progress and link states; `None` if it was not heard from lately, or its release
     /// does not send them.
@@ -49,35 +49,41 @@ pub struct Member {
     pub conditions: BTreeMap<String, String>,
 }
 
-/// The condition of a node that cannot tell whether its clock is right, and so cannot be elected.
+/// The name of the fault that a node reports when it cannot tell whether its clock is right, and so
+/// cannot be elected.
 pub const CLOCK_UNDECIDED: &str = "clock_undecided";
-/// The condition of a node that has found another process running as the same member, and so serves no
-/// requests.
+/// The name of the fault that a node reports when it has found another process running as the same
+/// member, and so serves no requests.
 pub const CLONED: &str = "cloned";
 /// The name of the fault that a node reports when one of the founding nodes in its settings is not a
 /// member of its cluster, but has a Raft log of its own. That log belongs to another shop, or to this
 /// one before or after a restore or recovery.
 pub const SECOND_SHOP: &str = "second_shop";
 
-/// The condition of a member that has stopped taking part in Raft, because its data is damaged or out of
-/// date.
+/// The name of the fault of a member that has stopped taking part in Raft, because its data is damaged
+/// or out of date.
 pub const DATA_DAMAGED: &str = "data_damaged";
-/// The condition of a member that has stopped, because its committed entries differ from the others'.
+/// The name of the fault of a member that has stopped, because its committed entries differ from the
+/// others'.
 pub const DATA_CONFLICT: &str = "data_conflict";
-/// The condition of a cluster's only voter that has closed the shop, because a backup or its log archive
-/// is newer than its log.
+/// The name of the fault that a cluster's only voter reports when it has closed the shop, because a
+/// backup or its log archive is newer than its log.
 pub const STALE_DATA: &str = "stale_data";
-/// The condition of a node that has joined again after its repair, and has yet to get its vote back.
+/// The name of the fault that a node reports when it has rejoined after a repair, but is not a voter
+/// again yet.
 pub const REPAIRING: &str = "repairing";
-/// The condition of a learner that is meant to become a voter, while something prevents that.
+/// The name of the fault that a learner reports when it is meant to become a voter, but something
+/// prevents that.
 pub const PROMOTION_BLOCKED: &str = "promotion_blocked";
-/// The condition of a node that has skipped a command whose rule failed.
+/// The name of the fault that a node reports when it has skipped a command on which the business logic
+/// panicked.
 pub const COMMAND_SKIPPED: &str = "command_skipped";
 
 /// A member's report on the checksum scrubs and repairs of its files. Part of the peer protocol.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct DiskReport {
-    /// When it last finished reading all its files; `None` if it has not since it started.
+    /// When the member last finished verifying all its files; `None` if it has not done so since it
+    /// started.
     pub scrubbed_at: Option<Millis>,
     /// When the member last repaired itself. It is reported only for as long as the member keeps the
     /// damaged files that the repair moved aside.
@@ -136,13 +142,13 @@ pub struct NodeReport {
     pub clock_offset_ms: i64,
     /// How many ms the time in the Raft log is ahead of the member's own clock; 0 if it is not ahead.
     pub log_time_ahead_ms: i64,
-    /// Whether less than `disk.low` is free.
+    /// Whether the member's free disk space is below the setting `disk.low`.
     pub is_disk_low: bool,
     /// The free space on the disk that holds the member's data directory.
     pub disk_free_bytes: u64,
     /// Whether `sync_time` is above `disk.slow`.
     pub is_disk_slow: bool,
-    /// The mean duration of recent syncs of its log; zero until there were enough.
+    /// The mean duration of the member's recent log syncs; zero if there were too few to measure.
     pub sync_time: Duration,
     /// The size of the member's Raft log.
     pub log_bytes: u64,
@@ -197,13 +203,13 @@ pub struct CertificateInfo {
 /// What a certificate is for.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum CertificateUsage {
-    /// Presented to peers.
+    /// A certificate that the node presents to its peers.
     Node,
-    /// Signs the certificates of peers.
+    /// A certificate authority that signs the certificates of peers.
     Ca,
-    /// Presented to clients.
+    /// A certificate that the node presents to API clients.
     Api,
-    /// Signs the certificates of clients.
+    /// A certificate authority that signs the certificates of API clients.
     ClientCa,
     /// A certificate that is presented to browsers, and that the cluster renews itself. This variant is
     /// used only from feature level 4 on, because earlier releases cannot decode it.
@@ -308,7 +314,8 @@ pub struct ClusterStatus {
     pub leader_changes: Vec<LeaderChange>,
 }
 
-/// A node in the middle of its repair, between the removal of its old member id and its joining.
+/// A damaged node in the middle of its repair: its old member id was removed, and it has not rejoined
+/// the cluster yet.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Rejoining {
     /// The member id that the node had before its repair.
@@ -353,6 +360,7 @@ impl ClusterStatus {
 pub struct NodeHash {
     /// The node's name.
     pub name: String,
-    /// 32 hex digits; `None` when the node did not answer or has forgotten that revision.
+    /// The state hash as 32 hex digits; `None` if the node did not answer, or no longer remembers the
+    /// hash for that revision.
     pub hash: Option<String>,
 }

@@ -54,7 +54,7 @@ pub enum LinkState {
 }
 
 impl LinkState {
-    /// Returns the state's name in responses.
+    /// Returns the link state's name as it appears in API responses.
     pub const fn word(self) -> &'static str {
         match self {
             Self::Up => "up",

@@ -133,7 +133,8 @@ enum Initiator {
     Node,
 }
 
-/// Enters a change into the audit log before it is made, so that none is missing there.
+/// Records an automatic membership change in the audit log. This happens before the change is made, so
+/// that the audit log misses none.
 pub(crate) async fn audit(core: &Arc<Core>, change: AutomaticChange) -> Result<(), PeerError> {
     let is_available = |it: &_| command::unavailable(it, core.state.level()).is_none();
     let Some(command) = core.application.audit(change).filter(is_available) else { return Ok(()) };

@@ -18,8 +18,8 @@ use crate::network::protocol::AdminRequest;
 /// Time between two checks.
 const PERIOD: Duration = Duration::from_millis(500);
 
-/// The speed of a disk is the mean of at least this many syncs, over at least [`SYNC_WINDOW`], so that
-/// a short stall does not move leadership.
+/// A disk's speed is measured as the mean duration of at least this many syncs, over at least
+/// [`SYNC_WINDOW`], so that a short stall does not cause a leadership transfer.
 const SYNCS_MIN: u32 = 20;
 const SYNC_WINDOW: Duration = Duration::from_secs(5);
 /// How long an idle node keeps its last measurement of the disk's speed. It is then discarded, so that a
@@ -44,8 +44,8 @@ pub(crate) async fn lead(core: Arc<Core>) {
     }
 }
 
-/// Removes learners that have been silent for too long. It counts on this leader's monotonic clock,
-/// so a new leader starts over.
+/// Removes learners that have been silent for too long. The silence is measured with this leader's
+/// monotonic clock, so a new leader starts counting from zero.
 async fn remove_dead_learners(core: &Arc<Core>, silent_since: &mut BTreeMap<u64, Instant>) {
     let learners: Vec<u64> = core.membership().membership().non_write_voter_ids().collect();
     silent_since.retain(|id, _| learners.contains(id));

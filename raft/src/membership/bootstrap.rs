@@ -36,7 +36,7 @@ use crate::read_index;
 use crate::recovery::damage::DamageRecord;
 use crate::store::state_machine::Raft;
 
-/// Pause between two rounds of asking all nodes.
+/// The pause between two rounds of probing the other nodes while a cluster is being formed.
 const ROUND_PAUSE: Duration = Duration::from_millis(150);
 
 /// The number of probing rounds between two log messages about the nodes that have not answered yet.
@@ -116,7 +116,7 @@ pub(crate) async fn first_start(
                 .to_owned(),
         ));
     }
-    // The only founder has nobody to wait for.
+    // A node that forms a cluster by itself need not wait for any peer.
     let peers_listener = if alone && options.bootstrap { None } else { listener };
     let Some(listener) = peers_listener else {
         let uuid = uuid::Uuid::new_v4().to_string();
@@ -508,7 +508,8 @@ pub(crate) async fn stop_if_formed_twice(core: &Arc<Core>, hello: &Hello) {
         file.sync()?;
         disk.sync_dir(data_dir)
     };
-    // Several members may call at once. The lock lets only the first record it and end the process.
+    // Several members may call at once. The lock ensures that only the first call writes the marker file
+    // and ends the process.
     let _directory = core.dir.lock();
     if core.fatal.first().is_none() {
         if let Err(error) = record() {

@@ -1,13 +1,15 @@
 //! What a node with `--form-or-join` does with an empty data directory.
 //!
-//! It asks the founders, which are the nodes of the settings, until their answers allow one of these:
+//! The node probes the founders, which are the nodes listed in its settings, until their answers allow
+//! one of these:
 //!
 //! - No founder has a log, and no member of a shop calls any of them: the first founder forms the shop.
 //! - A running shop has no member of this name: the node joins.
 //! - A running shop has a silent member of this name and address: the node repairs itself.
 //!
-//! A shop that runs without any founder [calls them](super::founders), and they join it.
-//! Otherwise it waits. A founder that does not answer may hold the shop, so it never counts as empty.
+//! Until then the node waits. A founder that does not answer may hold the shop's data, so it never
+//! counts as empty. A shop that runs without any of its founders [calls them](super::founders), and they
+//! join it.
 
 use std::time::Duration;
 
@@ -44,7 +46,8 @@ const LOST: &str = "its data directory is empty, as after the loss of its disk";
 
 /// The result of one round of probing the configured founding nodes.
 enum Round {
-    /// The data directory has an identity now, or the record of a repair.
+    /// The data directory is no longer empty: it now has a node identity, or the record of a pending
+    /// repair.
     Done,
     /// This node must probe the founding nodes again. The text says what this node is waiting for.
     Wait(String),
@@ -357,7 +360,7 @@ impl EmptyNode<'_> {
         self.replace(roster, since).await
     }
 
-    /// Joins the shop that a founder is a member of.
+    /// Asks the other founding nodes to have this node added to their running shop.
     async fn join(&self) -> Result<Round, StartError> {
         let founders = bootstrap::other_founders(self.options).map(|(_, founder)| founder);
         self.join_through(founders.collect::<Vec<_>>()).await

@@ -45,7 +45,8 @@ async fn call_outsiders(core: &Core) -> Vec<String> {
     let request = &BootstrapRequest::Announce { peer: core.options.peer.clone() };
     let outsiders = core.options.peers.iter().filter(|founder| !is_member(founder));
     let calls = outsiders.map(|founder| async move {
-        // A founder that hangs must not delay the next call of the others.
+        // Use a timeout, so that a founding node that hangs does not delay the next round of calls to
+        // the others.
         let reply =
             tokio::time::timeout(PERIOD, bootstrap::contact(&core.options, founder, request));
         match reply.await {

@@ -21,7 +21,7 @@ use crate::membership::admin;
 use crate::monitor::report;
 use crate::network::protocol::AdminRequest;
 
-/// A file in the data directory of a learner that is meant to be a voter.
+/// The marker file that a learner keeps in its data directory while it is meant to become a voter.
 const FILE: &str = "awaits-vote";
 /// The content of the `awaits-vote` file on a node that has never been a voter. On a node that is
 /// waiting to become a voter again after a repair, the file is empty.
@@ -47,7 +47,8 @@ pub(crate) fn intend(options: &Options, vote: AwaitedVote) -> Result<(), Error> 
     write().map_err(|source| Error::Io { path, source })
 }
 
-/// Returns what [`intend`] has recorded, unless the node has become a voter since.
+/// Returns why this node is meant to become a voter, as [`intend`] recorded it. Returns `None` if there
+/// is no such record, which is deleted once the node is a voter.
 pub(crate) fn intention(options: &Options) -> Option<AwaitedVote> {
     let content = options.disk.read(&options.data_dir.join(FILE)).ok()?;
     Some(if content == FIRST { AwaitedVote::First } else { AwaitedVote::Regained })

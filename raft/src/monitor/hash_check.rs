@@ -92,7 +92,8 @@ pub(crate) async fn compare(core: &Core) {
     }
 }
 
-/// The hash that a majority of the voters has. `None` in `voters` is one that did not answer.
+/// Returns the state hash that a majority of the voters share, if any. In `voters`, `None` stands for a
+/// voter that did not answer.
 fn majority(voters: &[Option<u128>]) -> Option<u128> {
     let count = |hash: &u128| voters.iter().flatten().filter(|other| *other == hash).count();
     voters.iter().flatten().copied().find(|hash| count(hash) * 2 > voters.len())

@@ -175,7 +175,8 @@ pub(crate) async fn reload_all(core: &Core) -> ClusterStatus {
     ClusterStatus { is_local: false, ..status }
 }
 
-/// The cluster as this node sees it. Unless `is_local`, asks every member and needs a leader.
+/// Returns the cluster's status as this node sees it. Unless `is_local` is set, asks every member for
+/// its report, and fails if no leader is known.
 pub(crate) async fn status(core: &Core, is_local: bool) -> Result<ClusterStatus, Failure> {
     if core.leadership.leader().is_none() && !is_local {
         return Err(not_executed(FailureReason::NoQuorum));

@@ -64,11 +64,11 @@ impl Pipeline {
     }
 }
 
-/// One running stream.
+/// A running stream of append requests to one follower.
 pub(super) struct AppendStream<'s, S> {
     connection: Option<Connection>,
     input: Option<S>,
-    /// What is left of an append that was too large.
+    /// The unsent remainder of an append request that was split because it was too large.
     rest: Option<AppendRequest>,
     /// The time and size of each append that is not answered yet.
     sent: VecDeque<(Instant, usize)>,

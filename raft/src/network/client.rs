@@ -68,7 +68,8 @@ impl RaftNetworkFactory<TypeConfig> for NetworkFactory {
     }
 }
 
-/// The connections to one member for one purpose.
+/// openraft's network client for one member. openraft creates a separate one for each purpose, such as
+/// replication or heartbeats.
 pub(crate) struct PeerNetwork {
     target: u64,
     node: Address,

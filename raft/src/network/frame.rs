@@ -71,7 +71,7 @@ fn error(what: &str) -> DecodeError {
     DecodeError::malformed(format!("frame: {what}"))
 }
 
-/// Appends what `fill` appends, with a length prefix.
+/// Appends the bytes that `fill` writes to `body`, prefixed with their length.
 fn put_with_length(body: &mut Vec<u8>, fill: impl FnOnce(&mut Vec<u8>)) {
     let at = body.len();
     body.put_u32_le(0);

@@ -18,7 +18,7 @@ pub(crate) enum Incompatibility {
     /// The two nodes have different master keys.
     #[error("{0}")]
     Key(String),
-    /// One does not accept the certificate of the other.
+    /// One of the two nodes does not accept the other's certificate.
     #[error("{0}")]
     Certificate(String),
 }

@@ -21,7 +21,7 @@ use crate::interface::result::StartError;
 /// node; more are refused, so that strangers cannot use up memory or file descriptors.
 const HANDSHAKES_PER_NETWORK_MAX: usize = 64;
 
-/// The limit on handshakes for all networks together.
+/// The limit on concurrent handshakes, for callers from all networks together.
 const HANDSHAKES_MAX: usize = 1024;
 
 /// The listen backlog: how many connections may wait to be accepted. It equals the limit on concurrent

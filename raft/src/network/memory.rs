@@ -27,13 +27,14 @@ use crate::store::state_machine::meta_of;
 
 pub(crate) const FILE: &str = "peers.json";
 
-/// How many starts of a lone voter are remembered.
+/// How many of its latest starts a cluster's only voter remembers.
 const LONE_STARTS_MAX: usize = 100;
 
 /// What this node remembers about the cluster's members, as stored in [`FILE`].
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub(crate) struct Remembered {
-    /// Lets a node find its peers when its log and state cannot be read.
+    /// The cluster's members, so that the node can find its peers even if its log and state cannot be
+    /// read.
     pub(crate) roster: Roster,
     pub(crate) positions: BTreeMap<u64, Position>,
     /// The last entry in this node's own checkpoint.
@@ -63,7 +64,8 @@ pub(crate) struct LoneStart {
 }
 
 impl Remembered {
-    /// Reads the file; `None` if it is missing or damaged. The peers will then report again.
+    /// Reads `peers.json`. Returns `None` if it is missing or damaged, in which case the peers will
+    /// report their progress again.
     pub(crate) fn read(disk: &dyn Disk, dir: &Path) -> Option<Self> {
         checked_json::decode(&disk.read(&dir.join(FILE)).ok()?)
     }
@@ -191,7 +193,8 @@ impl PeerMemory {
         Remembered { roster, checkpoint, leader_starts: self.leader_starts(), ..remembered.clone() }
     }
 
-    /// Returns what member `id` is told on a new connection.
+    /// Returns the message that member `id` gets on a new connection: this node's own progress, and what
+    /// this node remembers of that member's.
     pub(crate) fn peer_state(&self, id: u64) -> PeerState {
         let takes_part =
             !self.is_quarantined.load(Ordering::Relaxed) && self.fatal.damage().is_none();

@@ -48,7 +48,7 @@ use tls::PeerKeys;
 /// The timeout for each step of an incoming connection, until the caller has sent its `Hello`.
 pub(crate) const HELLO_MAX: Duration = Duration::from_secs(5);
 
-/// Opens connections in the name of this node.
+/// Opens connections to peers on behalf of this node.
 #[derive(Clone)]
 pub(crate) struct Dialer {
     pub(crate) cluster_uuid: String,

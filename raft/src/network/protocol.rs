@@ -43,9 +43,9 @@ pub(crate) enum Channel {
     Control,
     /// Forwarded commands: answered out of order.
     Forward,
-    /// One snapshot.
+    /// The channel for transferring one snapshot.
     Snapshot,
-    /// First contact: no identity is checked yet.
+    /// The channel for first contact with a node, on which no identity is checked yet.
     Bootstrap,
 }
 
@@ -60,16 +60,16 @@ pub(crate) struct Hello {
     pub(crate) channel: Channel,
 }
 
-/// Answer to [`Hello`], in a handshake as well.
+/// The answer to a [`Hello`]. It is also wrapped in a handshake.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum Welcome {
     Yes,
     /// The caller is refused for a wrong cluster, incarnation, node or protocol, and the connection is
     /// closed.
     No(String),
-    /// The dialler was removed from the cluster; closes.
+    /// The caller was removed from the cluster, and the connection is closed.
     Removed,
-    /// The cluster was recovered without the dialler; closes.
+    /// The cluster was recovered without the caller, and the connection is closed.
     Superseded,
     /// Accepts the caller like `Yes`, and says what this node remembers of it. The caller must send its
     /// own [`PeerState`] before anything else.
@@ -91,7 +91,8 @@ pub(crate) struct PeerState {
     /// The term and checkpoint revision that the sender has made durable. `None` if the sender is
     /// quarantined, that is, running without Raft because its files are damaged or gone.
     pub(crate) own: Option<Position>,
-    /// The highest position that the receiver has reported.
+    /// The highest term and checkpoint revision that the receiver of this message has reported to the
+    /// sender.
     pub(crate) reported: Position,
     /// The last log index that the receiver of this message acknowledged while the sender was the
     /// leader, with the Raft vote under which the sender was leading.
@@ -134,7 +135,7 @@ impl AppendHeader {
 /// Answer to one append.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) enum AppendReply {
-    /// Everything up to here matches and is durable.
+    /// The follower's log matches the leader's up to this log id, and is durable that far.
     Matches(Option<LogId>),
     /// The preceding entry does not match this node's log.
     Conflict(LogId),
@@ -318,7 +319,7 @@ pub(crate) enum Response {
     Conditions(BTreeMap<String, String>),
     Noted,
     Disk(DiskReport),
-    /// What became of a command. Encoded field by field: see [`crate::network::frame`].
+    /// The result of a forwarded command. It is encoded field by field: see [`crate::network::frame`].
     #[serde(skip)]
     Decided(Decided),
 }
@@ -330,11 +331,11 @@ pub(crate) enum PeerError {
     NotLeader,
     /// The request was not executed, because the peer does not have the support of a majority.
     NoQuorum,
-    /// Not executed: too much in flight.
+    /// The request was not executed, because the peer has too many commands in flight.
     Overloaded,
-    /// Not executed: not possible, with the reason.
+    /// The request was not executed, because it cannot be carried out for the given reason.
     Rejected(String),
-    /// Not executed: the asking node was removed from the cluster.
+    /// The request was not executed, because the calling node was removed from the cluster.
     Removed,
     /// The outcome is unknown: the request may have been executed, or still may be.
     Unknown,

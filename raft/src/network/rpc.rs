@@ -18,7 +18,8 @@ use crate::network::protocol::{Channel, Request, Response};
 /// The maximum number of requests in one frame.
 const BATCH_MAX: usize = 4096;
 
-/// About the most bytes of proposals in one frame; well below the frame limit.
+/// The approximate limit on the bytes of proposals in one frame. It is well below the maximum frame
+/// size.
 const BATCH_BYTES_MAX: usize = 4 << 20;
 
 /// If writing a frame takes longer, the peer is stuck: reconnect.
@@ -28,10 +29,10 @@ const WRITE_MAX: Duration = Duration::from_secs(5);
 /// queue.
 const FRAMES_MAX: usize = 4;
 
-/// Why there is no answer.
+/// Why a call to a peer got no response.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum CallError {
-    /// The request never left.
+    /// The request was never sent.
     NotSent,
     /// The request was sent, but it is unknown whether the peer executed it.
     Lost,

@@ -71,9 +71,10 @@ pub(crate) async fn accept(
 pub(crate) struct FrameReader {
     half: ReadHalf<TlsStream<TcpStream>>,
     buffer: BytesMut,
-    /// The node id in the certificate of the other end; `None` if it proved the master key.
+    /// The node id in the peer's certificate; `None` if the peer authenticated with the master key
+    /// instead.
     pub(crate) certified: Option<u64>,
-    /// The newest protocol that both ends know, once they have introduced themselves.
+    /// The newest protocol version that both ends support. It is known after the handshake.
     pub(crate) protocol: u16,
 }
 
@@ -127,7 +128,8 @@ impl FrameReader {
             .map_err(|error| io::Error::new(io::ErrorKind::InvalidData, error.to_string()))
     }
 
-    /// The next frame, decoded, within `limit`; a closed connection is an error.
+    /// Reads and decodes the next frame. Fails if that takes longer than `limit`, or the connection is
+    /// closed.
     pub(crate) async fn expect<T: Frame>(&mut self, limit: Duration) -> io::Result<T> {
         tokio::time::timeout(limit, self.read())
             .await

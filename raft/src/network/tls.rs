@@ -1,9 +1,9 @@
 //! TLS 1.3 between nodes. Both ends prove that they hold the master key of the cluster.
 //!
-//! There are no certificates to issue or renew. Each version of the master key gives an Ed25519 key
-//! pair, and both ends show its public half as a raw public key (RFC 7250). The dialler says which
-//! version it means, as the server name, and begins with its newest. So versions can be added to the
-//! key files, and removed from them, one node after the other.
+//! There are no certificates to issue or renew. An Ed25519 key pair is derived from each version of the
+//! master key, and both ends present its public half as a raw public key (RFC 7250). The caller names
+//! the key version in the TLS server name, and tries its newest version first. So versions can be added
+//! to the key files, and removed from them, one node at a time.
 //!
 //! A node that has the master key may speak for any node: [`crate::network::protocol::Hello`] says for which.
 //! With a [`NodeCertificate`], it can speak only for itself. A [joining host](super::invited) puts `guest.` in
@@ -46,7 +46,7 @@ const PUBLIC_HEAD: [u8; 12] = [0x30, 0x2a, 0x30, 5, 6, 3, 0x2b, 0x65, 0x70, 3, 0
 /// The prefix of the TLS server name that a host uses when it joins by invitation.
 const JOINING_PREFIX: &str = "guest.";
 
-/// A connection, and the node id in the certificate of its other end, if that showed one.
+/// An authenticated connection, and the node id in the peer's certificate, if the peer presented one.
 pub(super) type Authenticated = (TlsStream<TcpStream>, Option<u64>);
 
 /// The credentials with which nodes authenticate each other: a key for each version of the master
@@ -61,7 +61,7 @@ pub struct PeerKeys {
     join_calls: Option<(Arc<ServerConfig>, mpsc::Sender<JoinCall>)>,
 }
 
-/// The public key that all members show for one version of the master key.
+/// The public key that all members present in TLS handshakes, for one version of the master key.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct MemberKey {
     /// The version of the master key.

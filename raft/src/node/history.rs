@@ -52,7 +52,8 @@ impl Node {
         .await
     }
 
-    /// Returns the commands in an archive file of this cluster's history `incarnation`.
+    /// Decodes a log archive file that this cluster wrote in the given `incarnation`, and returns its
+    /// commands.
     pub async fn unpack_log_file(
         &self,
         incarnation: u32,

@@ -94,11 +94,11 @@ pub struct Node {
 }
 
 impl Node {
-    /// Opens the directory, joins or forms the cluster, and starts. Returns as soon as requests
-    /// can be taken (there may be no leader yet).
+    /// Opens the data directory, joins or forms the cluster, and starts the node. Returns as soon as the
+    /// node can accept requests, even if there is no leader yet.
     ///
-    /// The runtime that polls this call runs every task of the node; its methods may be called
-    /// from any other.
+    /// All of the node's tasks run on the runtime that polls this call. The node's methods may be called
+    /// from any runtime.
     pub fn start(
         options: Options,
         application: impl Application,
@@ -414,7 +414,7 @@ impl Node {
         self.core.state.level()
     }
 
-    /// Last applied revision and log time here.
+    /// Returns the index and the timestamp of the last log entry that this node has applied.
     pub fn applied(&self) -> Stamp {
         let applied = self.core.state.applied();
         Stamp { revision: applied.revision.unwrap_or_default(), now: applied.now }
@@ -456,7 +456,8 @@ impl Node {
         report::reload_all(&self.core).await
     }
 
-    /// The leader's name as known here, cheaply.
+    /// Returns the leader's name, if this node knows it. This is cheap, because no other member is
+    /// asked.
     pub fn leader_name(&self) -> Option<String> {
         let leader = self.core.leadership.leader()?;
         let metrics = self.core.leadership.metrics().borrow_watched();

@@ -15,7 +15,7 @@ pub type Leader = (u64, u64);
 /// The position of a log entry: the leader that wrote it, and its index.
 pub type Position = (Leader, u64);
 
-/// An entry of the log: index, who wrote it, hash of the stored bytes.
+/// A log entry's index, the leader that wrote it, and the hash of its stored bytes.
 pub type Written = (u64, Leader, u64);
 
 /// One node's Raft state at one instant, together with how far its log and state files have got. The
@@ -26,9 +26,9 @@ pub struct Observed {
     pub id: u64,
     /// Current term.
     pub term: u64,
-    /// The durable vote: term, whom for, and whether a majority agreed.
+    /// The durable Raft vote: its term, the candidate's id, and whether a majority granted it.
     pub vote: (u64, u64, bool),
-    /// Whom a majority voted for in the current term, as far as known here.
+    /// The leader that a majority elected in the current term, as far as this node knows.
     pub leader: Option<u64>,
     /// Whether this node considers itself the leader.
     pub leads: bool,

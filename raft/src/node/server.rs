@@ -54,12 +54,12 @@ const BUSY_MAX: u32 = 100;
 /// If writing a response takes longer, the caller is presumed gone.
 const WRITE_MAX: Duration = Duration::from_secs(5);
 
-/// How long a removed node has to learn of it, before its connections are closed.
+/// How long a removed node's connections stay open, so that it can learn of its removal.
 const REMOVED_GRACE: Duration = Duration::from_secs(2);
 
 /// Accepts peer connections and serves each in its own task. Aborting this task closes them all.
 pub(crate) async fn run(core: Arc<Core>, mut listener: Listener) {
-    // Owned here, so that ending this task ends every connection.
+    // This task owns the connections' tasks, so that ending it closes every connection.
     let mut connections = tokio::task::JoinSet::new();
     loop {
         while connections.try_join_next().is_some() {}
@@ -160,7 +160,7 @@ fn check_hello(core: &Core, hello: &Hello) -> Welcome {
     if is_removed(core, hello.from) { Welcome::Removed } else { Welcome::Yes }
 }
 
-/// Whether an id belonged to a former member: ids are never reused.
+/// Returns whether `id` belongs to a member that was removed. Member ids are never reused.
 pub(crate) fn is_removed(core: &Core, id: u64) -> bool {
     core.meta().is_ok_and(|meta| {
         id <= meta.node_id_max && meta.stored_membership().get_node(&id).is_none()
@@ -539,7 +539,7 @@ async fn reply_to_snapshot(
     while silence.fetch_add(1, Ordering::Relaxed) < BUSY_MAX {
         match tokio::time::timeout(pause, &mut reply).await {
             Ok(Ok(reply)) => return writer.write_within(&reply, WRITE_MAX).await,
-            // The snapshot was refused; the closed connection says so.
+            // The snapshot was refused. Closing the connection tells the leader so.
             Ok(Err(_)) => return Ok(()),
             Err(_) => tokio::time::timeout(WRITE_MAX, writer.write_bytes(&[])).await??,
         }

@@ -1,4 +1,5 @@
-//! The file `damage.json`: why a node must not take part, and how far its repair has come.
+//! The file `damage.json`, which records why a node must not take part in the cluster, and how far its
+//! repair has progressed.
 
 use std::io;
 use std::path::Path;
@@ -34,7 +35,7 @@ pub(crate) struct DamageRecord {
 pub(crate) enum Stage {
     /// The damage was found, and nothing has been changed yet.
     Found,
-    /// The others remove the node's member id.
+    /// The other nodes remove the damaged node's member id from the cluster.
     Leaving,
     /// The node moves its files aside.
     Moving,

@@ -19,7 +19,7 @@ use crate::store::counters::Counters;
 /// later commands are replayed.
 const SCRATCH: &str = "look-ahead";
 
-/// Actions that a restore leaves out.
+/// The commands that a restore leaves out, because they come after the restore point.
 #[derive(Debug, Default)]
 pub struct LaterActions {
     /// The actions that took effect but are left out by the restore, oldest first.

@@ -166,7 +166,7 @@ impl OfflineNode {
         let members = types::Membership::new(vec![[node_id].into()], members)
             .map_err(|error| Error::Invariant(error.to_string()))?;
         let members = types::StoredMembership::new(Some(last), members);
-        // First the membership entry, which Raft would normally write itself.
+        // Start with the membership entry, which Raft would normally write itself.
         let mut entries = vec![unstamped(index, None)];
         while let Some(end) = entries.last() {
             last.index = end.stamp.revision.get();

@@ -22,7 +22,8 @@ use crate::core::files;
 use crate::interface::status::OrderArchiveStatus;
 use crate::network::protocol::{Request, Response};
 
-/// How often a node looks for new files, and checks an old one again.
+/// How often a node looks for new files of archived orders, and verifies one of its existing files
+/// again.
 const PERIOD: Duration = Duration::from_secs(1);
 /// The pause after a file could not be fetched.
 const RETRY_PAUSE: Duration = Duration::from_secs(5);

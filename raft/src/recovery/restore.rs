@@ -37,7 +37,8 @@ pub enum RestoreError {
     /// The target lies before the backup.
     #[error("the backup was taken after that point: use an older backup")]
     BackupTooNew,
-    /// The archive ends at this revision, and nothing in it shows that the target is reached.
+    /// The log archive ends at this revision, and nothing in it shows that the restore target was
+    /// reached.
     #[error(
         "the archive ends at revision {0}, before that point: wait until the nodes have archived \
          more, or pass --to-revision {0}"
@@ -58,7 +59,8 @@ pub enum RestoreError {
     HashDiffers(u64, u64),
 }
 
-/// A data directory that is being made from a backup. It serves nobody until it is finished.
+/// A data directory that is being restored from a backup. No node can serve from it until the restore is
+/// finished.
 pub struct Restore(OfflineNode);
 
 impl Restore {

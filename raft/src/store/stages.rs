@@ -4,11 +4,12 @@
 //! |---|---|---|
 //! | `queued` | the log has the command | the proposal to openraft, on the leader |
 //! | `logged` | this node has it on disk | the end of `queued` |
-//! | `committed` | a majority has it, and its turn has come | the end of `queued` |
-//! | `applied` | it is decided | the end of `queued` |
+//! | `committed` | a majority has it, and applying it begins | the end of `queued` |
+//! | `applied` | it has been applied | the end of `queued` |
 //!
-//! Entries go through the log in batches, and each batch is measured once: by its oldest command until
-//! the log has it, then by its last one. So a purchase costs one atomic read, whatever the load.
+//! Entries go through the log in batches, and each batch is measured once: by its oldest command for
+//! `queued`, and by its last one for the later stages. So measuring costs a purchase only one atomic
+//! read, whatever the load.
 
 use std::collections::VecDeque;
 use std::sync::atomic::{AtomicU64, Ordering};

@@ -30,8 +30,8 @@ use crate::network::protocol::{PeerError, Request, Response};
 use crate::network::rpc::CallError;
 use crate::store::command;
 
-/// How long a caller waits for a leader if this node reaches no majority: shorter than an election, so
-/// that "no quorum" is answered fast and the client can try another node.
+/// How long a caller waits for a leader if this node cannot reach a majority. It is shorter than an
+/// election, so that the client gets "no quorum" quickly and can try another node.
 const LEADER_WAIT_MAX: Duration = Duration::from_millis(300);
 
 /// First pause before a retry after "not the leader". It doubles up to [`RETRY_PAUSE_MAX`], so

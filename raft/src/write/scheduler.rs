@@ -11,7 +11,7 @@ use crate::interface::mode::Activity;
 use crate::interface::result::FailureReason;
 use crate::write::propose;
 
-/// How often the leader asks whether something is due, which bounds how late due work starts.
+/// How often the leader asks the application whether a timer is due. This bounds how late a timer runs.
 const DUE_PERIOD: Duration = Duration::from_millis(20);
 
 /// How often the leader asks whether there is something to clean up.

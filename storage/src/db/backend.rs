@@ -1,11 +1,12 @@
 //! Write coalescing: redb's storage backend on a [`DiskFile`].
 //!
-//! redb writes the pages of a commit one by one, in no order. Most of them are neighbours, and the
-//! kernel takes and syncs a few long writes much faster; see decision record 18. So writes wait here
-//! until the next sync. Before that, a disk promises neither their order nor that they last.
+//! redb writes the pages of a commit one by one, in no order. Most of them are adjacent, and the kernel
+//! writes and syncs a few long runs much faster; see decision record 18. So writes are buffered here
+//! until the next sync. That is safe, because before a sync a disk guarantees neither their order nor
+//! their durability.
 //!
-//! A call may fail for an earlier write. redb gives up after any error, except in writes for commits
-//! that are not durable: do not make those.
+//! A call may therefore fail because of an earlier write. redb gives up after any error, except for one
+//! in the writes of a non-durable commit. So do not use non-durable commits.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -33,7 +34,7 @@ pub(crate) struct CoalescingBackend {
     pending: RwLock<Pending>,
 }
 
-/// Writes that the file has not seen yet. None overlaps another.
+/// Buffered writes that have not reached the file yet. They never overlap.
 #[derive(Debug, Default)]
 struct Pending {
     /// Maps the file offset of each pending write to the range of its data in `bytes`.

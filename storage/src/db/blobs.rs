@@ -1,8 +1,8 @@
-//! `blobs.redb`: the bytes of large rows, apart from all other rows.
+//! `blobs.redb`: stores large rows, such as pictures, separately from all other rows.
 //!
-//! redb caches every page that it writes or reads. In `state.redb`, pictures would fill that cache
-//! and push out the orders. So for a kind of row that says `BLOB`, that file has only a name, and this
-//! one, with a small cache of its own, has the bytes.
+//! redb caches every page that it writes or reads. In `state.redb`, pictures would fill that cache and
+//! push out the orders. So for a row type that sets `BLOB`, `state.redb` stores only a name, and
+//! `blobs.redb`, which has a small cache of its own, stores the bytes.
 //!
 //! ```text
 //! name    table (u16), key, row hash (u128); big endian
@@ -10,11 +10,13 @@
 //! names   name -> nothing, so that a sweep reads no blob
 //! ```
 //!
-//! A name says what the bytes are, so the two files need no common transaction: a blob is durable
-//! before a state names it, and a sweep drops it after no durable state does. A crash in between
-//! leaves an unused blob for the next sweep. Each read is compared with the hash in its name.
+//! A blob's name identifies its content, so the two files need no common transaction: a blob is durable
+//! before the state refers to it, and a sweep deletes it only once no durable state does. A crash in
+//! between leaves an unused blob for the next sweep. Each blob that is read is verified against the hash
+//! in its name.
 //!
-//! The file is made with the first blob. Snapshots and backups carry the rows themselves.
+//! The file is created when the first blob is stored. Snapshots and backups contain the rows themselves,
+//! not their names.
 
 use std::collections::BTreeSet;
 use std::io;

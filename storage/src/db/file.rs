@@ -28,16 +28,16 @@ const IDENTITY_KEY: &[u8] = b"identity";
 /// The format, cluster and node that a redb file belongs to, as stored in its identity table.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub(crate) struct FileIdentity {
-    /// Format of the directory.
+    /// The format version of the data directory.
     pub(crate) format: u32,
-    /// The cluster.
+    /// The cluster's UUID.
     pub(crate) cluster_uuid: String,
     /// The id of the node that owns the file. Only the Raft log records it, because a state file may
     /// have come from another node.
     pub(crate) node_id: Option<u64>,
 }
 
-/// Makes a redb file out of an empty one and writes its identity row.
+/// Initializes an empty file as a redb database, and writes its identity row.
 pub(crate) fn create(
     file: Arc<dyn DiskFile>,
     path: &Path,
@@ -74,7 +74,7 @@ pub(crate) fn open(
     })
 }
 
-/// Opens a file to look at; what redb writes stays in memory.
+/// Opens a redb file for inspection, without changing it. Anything that redb writes stays in memory.
 pub(crate) fn open_overlay(
     file: Arc<dyn DiskFile>,
     path: &Path,

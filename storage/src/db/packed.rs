@@ -1,7 +1,7 @@
-//! Packed index keys: many keys of one term in one row of the file.
+//! Packed index keys: stores many keys with the same prefix, called their term, in one row of the file.
 //!
-//! Within a term of an appended index, keys ascend with the log. So the keys that a checkpoint adds to
-//! a term follow all that are there, and go into a row of their own:
+//! In an index of the kind `Appended`, the keys of one term ascend with the Raft log. So the keys that a
+//! checkpoint adds to a term come after all its existing keys, and go into a new row:
 //!
 //! ```text
 //! key     the first of the keys

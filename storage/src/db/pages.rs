@@ -37,7 +37,7 @@ struct Tree {
     is_catalogue: bool,
 }
 
-/// Where pages are in the file.
+/// The layout of a redb file's regions, which determines each page's offset in the file.
 #[derive(Clone, Copy, Debug)]
 pub(super) struct Layout {
     region_header_pages: u64,

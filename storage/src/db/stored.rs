@@ -61,7 +61,7 @@ pub(crate) struct StateMeta {
     pub(crate) hash: u128,
     /// The number of rows in each primary table, keyed by table number.
     pub(crate) counts: BTreeMap<u16, u64>,
-    /// Numbers of the indexes that the file has.
+    /// The table numbers of the indexes that the state file contains.
     pub(crate) indexes: Vec<u16>,
 }
 
@@ -82,7 +82,7 @@ impl Default for StateMeta {
     }
 }
 
-/// Numbers of the indexes that this release keeps on disk.
+/// Returns the table numbers of the indexes that this release keeps on disk.
 pub(crate) fn stored_indexes() -> Vec<u16> {
     let stored = table::all().filter(|table| !table.is_primary() && table.is_stored());
     stored.map(|table| table.id.0).collect()

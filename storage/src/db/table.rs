@@ -90,7 +90,7 @@ pub(crate) fn all() -> impl Iterator<Item = Table> {
     ALL.iter().copied()
 }
 
-/// Where a table is in [`all`].
+/// Returns a table's position in [`all`], or `None` if this release has no such table.
 pub(crate) fn position(id: TableId) -> Option<usize> {
     POSITIONS.get(usize::from(id.0))?.map(usize::from)
 }

@@ -17,9 +17,9 @@
 //! order-archive/   old orders and ledger rows; `crate::recovery::order_archive`
 //! ```
 //!
-//! `node.json` is written last, and `CREATING` is removed after it: a crash while a directory is
-//! made leaves one that may be made again, and a directory that lost its `node.json` is damaged,
-//! never new. Other files are none of our business.
+//! `node.json` is written last, and `CREATING` is removed after it. So after a crash during its
+//! creation, a directory can be created again, while one that has lost its `node.json` counts as
+//! damaged, never as new. Files that are not listed here are ignored.
 
 pub mod bad_blocks;
 pub mod quarantine;
@@ -77,7 +77,7 @@ const CHECK_CACHE_BYTES: usize = 1024 * 1024;
 /// The identity of the node that owns a data directory, as stored in `node.json`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Identity {
-    /// Format of the directory; 1.
+    /// The format version of the data directory, which is 1.
     pub format: u32,
     /// The cluster's UUID, in the standard text form.
     pub cluster_uuid: String,
@@ -380,7 +380,7 @@ pub fn read_identity(disk: &dyn Disk, path: &Path) -> Result<Identity, Error> {
     let text = disk.read(&node_json).map_err(|error| Error::io(&node_json, error))?;
     let value: Value = serde_json::from_slice(&text)
         .map_err(|error| Error::corrupt(&node_json, error.to_string()))?;
-    // The format comes first: another format may have other fields.
+    // Check the format version first, because another version may have different fields.
     let format = value.get("format").and_then(Value::as_u64);
     match format.map(u32::try_from) {
         Some(Ok(FORMAT)) => {}

@@ -12,7 +12,7 @@ use crate::disk::Disk;
 
 const PREFIX: &str = "damaged-";
 
-/// Returns the folder of the repair at this time.
+/// Returns the path of the folder that keeps the damaged files from the repair at `at_ms`.
 pub fn folder(dir: &Path, at_ms: i64) -> PathBuf {
     dir.join(format!("{PREFIX}{at_ms}"))
 }

@@ -6,9 +6,9 @@
 //! every call. `VolatileDisk` wraps the operating system in a fault build and loses what was not
 //! synced when the process is killed.
 //!
-//! Contract: what [`DiskFile::write_at`] and [`DiskFile::set_len`] did is durable after
-//! [`DiskFile::sync`]; that a name exists, is gone or was renamed is durable after
-//! [`Disk::sync_dir`]. Before that, any part of it may be lost in a crash, in any order.
+//! Contract: the effects of [`DiskFile::write_at`] and [`DiskFile::set_len`] are durable after
+//! [`DiskFile::sync`]. The creation, removal or renaming of a file is durable after [`Disk::sync_dir`].
+//! Until then, a crash may lose any of these changes, in any order.
 
 mod real;
 #[cfg(test)]
@@ -55,7 +55,7 @@ pub trait DiskFile: Send + Sync + Debug {
     fn is_empty(&self) -> io::Result<bool> {
         Ok(self.len()? == 0)
     }
-    /// Fills `out` from `offset` on; an error if the file ends before.
+    /// Fills `out` with the bytes at `offset`. Fails if the file ends before `out` is full.
     fn read_at(&self, offset: u64, out: &mut [u8]) -> io::Result<()>;
     /// Writes all of `bytes` at `offset`.
     fn write_at(&self, offset: u64, bytes: &[u8]) -> io::Result<()>;
@@ -69,7 +69,7 @@ pub trait DiskFile: Send + Sync + Debug {
         write_zeros(self, len)
     }
 
-    /// Identifies the open file; `None` if this disk cannot.
+    /// Returns the open file's device and inode numbers, or `None` if this disk does not provide them.
     fn inode(&self) -> Option<Inode> {
         None
     }
@@ -113,7 +113,8 @@ pub trait Disk: Send + Sync + Debug {
         Ok(None)
     }
 
-    /// Identifies the file that a path leads to; `None` if this disk cannot.
+    /// Returns the device and inode numbers of the file at a path, or `None` if this disk does not
+    /// provide them.
     fn inode(&self, _path: &Path) -> io::Result<Option<Inode>> {
         Ok(None)
     }

@@ -136,7 +136,7 @@ struct Inner {
     journal: Vec<Call>,
     /// Whether operations are dropped from the journal once they are durable.
     forgets: bool,
-    /// Whether the machine is off: nothing changes any more.
+    /// Whether the simulated machine is off, so that all further changes to the disk fail.
     off: bool,
     inodes: Inode,
     calls: u64,
@@ -360,7 +360,7 @@ impl CrashPoint {
         for call in self.survivors(policy) {
             image.apply(&call);
         }
-        // A file without a name is gone.
+        // Drop the files that no directory entry refers to, because they do not survive a crash.
         let named: BTreeSet<Inode> = image.names.values().copied().collect();
         image.files.retain(|inode, _| named.contains(inode));
         SimDisk::holding(image, self.dirs.clone())

@@ -1,12 +1,12 @@
-//! A volatile disk for fault builds: killing the process loses what was not synced, like a power
-//! cut.
+//! A disk for builds with fault injection: killing the process loses what was not synced, as a power cut
+//! would.
 //!
-//! It wraps the machine's disk. Writes and lengths stay in this process until [`DiskFile::sync`];
-//! then they go through in small pieces, in an order drawn from a seed, so that a process killed in
-//! the middle leaves a torn sync behind. Names made, changed or removed wait for
-//! [`Disk::sync_dir`]: until then this process sees the new ones and the machine has the old ones.
-//! A file whose name is not durable keeps its content in memory, because without a name there is
-//! nothing to find after a crash.
+//! It wraps the machine's disk. Writes and length changes stay in this process's memory until
+//! [`DiskFile::sync`]. They are then written in small pieces, in an order drawn from a seed, so that
+//! killing the process midway leaves a torn write. Creations, renames and removals wait for
+//! [`Disk::sync_dir`]: until then this process sees the new names, and the machine's disk has the old
+//! ones. A file whose name is not durable keeps its content in memory, because it could not be found
+//! after a crash anyway.
 //!
 //! ```text
 //! write ---> pages in memory --sync--> the machine's file (named)  -+- found after SIGKILL
@@ -14,9 +14,9 @@
 //! rename --> view of this process --sync_dir--> the machine's directory
 //! ```
 //!
-//! Bytes that nobody synced and that the machine never got are gone with the process. Two things
-//! it does not imitate: a rename that survives without its directory sync, and content that
-//! survives without a sync. `SimDisk` tries those.
+//! Unsynced bytes that never reached the machine's disk are lost with the process. This disk does not
+//! simulate a rename that survives without its directory sync, or content that survives without a sync.
+//! `SimDisk` covers those two cases.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::{OsStr, OsString};
@@ -109,7 +109,7 @@ struct Content {
     /// The shortest length that the file has had since the last sync. Only bytes below this offset can
     /// still be read from the file's durable content.
     shown_len: u64,
-    /// Length as seen here.
+    /// The file's length as this process sees it, including unsynced changes.
     len: u64,
     /// Pages written since the last sync, by number.
     pages: BTreeMap<u64, Page>,
@@ -228,7 +228,7 @@ impl Content {
     }
 }
 
-/// One file, under whatever name.
+/// A file on the volatile disk, independent of its current name.
 struct Inode {
     kind: File,
     content: Mutex<Content>,

@@ -85,7 +85,7 @@ impl Log {
         let end = if is_last { Some(index.end) } else { None };
         drop(index);
         let damage = match segment.first_damage(end) {
-            // The place is unknown, so every entry in the file counts as damaged.
+            // The bad block's offset is unknown, so every entry in the segment file counts as damaged.
             Err(error) if error.may_be_bad_block() => {
                 Some((u64::MAX, "the disk cannot read it".to_owned()))
             }

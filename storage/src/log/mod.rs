@@ -44,13 +44,14 @@ pub use crate::segment::{Entry, Mark};
 use queue::{Op, Queue};
 use writer::Writer;
 
-/// Called by the log thread after the commit; `Err` stops the node.
+/// A callback that the log thread runs once a write is durable or has failed. An `Err` stops the node.
 pub type OnDurable = Box<dyn FnOnce(std::io::Result<()>) + Send>;
 
 /// Limits of the log.
 #[derive(Clone, Copy, Debug)]
 pub struct LogOptions {
-    /// Entries kept in memory for replication and apply, in bytes of `Entry::bytes`.
+    /// How many bytes of entries (`Entry::bytes`) are cached in memory, for replicating and applying
+    /// them.
     pub cache_bytes: usize,
     /// Size of a file of the log. Only whole files are removed when the log is purged.
     pub segment_bytes: u64,
@@ -310,7 +311,7 @@ impl Log {
         });
     }
 
-    /// Whether reading from `index` on touches no disk.
+    /// Returns whether the entries from `index` on are cached, so that reading them needs no disk I/O.
     pub fn is_cached(&self, index: u64) -> bool {
         let queue = self.shared().queue.lock();
         queue.cached_from().is_some_and(|from| from <= index)

@@ -11,7 +11,7 @@ use bytes::Bytes;
 use super::{Entry, Mark, Marks, OnDurable};
 use crate::error::Error;
 
-/// One thing to make durable, in the order of the queue.
+/// A queued log operation. Operations become durable in the order in which they were queued.
 pub(super) enum Op {
     Append(Vec<Entry>, OnDurable),
     Vote(Bytes, OnDurable),

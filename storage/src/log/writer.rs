@@ -28,7 +28,7 @@ pub(super) struct Writer {
     marks: Marks,
     segment_bytes: u64,
     frame: FrameBuilder,
-    /// Whether there may be segments that nobody needs any more.
+    /// Whether there may be fully purged segment files left to delete.
     is_purging: bool,
 }
 

@@ -32,7 +32,7 @@ impl LiveIndexes {
         self.0.iter_mut().find(|(id, _)| *id == table).map(|(_, index)| index)
     }
 
-    /// Where an index is in [`LiveIndexes::sets`].
+    /// Returns the position of an index in [`LiveIndexes::sets`].
     pub(crate) fn position(&self, table: TableId) -> Option<u8> {
         self.0.iter().position(|(id, _)| *id == table)?.try_into().ok()
     }
@@ -90,7 +90,7 @@ impl LiveIndexes {
         }
     }
 
-    /// Undo records kept for open views.
+    /// Counts the undo records that are kept for open read views.
     #[cfg(test)]
     pub(crate) fn undo_records(&self) -> usize {
         self.0.iter().map(|(_, index)| index.undo_log.len()).sum()

@@ -1,13 +1,14 @@
-//! The row cache: the decoded rows that nearly every decision reads.
+//! The row cache: the decoded rows that nearly every command reads.
 //!
-//! Apply keeps them, with each one's hash and the revision at which it was written, so that neither
-//! it nor a reader decodes a product, a sale or a pool again and again. A reader at an earlier
-//! revision than a row's reads the layers instead.
+//! The code that applies log entries keeps these rows here, each with its hash and the revision at which
+//! it was written. So products, sales and stock pools are not decoded again for every command or read. A
+//! reader at a revision earlier than the cached row's reads the memtables and the state file instead.
 //!
 //! Anybody can ask for ids that do not exist, as many as they like. So the absence of a row
 //! is kept only for tables with a single row, such as the settings.
 //!
-//! Signed-in buyers have a part of their own, so that a crowd evicts no sale: see [`BuyerCache`].
+//! The rows of signed-in buyers are cached separately, so that a crowd of buyers cannot evict a sale's
+//! rows: see [`BuyerCache`].
 
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::TableId;

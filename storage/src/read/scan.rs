@@ -310,7 +310,7 @@ impl MemoryScan {
     }
 }
 
-/// The file's position in a scan.
+/// The part of a scan that reads rows from the state file.
 struct DiskScan {
     path: PathBuf,
     table: Table,
@@ -388,7 +388,7 @@ impl DiskScan {
     }
 }
 
-/// A walk over the live rows of a range.
+/// A scan over a key range that merges the in-memory layers with the state file, and skips deleted rows.
 pub(crate) struct Scan {
     direction: Direction,
     memory: Vec<MemoryScan>,

@@ -66,7 +66,7 @@ pub struct TableSummary {
     pub bytes: u64,
 }
 
-/// A failed check.
+/// A problem that an offline check found in a node's data.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Finding {
     /// Which check: `hash`, `counts`, `index`, `log`, `order_archive`, or the name of an invariant.
@@ -85,7 +85,7 @@ impl Finding {
     }
 }
 
-/// Rows of one table, counted and hashed.
+/// The number, total size and hash of one table's rows.
 #[derive(Clone, Copy, Default, PartialEq, Eq, Debug)]
 struct TableDigest {
     rows: u64,

@@ -1,11 +1,11 @@
 //! The chain of segments (`log.00000001`, `log.00000002`, ...): appending, rotation and crash
 //! recovery.
 //!
-//! A segment begins with a frame that names its owner and repeats the marks, so that older segments
-//! can be removed. The frame also says which entries the older segments hold, so that a premature
-//! removal is detected. When a segment is full, the next one is made durable, and then a final
-//! frame seals the old one. So a missing segment is detected, and one that was being created at a
-//! power loss is known to be empty.
+//! A segment begins with a frame that names its cluster and node, and repeats the Raft vote, the commit
+//! position and the purge position, so that older segments can be removed. The frame also says which
+//! entries the older segments hold, so that a premature removal is detected. When a segment is full, the
+//! next one is made durable, and then a final frame seals the old one. So a missing segment is detected,
+//! and one that was being created at a power loss is known to be empty.
 //!
 //! Frames are written one at a time, each synced before the next one, into space that holds zeros
 //! and was synced before. So after a crash only the last frame can be incomplete, with whole
@@ -209,7 +209,7 @@ pub(crate) struct Gap {
     pub(crate) error: Error,
     /// The last segment that has damage.
     pub(crate) segment: u64,
-    /// The log index from which on the intact frames hold every entry.
+    /// The log index from which the intact frames hold every entry.
     pub(super) known_from: u64,
 }
 

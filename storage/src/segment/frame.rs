@@ -56,7 +56,7 @@ pub(crate) enum Record<'a> {
     Earlier { first: u64, count: u32 },
 }
 
-/// Entries that follow each other.
+/// Consecutive log entries that are stored in one record of a frame.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Entries<'a> {
     pub(crate) first: u64,
@@ -221,7 +221,7 @@ impl Header {
     }
 }
 
-/// What is at a place of a segment where a frame may begin.
+/// The result of looking for a frame at an offset in a log segment.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum FrameLookup<'a> {
     Frame {

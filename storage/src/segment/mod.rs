@@ -26,7 +26,7 @@ pub struct Entry {
 /// The position up to which the log was purged: the index, and Raft's own encoding of its log id.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Mark {
-    /// Last index that is gone.
+    /// The index of the last purged entry.
     pub index: u64,
     /// Raft's encoding of the mark, which storage does not interpret.
     pub bytes: Bytes,

@@ -1,4 +1,4 @@
-//! Keeps the buyer cache in step with the rows that apply writes.
+//! Keeps the cache of signed-in buyers' rows up to date as log entries are applied.
 
 use firstcome_domain::address::Address;
 use firstcome_domain::kernel::key::Key;
@@ -12,7 +12,7 @@ use firstcome_fault::{Bug, armed};
 use crate::error::Error;
 use crate::read::view::RowReader;
 
-/// A change of a row that the cache has to follow.
+/// A change to a session, a user or an address, which the cache of signed-in buyers must reflect.
 #[derive(Clone, Copy)]
 pub(super) enum BuyerChange {
     SignedIn(SessionId, UserId),

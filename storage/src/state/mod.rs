@@ -1,14 +1,14 @@
-//! The state: rows that are applied in memory, and checkpointed to `state.redb` behind the log
-//! barrier.
+//! The state: rows that are changed in memory as log entries are applied, and saved to `state.redb` by
+//! checkpoints that never run ahead of the log.
 //!
-//! The log is the write-ahead log, so apply touches no file. Each decision's changes go to the
-//! active memtable. A checkpoint freezes it, waits until the log is durable (the barrier: a state
-//! must never be ahead of its own log), writes the frozen rows and their applied position into redb
-//! in one durable transaction, and drops them. A restart begins at the last checkpoint and Raft
-//! replays the log from there.
+//! The Raft log is the write-ahead log, so applying an entry touches no file. Each entry's changes go to
+//! the active memtable. A checkpoint freezes that memtable, and waits until the log is durable, because
+//! a state must never be ahead of its own log. It then writes the frozen rows and their applied position
+//! to redb in one durable transaction, and drops them from memory. A restart begins at the last
+//! checkpoint, and Raft replays the log from there.
 //!
-//! An error is never an answer: the state is poisoned, every later call returns the error, and
-//! the hook given to [`State::on_failure`] stops the node.
+//! A storage error never becomes a command's result. Instead the state is poisoned: every later call
+//! returns the error, and the hook given to [`State::on_failure`] stops the node.
 
 mod buyers;
 pub(crate) mod checkpoint;
@@ -421,7 +421,7 @@ impl State {
         );
     }
 
-    /// Rows per primary table, by name.
+    /// Returns the name and row count of each primary table, that is, each table other than an index.
     pub fn row_counts(&self) -> Vec<(&'static str, u64)> {
         let applier = self.shared().applier.lock();
         let primary = table::all().filter(|table| table.is_primary());
@@ -494,7 +494,7 @@ impl State {
         Ok(position)
     }
 
-    /// Ends the thread, and saves a last checkpoint and the live indexes.
+    /// Stops the checkpoint thread, and saves a last checkpoint and the in-memory indexes.
     pub fn close(&self) -> Result<(), Error> {
         self.guard.end_thread();
         let shared = self.shared();

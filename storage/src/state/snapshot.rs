@@ -7,12 +7,12 @@
 //!          'T' length (u32), Trailer            the last record
 //! ```
 //!
-//! Numbers are little endian. The trailer repeats the row counts and holds a checksum over all
-//! records before it; both ends also recompute the state hash from the primary rows. Indexes on
-//! disk travel too, packed as they are: sorted rows go into redb several times faster than rebuilt
-//! ones. A receiver of another release skips indexes that it does not know, and makes those that the
-//! sender did not have. It decodes every row before it takes any: a table or a version of rows that
-//! it does not know is refused.
+//! Numbers are little endian. The trailer repeats the row counts and holds a checksum over all records
+//! before it; both ends also recompute the state hash from the primary rows. On-disk indexes are sent
+//! too, in their packed form, because redb stores sorted rows several times faster than rebuilt ones. A
+//! receiver that runs another release skips the indexes that it does not know, and builds those that the
+//! sender did not have. It decodes every row before it installs the snapshot, and refuses a table or a
+//! row version that it does not know.
 
 use std::collections::BTreeMap;
 use std::ops::Bound;
@@ -68,7 +68,7 @@ struct Trailer {
 /// Where a snapshot continues: the table, and the last key of it that was sent.
 type Position = (Table, Option<Vec<u8>>);
 
-/// A snapshot going out.
+/// Reads an outgoing snapshot from the state file, chunk by chunk.
 pub struct SnapshotReader {
     /// This field is declared before `_db` so that it is dropped first, because a transaction must not
     /// outlive its database.

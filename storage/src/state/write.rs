@@ -46,9 +46,9 @@ pub(crate) struct Applier {
     pub(crate) layers: Layers,
     pub(crate) meta: StateMeta,
     pub(crate) cache: Arc<RowCache>,
-    /// How often each event was published.
+    /// How many events of each kind were published.
     pub(crate) events: BTreeMap<&'static str, u64>,
-    /// What the active memtable has changed in the live indexes.
+    /// The changes to the in-memory indexes that belong to the active memtable's writes.
     pub(crate) live_changes: Changes,
     pub(crate) open: OpenViews,
     hashes: VecDeque<(Revision, u128)>,
@@ -76,7 +76,7 @@ impl Writes {
     }
 }
 
-/// Appends the bytes of a row of whatever kind.
+/// A row visitor that encodes a row of any type at the given feature level, and appends it to a buffer.
 struct Encode<'a>(Level, &'a mut Vec<u8>);
 
 impl RowVisitor for Encode<'_> {
@@ -127,7 +127,8 @@ impl Applier {
         }
     }
 
-    /// The hash right after `revision`; `None` if that is forgotten or still ahead.
+    /// Returns the state hash as of `revision`, or `None` if that is not applied yet or too old to be
+    /// remembered.
     pub(crate) fn hash_at(&self, revision: Revision) -> Option<StateHash> {
         if self.meta.revision < Some(revision) {
             return None;

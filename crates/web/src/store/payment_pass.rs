@@ -19,7 +19,8 @@ use crate::sealed_form::{self, Form};
 use crate::visit::Visit;
 use crate::{auth, form, url};
 
-/// Time to fill in the provider's form, approve in the bank's app, and come back.
+/// How long the token in a payment provider's return URL is valid: long enough for the buyer to fill in
+/// the provider's form, approve the payment in the bank's app, and come back.
 const LIFE_SECONDS: i64 = 60 * 60;
 
 /// Returns the encryption label that binds a payment pass, the token in a provider's return URL, to this

@@ -1,4 +1,4 @@
-//! A buyer's place on a waitlist: its row on the account page, and the page that confirms a new one.
+//! Shows a buyer's waitlist entry: its row on the account page, and the page that confirms a new entry.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;

@@ -1,4 +1,5 @@
-//! How often a waiting page polls, and for what. The node sets the interval; `polling.js` adds the jitter.
+//! How often a sale's page or waiting room polls the API, and how it detects a changed offer. The node
+//! sets the interval; `polling.js` adds the jitter.
 
 use firstcome_api_types::brief::offer_version;
 use firstcome_api_types::product::ProductBody;

@@ -1,4 +1,5 @@
-//! Reminders of an opening: the button that books one, and the page that says what will happen.
+//! Reminder mails for a sale's opening: the button that books one, and the page that says whether a mail
+//! will come.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
@@ -134,7 +135,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(Page::private(title, body))
 }
 
-/// Returns the page's title, and the sentence that says whether a mail will come.
+/// Returns the title of a sale reminder's page, and the sentence that says whether a reminder mail will
+/// come.
 fn outlook(v: &Visit, sale: &SaleBody, reminder: Option<&ReminderBody>) -> (String, String) {
     let Some(reminder) = reminder else {
         return (text!(v, "reminder-none"), text!(v, "reminder-none-hint"));

@@ -152,7 +152,8 @@ fn current(
     }
 }
 
-/// Says how long a buyer has to order and to pay after a click on the buy button. `seconds` is the time to pay.
+/// Returns the sentence that tells a buyer how long they have to confirm the order, and to pay, after
+/// clicking the buy button. `seconds` is the time to pay.
 pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
     let hold = v.shop.short_hold_seconds;
     let time = v.locale.span(seconds);

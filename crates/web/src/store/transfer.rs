@@ -92,8 +92,8 @@ fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Markup {
     }
 }
 
-/// Renders the shop's instructions, the amount due and the payment reference. Whatever a bank's form asks for has
-/// a button that copies it.
+/// Renders the shop's bank transfer instructions, the amount due and the payment reference. Each value
+/// that the buyer must enter in their bank's form has a copy button.
 fn details(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
     let button = |what: &str, copied: &str| {
         html! {

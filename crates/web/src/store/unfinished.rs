@@ -20,7 +20,7 @@ use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{sealed_form, url};
 
-/// The field with which a buyer asks for a second order of the same product.
+/// The form field with which a buyer confirms that they want a second order of the same product.
 const ANOTHER: &str = "another";
 /// How long the browser remembers an order that has no deadline.
 const OPEN_ENDED_SECONDS: u64 = 24 * 60 * 60;
@@ -104,7 +104,8 @@ pub(super) async fn ask_before_repeating(
     key: &str,
 ) -> Result<Option<Page>, PageError> {
     let click = fingerprint(key);
-    // Do not ask if this is a retry of the same click, as after a lost response: it returns the same order.
+    // Do not ask for confirmation if the request is a retry, for example after a lost response. A retry
+    // returns the same order instead of placing another.
     let is_retry = v.cookies.lock().unfinished.values().any(|it| *it == click);
     if is_retry || v.form().contains_key(ANOTHER) {
         return Ok(None);

@@ -369,6 +369,6 @@ async fn collect(response: Response) -> Result<Response<Bytes>, PageError> {
 /// The response to a request that was sent with [`Visit::send_typed`].
 pub(crate) struct Typed<T> {
     pub(crate) object: Arc<T>,
-    /// It is the stored response to an earlier request with the same idempotency key.
+    /// Whether this is the stored response to an earlier request with the same idempotency key.
     pub(crate) is_replay: bool,
 }

@@ -227,7 +227,8 @@ impl Visit {
         &self.uri
     }
 
-    /// The start page of the shop or of the console, whichever this page is part of.
+    /// Returns the path of the console's home page for a console request, and otherwise that of the
+    /// shop's.
     pub(super) fn home(&self) -> &'static str {
         if self.path().starts_with("/console") { "/console" } else { "/" }
     }

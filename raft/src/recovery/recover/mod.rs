@@ -187,7 +187,7 @@ pub enum Unrecoverable {
          --use-damaged if there is neither"
     )]
     OnlyDamaged,
-    /// This survivor has committed other entries than the rest.
+    /// This surviving node's committed entries differ from those of the other nodes.
     #[error(
         "the confirmed changes of {0} differ from those of the other nodes: decide which to keep, \
          and plan with {0} alone or without it"

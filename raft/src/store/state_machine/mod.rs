@@ -50,7 +50,7 @@ const CHUNK_ENTRIES_USUAL: usize = 64;
 pub(crate) enum SnapshotData {
     /// A snapshot to send. It streams the rows as of the revision in the snapshot's metadata.
     Outgoing(Box<SnapshotReader>),
-    /// Received completely, but not yet verified as a whole.
+    /// A snapshot that was received completely, but is not yet verified as a whole.
     Incoming(Box<SnapshotWriter>),
 }
 
@@ -276,7 +276,7 @@ impl RaftStateMachine<TypeConfig> for StateMachine {
         meta: &types::SnapshotMeta,
         snapshot: SnapshotData,
     ) -> io::Result<()> {
-        // The header is checked before the snapshot replaces the working rows.
+        // Check the snapshot's header before the snapshot replaces the current state.
         let installed = block_in_place(|| match snapshot {
             SnapshotData::Incoming(writer) => {
                 check_head(meta, writer.applied().as_ref())?;

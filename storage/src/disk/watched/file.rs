@@ -37,7 +37,7 @@ pub(super) struct WatchedFile {
     damage: OnceLock<String>,
 }
 
-/// What this process has last done to the file.
+/// The file's expected length, and a sample of this process's last write to it.
 #[derive(Debug, Default)]
 struct Written {
     len: u64,

@@ -41,9 +41,9 @@ impl OrderCursor {
 /// Which orders a list wants; every given field must match.
 #[derive(Clone, Copy, Default, Debug)]
 pub struct OrderFilter {
-    /// Placed by this customer.
+    /// Only orders that this customer placed.
     pub customer: Option<UserId>,
-    /// In this status.
+    /// Only orders with this status.
     pub status: Option<Status>,
     /// Only orders with an item from this product's or sale's stock. For a sale, the stock of its
     /// variants counts too.
@@ -65,9 +65,9 @@ pub struct OrderFilter {
     pub concerns: Option<&'static [Concern]>,
     /// Only orders that were placed after this revision.
     pub ticket_after: Option<Revision>,
-    /// Placed later than this instant of log time.
+    /// Only orders that were placed after this time, by the cluster's clock.
     pub placed_after: Option<Millis>,
-    /// Placed earlier than this instant of log time.
+    /// Only orders that were placed before this time, by the cluster's clock.
     pub placed_before: Option<Millis>,
 }
 

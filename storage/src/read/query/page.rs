@@ -14,10 +14,10 @@ pub struct Cursor<I> {
     pub id: I,
 }
 
-/// A page of a list: what was found, and where to go on if there may be more.
+/// One page of a list: its items, and the cursor for the next page if there may be more.
 #[derive(Clone, Debug)]
 pub struct Page<T, K> {
-    /// Found, in list order.
+    /// The page's items, in list order.
     pub items: Vec<T>,
     /// Pass as `after` for the next page; `None` at the end.
     pub next: Option<K>,

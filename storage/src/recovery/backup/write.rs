@@ -14,7 +14,7 @@ use crate::recovery::cipher::Encryption;
 use crate::recovery::order_archive::OrderFiles;
 use crate::state::snapshot::SnapshotReader;
 
-/// Makes the parts of a backup.
+/// Produces the bytes of a backup file, part by part.
 pub struct BackupWriter {
     next: Stage,
     /// The backup's header, as JSON.

@@ -138,12 +138,12 @@ impl Archive {
         &self.successors
     }
 
-    /// Returns the names of all files of this history, in no particular order.
+    /// Returns the names of all files in this log archive, in no particular order.
     pub fn file_names(&self) -> impl Iterator<Item = &FileName> {
         self.folders.iter().flatten().map(|file| &file.name)
     }
 
-    /// The log time of the newest file.
+    /// Returns the timestamp in the name of the newest archive file, or `None` if there are no files.
     pub fn newest(&self) -> Option<Millis> {
         self.folders.iter().filter_map(|files| Some(files.last()?.name.time)).max()
     }
@@ -165,7 +165,7 @@ impl Archive {
         revision
     }
 
-    /// Compares every file with its checksum, which needs no key.
+    /// Verifies the checksum of every archive file. This needs no encryption key.
     pub fn check(&self) -> Result<(), Error> {
         self.folders
             .iter()

@@ -1,12 +1,14 @@
-//! The file `live-indexes`: saves a start from rebuilding the live indexes, which reads every open
-//! order and receipt.
+//! The file `live-indexes`, which persists the in-memory indexes. Without it, startup must rebuild them
+//! by reading every open order and idempotency receipt.
 //!
-//! The file holds the indexes' chunks and the changes since. Each checkpoint appends its changes as one
-//! batch before it commits, so whichever checkpoint survives a crash, a batch ends exactly there.
+//! The file holds a copy of the indexes' chunks of keys, followed by the later changes. Each checkpoint
+//! appends its changes as one batch before it commits. So whichever checkpoint survives a crash, the
+//! file has a batch that ends exactly at that checkpoint.
 //!
-//! When the changes have piled up, `live-indexes.new` is written beside it, a slice of chunks with each
-//! checkpoint. Apply goes on meanwhile, so a slice may already have some of the changes that follow it.
-//! That does no harm: the last change of a key says whether it is there.
+//! When the changes have piled up, a replacement is written to `live-indexes.new`, and each checkpoint
+//! copies a slice of the chunks to it. Log entries are applied meanwhile, so a slice may already include
+//! some of the changes that follow it. That does no harm, because a key's last change decides whether
+//! the key exists.
 //!
 //! The file only saves time. Without a batch for exactly these rows and this build, the indexes are
 //! rebuilt; and if it cannot be written, the node goes on. `docs/internals/disk-format.md` has its layout.

@@ -1,4 +1,4 @@
-//! The buyer's choice of which units of an order go back.
+//! Lets a buyer choose which units of an order to return.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, OrderBody};

@@ -180,7 +180,8 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
     };
     let is_done = match v.submit(request).await {
         Ok(_) => true,
-        // The button was on a stale page.
+        // The order's status no longer allows the action, so the buyer clicked on an outdated page.
+        // Check whether the action has already been done.
         Err(error) if error.code().is_some_and(|code| OUT_OF_DATE.contains(&code)) => {
             step.is_done(&load(v, id).await?)
         }

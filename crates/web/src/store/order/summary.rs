@@ -13,7 +13,8 @@ use crate::store::{shipping, terms};
 use crate::visit::Visit;
 use crate::{picture, url};
 
-/// The table on the order's page, the checkout and the receipt.
+/// Renders the table of an order's lines and costs, as shown on the order's page, at checkout and on the
+/// receipt.
 pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
     let is_fee_open = order.address_required && !v.shop.details.shipping.is_empty();
     let taxes = if order.payment.waived.is_some() { &order.paid_taxes } else { &order.taxes };
@@ -70,7 +71,7 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Renders where to get the items that are not shipped, until they have been handed over.
+/// Renders the pick-up instructions for an order's items, until the items have been handed over.
 pub(in crate::store) fn pick_up(v: &Visit, order: &OrderBody) -> Markup {
     let is_awaited =
         is_unshipped(order) || order.status == OrderStatus::Shipping || order.status_assumed;

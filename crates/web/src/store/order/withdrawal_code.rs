@@ -38,8 +38,8 @@ fn address_page(v: &Visit, problem: Option<&Problem>) -> Page {
     form_page(v, &text!(v, "withdrawal-title"), problem, &form)
 }
 
-/// Mails a withdrawal code, and shows the form that takes it. A code that was sent a moment ago
-/// still works.
+/// Mails the buyer a code for withdrawing from an order, and shows the form for entering it. If it is
+/// too soon to send another code, shows the form anyway, because the last code still works.
 pub(in crate::store) async fn request(v: &Visit) -> Result<Page, PageError> {
     let body = EmailRequest { email: v.form_value("email").to_owned() };
     match v.send_public(op::request_withdrawal_code(&body)).await {

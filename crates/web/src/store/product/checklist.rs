@@ -14,7 +14,7 @@ use crate::visit::Visit;
 /// The placeholder for the chosen variant in a link. The script replaces it whenever the choice changes.
 const CHOICE: &str = "CHOICE";
 
-/// Somebody who is logged in.
+/// What the checklist for an upcoming sale needs to know about a logged-in buyer.
 pub(super) struct Buyer {
     /// The country of the default address, if the shop delivers there.
     pub(super) country: Option<String>,

@@ -1,6 +1,7 @@
-//! The preview of a draft: the page that buyers will get, for staff alone.
+//! The staff preview of an unpublished sale or product, which shows the page as buyers will see it.
 //!
-//! It reads with the visitor's token, so the API decides who sees it. It is never cached or indexed.
+//! The data is read with the visitor's token, so the API decides who may see it. The preview is never
+//! cached or indexed.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;

@@ -1,4 +1,4 @@
-//! What the page of a sale says about its draw.
+//! The parts of a sale's page that describe its draw (lottery).
 
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::SaleState;

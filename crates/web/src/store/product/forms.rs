@@ -16,7 +16,7 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill};
 use crate::{form, url};
 
-/// The most units that a form offers.
+/// The highest quantity that a buyer can select in a product page's forms.
 const QUANTITY_MAX: u32 = 10;
 
 /// Renders the forms that fit an offer's current state: to buy, add to the cart, enter the draw or

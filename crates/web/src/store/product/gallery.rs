@@ -1,6 +1,6 @@
-//! The pictures of a product, whole and side by side. Without script, the thumbnails are anchors, and a picture
-//! links to its large size. With it, a later slide loads only when the visitor moves to it, and the large size opens
-//! in a dialog.
+//! A product's picture gallery, which shows whole pictures side by side. Without JavaScript, the
+//! thumbnails are anchor links, and each picture links to its large version. With JavaScript, a later
+//! slide loads only when the visitor moves to it, and the large version opens in a dialog.
 
 use firstcome_api_types::product::{ProductBody, ProductImageBody};
 use firstcome_api_types::sale::SaleBody;

@@ -13,7 +13,7 @@ use super::{conditions, forms};
 use crate::store::{access_code, next_drop, reminder};
 use crate::visit::Visit;
 
-/// Which forms a page has.
+/// Which forms a sale's page shows, depending on the sale's state.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Forms {
     Buy,
@@ -41,7 +41,7 @@ fn state_text(v: &Visit, state: &SaleState) -> String {
     }
 }
 
-/// Renders a state as a badge.
+/// Renders a sale's state as a badge.
 pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
     html! { span.state.{ "is-" (state) } { (state_text(v, state)) } }
 }

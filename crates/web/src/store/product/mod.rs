@@ -192,8 +192,8 @@ fn chosen(v: &Visit) -> Option<String> {
     v.chosen_variant().map(str::to_owned).or_else(|| v.query_param("variant"))
 }
 
-/// Renders when the sale opens. The script adds the countdown, and the buyer's local time if that
-/// differs.
+/// Renders a sale's opening time. The page's script adds a countdown, and the buyer's local time if that
+/// differs from the shop's.
 fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     html! {
         div.opening {

@@ -1,4 +1,5 @@
-//! What a page offers: a sale or general stock, each with or without variants.
+//! What a product page offers: a sale, or the product's general stock (its units outside any sale), each
+//! with or without variants.
 
 use std::fmt;
 
@@ -21,10 +22,10 @@ use crate::store::{load, waitlist};
 use crate::visit::Visit;
 use crate::{picture, url};
 
-/// A sale, or the general stock of a product.
+/// What a product page offers: a sale, or the product's general stock (its units outside any sale).
 #[derive(Clone)]
 pub(in crate::store) struct Offer<'a> {
-    /// `sal_...` or `prd_...`
+    /// The id of the sale (`sal_...`) or of the product (`prd_...`).
     pub(super) id: &'a str,
     pub(super) sale: Option<&'a SaleBody>,
     pub(super) variants: Vec<Variant<'a>>,
@@ -61,7 +62,8 @@ pub(super) struct Variant<'a> {
     /// The variant's own pictures. If it has none, the product's pictures are shown.
     pub(super) images: &'a [ProductImageBody],
     pub(super) is_gone: bool,
-    /// For general stock: whether a sale has units of this variant.
+    /// Whether a current sale has units of this variant. It is set only when the page offers the product
+    /// outside a sale.
     pub(super) is_in_sale: bool,
 }
 
@@ -333,7 +335,8 @@ pub(in crate::store) fn is_empty(stock: &StockBody) -> bool {
     stock.numbers.is_some_and(|it| it.available == 0) || stock.level == Some(StockLevel::None)
 }
 
-/// How much is left, as far as that is disclosed.
+/// Returns the text that tells buyers how much stock is left: a number, a rough level, or nothing if the
+/// stock is hidden.
 pub(in crate::store) fn stock_text(v: &Visit, stock: &StockBody) -> String {
     match (stock.numbers, &stock.level) {
         _ if is_empty(stock) => text!(v, "catalogue-sold-out"),

@@ -1,6 +1,8 @@
-//! What other sites learn about an offer: the preview of its link, and its structured data.
+//! The metadata that other sites read from a sale's or product's page: its link preview and its
+//! structured data.
 //!
-//! A sale that needs a code gives them neither price nor date, and asks not to be indexed.
+//! For a sale that needs an access code, the metadata has no price or date, and asks search engines not
+//! to index the page.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product::ProductBody;
@@ -101,7 +103,7 @@ fn without_nulls(mut object: Value) -> Value {
     object
 }
 
-/// Returns an amount in major units, with a point and without grouping.
+/// Formats an amount in major currency units, with a decimal point and no thousands separators.
 fn decimal(money: &MoneyBody) -> String {
     let decimals = usize::from(money.exponent());
     let mut digits = format!("{:0width$}", money.amount, width = decimals + 1);

@@ -22,7 +22,7 @@ pub(super) struct Entry {
     /// The id of the sale whose waitlist this entry is on. In a sale with variants, each variant has its
     /// own sale id and waitlist.
     pub(super) line: String,
-    /// The whole sale.
+    /// The sale that the entry is for. For a variant, this is the parent sale that groups all variants.
     pub(super) sale: Arc<SaleBody>,
 }
 
@@ -112,7 +112,7 @@ pub(super) async fn own_in(
     Ok(None)
 }
 
-/// The receipt of an entry, as a file.
+/// Returns the receipt of a buyer's entry in a draw (lottery), as a JSON file to download.
 pub(in crate::store) async fn receipt(v: &Visit, id: &str) -> Result<Page, PageError> {
     let text = receipt_of(&v.send(op::get_waitlist_entry(id)).await?).ok_or(PageError::NotFound)?;
     Ok(Page::Download { name: "receipt.json", body: Body::from(text) })

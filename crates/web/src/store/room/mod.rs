@@ -30,10 +30,11 @@ use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{assets, form, url};
 
-/// Without script, the page of an entry that waits is loaded again, at most this often.
+/// The shortest interval at which a browser without JavaScript reloads the page of a waitlist entry that
+/// is still waiting.
 const REFRESH_SECONDS: u32 = 30;
-/// How long before a sale's opening draw entrants can no longer change their size. A change leaves one
-/// variant's draw and enters another's, and the opening must not fall between those two steps.
+/// Entrants in a draw can change their size only until this long before the sale opens. A change leaves
+/// one variant's draw and enters another's, and the opening must not fall between those two steps.
 const CHANGE_UNTIL_MS: i64 = 10_000;
 
 /// Shows the waiting room page for a waitlist entry, or redirects to the entry that replaced it.
@@ -133,7 +134,7 @@ pub(super) async fn find(v: &Visit, id: &str, rest: &str) -> Result<Page, PageEr
 pub(super) async fn leave(v: &Visit, id: &str) -> Result<Page, PageError> {
     match Entry::current(v, id).await {
         Ok(entry) => waitlist::give_up(v, &entry.body.id).await?,
-        // The entry is for general stock, which has no waiting room.
+        // The entry waits for a product outside any sale, so it has no waiting room.
         Err(PageError::NotFound) => waitlist::give_up(v, id).await?,
         // The entry's sale has been taken off sale and cannot be loaded, but the buyer can still leave.
         Err(error) if error.is_missing() => waitlist::give_up(v, id).await?,

@@ -33,8 +33,8 @@ pub(super) fn is_not_drawn(entry: &WaitlistEntryBody, line: &WaitlistBody) -> bo
     place.is_some_and(|place| place >= line.cursor) && available(&line.stock) == Some(0)
 }
 
-/// Renders how many are ahead, how many units are left, how fast the waitlist moves, and the
-/// buyer's chances.
+/// Renders how many people are ahead of the buyer on the waitlist, how many units are left, how fast the
+/// waitlist moves, and the buyer's chances.
 pub(super) fn in_line(
     v: &Visit,
     entry: &Entry,

@@ -1,5 +1,5 @@
-//! An entry that waits for the draw, or on the waitlist. The script reveals the hidden parts when
-//! they apply.
+//! The page of a buyer's entry that is still waiting, for a draw (lottery) or on a waitlist. The page's
+//! script reveals its hidden parts when they apply.
 
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
