@@ -24,7 +24,7 @@ const LAST: UserId = UserId::new(u128::MAX);
 #[derive(Debug)]
 pub struct FillMailboxes {
     keyring: KeyLoader,
-    /// The first user of the next batch, or `None` at the start of a round.
+    /// The first user of the next batch, or `None` at the start of a pass over all users.
     next: Option<UserId>,
 }
 

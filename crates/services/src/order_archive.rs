@@ -18,7 +18,7 @@ use firstcome_raft::{Failure, Node};
 
 use crate::leader_job::{JobError, LeaderJob, Progress, propose};
 
-/// Rows per read, so that requests are served between reads.
+/// The most rows that one read scans, so that other requests are served between reads.
 const SCAN_STEP: usize = 100;
 
 /// Moves old orders to archive files, one file at a time. Does nothing while the shop is on hold after a
@@ -58,10 +58,10 @@ impl LeaderJob for ArchiveOrders {
     }
 }
 
-/// Why archived rows cannot be read here.
+/// Why this node cannot read archived orders.
 #[derive(Debug, thiserror::Error)]
 pub enum ReadError {
-    /// The number of a file that this node lacks.
+    /// The archive file with this number is missing or damaged on this node.
     #[error("file {0} of the order archive is missing or damaged on this node")]
     Missing(u64),
     /// The node's state cannot be read.

@@ -21,7 +21,7 @@ use tokio::time::{Instant, sleep, timeout};
 const PERIOD: Duration = Duration::from_millis(250);
 /// How often the leader rescans all pictures while the resizing of any picture is unfinished.
 const RESCAN_PERIOD: Duration = Duration::from_secs(30);
-/// How many pictures are examined between two yields.
+/// How many pictures are scanned in one batch, before other tasks get to run.
 const BATCH: usize = 256;
 /// The time limit for resizing one picture. A picture that exceeds it is never tried again. A large
 /// photo takes a few seconds on an idle core, but under heavy load the decoder gets only a small

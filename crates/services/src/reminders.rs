@@ -36,7 +36,7 @@ const MARGIN: u32 = 2;
 /// How much mass mail the shop can send.
 #[derive(Clone, Copy)]
 struct Limits {
-    /// `mail.notices_per_day`
+    /// The daily limit on bulk mail, `mail.notices_per_day`.
     per_day: Option<u32>,
     /// The expected time between two mails.
     gap: Duration,
@@ -61,7 +61,8 @@ pub(crate) async fn walk_reminders(node: &Node, mailer: &Mailer) {
         };
         let (ready, warning) = planned.and_then(Result::ok).unwrap_or_default();
         node.set_condition(REMINDERS_LATE, warning);
-        // The earliest opening goes first, and gets whatever the daily limit has left.
+        // The sale that opens first has its reminders sent first, and may use all that is left of the
+        // daily mail limit.
         let Some(list) = ready else {
             if !serve_requests(node, limits.per_day).await {
                 node.pause(PERIOD, has_lists).await;

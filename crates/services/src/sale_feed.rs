@@ -50,7 +50,7 @@ pub struct SaleState {
     pub brief: Arc<str>,
 }
 
-/// The sales that somebody watches.
+/// Publishes live updates of the sales that clients are watching.
 #[derive(Debug, Default)]
 pub struct SaleFeed {
     watched: Mutex<HashMap<SaleId, Topic>>,

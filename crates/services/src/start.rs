@@ -56,9 +56,9 @@ pub struct Services {
     pub sale_feed: Arc<SaleFeed>,
     /// Refuses anonymous reads under load.
     pub shedder: Arc<LoadShedder>,
-    /// The shop's names.
+    /// The shop's DNS names.
     pub site: Arc<Site>,
-    /// Delivers events.
+    /// Delivers events to webhooks.
     pub webhooks: Arc<WebhookSender>,
 }
 

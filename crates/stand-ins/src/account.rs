@@ -1,4 +1,4 @@
-//! The clock and the idempotency keys of an account at a provider.
+//! The clock and the idempotency keys of a simulated payment provider account.
 
 use std::collections::HashMap;
 use std::time::SystemTime;
@@ -8,7 +8,7 @@ use http::Method;
 use crate::books::{Books, Error};
 use crate::request::{Request, Response};
 
-/// A provider's [`Books`], with a clock and idempotency keys.
+/// A simulated provider account: its payment records ([`Books`]), a clock and idempotency keys.
 ///
 /// To handle a request, call [`Self::begin`], [`Books::execute`] and [`Self::finish`]. The steps
 /// are separate so that the caller can delay or fail a request while its key is in use.
@@ -22,7 +22,7 @@ pub struct Account<B: ?Sized> {
 /// The first request with an idempotency key.
 struct FirstUse {
     fingerprint: String,
-    /// `None` while the request is running.
+    /// The stored response, or `None` while the request is still running.
     response: Option<StoredResponse>,
 }
 

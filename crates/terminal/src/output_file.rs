@@ -35,7 +35,7 @@ impl OutputFile {
         Ok(Self::Replacement(NamedTempFile::new_in(folder_of(&file))?, file))
     }
 
-    /// Returns whether a person would see the bytes.
+    /// Returns whether the output goes to a terminal.
     pub fn is_terminal(&self) -> bool {
         matches!(self, Self::Stream(file) if file.is_terminal())
     }
@@ -90,7 +90,7 @@ pub fn replaceable(path: &Path) -> io::Result<PathBuf> {
     Ok(file)
 }
 
-/// Returns the directory that has `file`.
+/// Returns the directory that contains `file`.
 pub fn folder_of(file: &Path) -> &Path {
     match file.parent() {
         Some(folder) if !folder.as_os_str().is_empty() => folder,

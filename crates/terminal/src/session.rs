@@ -20,7 +20,7 @@ use crate::output_file::{folder_of, replaceable};
 use crate::client::ClientTls;
 use crate::exit::{Exit, ExitError};
 
-/// Environment variable with the path of the file.
+/// The environment variable with the path of the session file.
 const FILE_VARIABLE: &str = "FIRSTCOME_SESSION_FILE";
 /// The default path of the session file, relative to the user's state directory.
 const FILE: &str = "firstcome/session.json";
@@ -74,7 +74,7 @@ impl Session {
 /// A session created by `firstcome login`, together with the file that stores it.
 pub struct StoredSession {
     pub file: SessionFile,
-    /// The first URL of the login.
+    /// The first node URL that was given at login.
     pub url: String,
     pub session: Session,
     /// The URL of a node that has proved to this process that it belongs to the session's cluster.
@@ -101,7 +101,7 @@ struct Sessions {
 /// it does not replace that file.
 pub struct Reservation(NamedTempFile);
 
-/// Where the sessions are kept.
+/// The file that stores the login sessions.
 #[derive(Clone)]
 pub struct SessionFile(PathBuf);
 
@@ -135,7 +135,7 @@ impl SessionFile {
         Ok(all)
     }
 
-    /// Returns the session that was opened at a URL.
+    /// Returns the stored login session for the node at `url`.
     pub fn load(&self, url: &str) -> anyhow::Result<Option<Session>> {
         Ok(self.read()?.sessions.remove(url))
     }

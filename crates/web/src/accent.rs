@@ -77,7 +77,7 @@ impl Color {
         format!(":root {{ {} }}\n", rules.join(" "))
     }
 
-    /// Blends towards `limit` until the colour is readable on `ground`.
+    /// Blends this colour towards `limit` until it is readable on the background `ground`.
     fn readable_on(self, ground: Self, limit: Self) -> Self {
         let mut steps = (0..100).map(|percent| self.mixed(limit, percent));
         steps.find(|color| color.contrast(ground) >= CONTRAST_MIN).unwrap_or(limit)

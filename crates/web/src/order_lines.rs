@@ -6,7 +6,7 @@ use firstcome_api_types::words::OrderStatus;
 
 use crate::visit::Visit;
 
-/// The units that are not refunded.
+/// Returns how many units of an order line have not been refunded.
 pub(super) const fn units_left(line: &LineBody) -> u32 {
     line.quantity.saturating_sub(line.refunded_quantity)
 }

@@ -8,7 +8,7 @@ use serde_json::Value;
 /// The result of a page handler.
 pub(crate) enum Page {
     Html(HtmlPage),
-    /// 303 to this path.
+    /// A 303 redirect to this path.
     Redirect(String),
     /// A text file for crawlers, such as `robots.txt`, which is the same for everyone. The request's
     /// path determines its media type.

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// How many accepted mails are remembered.
+/// How many accepted mails are remembered for estimating the SMTP relay's quota.
 const HISTORY_MAX: usize = 4096;
 /// The number of mails to assume as the relay's quota if it accepted none in the period before it
 /// reported a limit.
@@ -18,7 +18,7 @@ const ASSUMED_QUOTA: u32 = 50;
 /// The assumed time to send one mail, used until the SMTP relay has accepted a mail and the real time is
 /// known.
 const ASSUMED_SEND_TIME: Duration = Duration::from_millis(500);
-/// Unused send slots expire after this time.
+/// The rate limiter's unused send slots expire after this time, which limits bursts of mail.
 const BURST: Duration = Duration::from_millis(250);
 /// Bulk mail is no longer rate-limited once the enforced gap between two mails has shrunk below this.
 const GAP_MIN: Duration = Duration::from_millis(1);
@@ -44,7 +44,8 @@ struct Pace {
 }
 
 impl Pacer {
-    /// Returns whether the relay has reported a limit, and accepted nothing since.
+    /// Returns whether the SMTP relay has reported a rate limit or a quota, and has accepted no mail
+    /// since.
     pub(super) const fn is_limited(&self) -> bool {
         self.limited_since.is_some()
     }

@@ -13,7 +13,7 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use super::error::MailError;
 
-/// How many mails are tracked. The one whose last failure is oldest is evicted first.
+/// How many failing mails are tracked. The one whose last failure is oldest is evicted first.
 const WATCHED_MAX: usize = 256;
 /// After this many different recipients are rejected in a row, all mail is held.
 const REFUSED_MIN: usize = 5;
@@ -23,12 +23,13 @@ const DEFERRED_MIN: usize = 3;
 /// long, to see whether the server works. Only then is sending paused for all mail.
 const DOUBT_TIME: Duration = Duration::from_secs(2);
 
-/// What the server has accepted and refused lately.
+/// Tracks which mails the SMTP server has recently accepted and refused, to tell a bad mail from a
+/// failing server.
 #[derive(Default)]
 pub(super) struct PoisonDetector {
     /// The mails whose last attempt failed with an error that looked relay-wide.
     watched: VecDeque<FailedMail>,
-    /// When the latest successful attempt began.
+    /// When the latest successful attempt to send a mail began.
     accepted: Option<Instant>,
     /// Hashes of the first few recipients that the server has refused since it last accepted a mail.
     refused: Vec<u64>,

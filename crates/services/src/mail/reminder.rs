@@ -20,7 +20,7 @@ use super::storefront::{Page, Storefront};
 pub(super) struct Queued {
     pub(super) sale: SaleId,
     pub(super) customer: UserId,
-    /// The sale's opening when the mail was queued.
+    /// The sale's opening time as of when the mail was queued.
     pub(super) opens_at: Millis,
 }
 

@@ -1,4 +1,4 @@
-//! The sender of mail.
+//! The sender address and name that the shop's mails come from.
 
 use std::fmt;
 use std::str::FromStr;

@@ -38,12 +38,12 @@ const WAKE_TIME: Duration = Duration::from_secs(1);
 /// The most mails per connection: servers close connections that carry many.
 const MAILS_MAX: u32 = 50;
 
-/// An SMTP server.
+/// The transport that sends mail to an SMTP server.
 pub(super) struct SmtpTransport {
     host: String,
     port: u16,
     encryption: Encryption,
-    /// The name that this client gives itself.
+    /// The name that this client sends in `EHLO`.
     hello: ClientId,
     credentials: Option<Credentials>,
     timeout: Duration,
@@ -352,7 +352,7 @@ fn classify(step: Step, error: &Error) -> MailError {
         return classified.with_detail(cause);
     }
     match step {
-        // The server offers no way of logging in that both sides know.
+        // The SMTP server offers no authentication mechanism that this client supports.
         Step::Login if error.is_client() => MailError::setup("smtp_login"),
         // The server closed the connection, or does not speak SMTP.
         _ => MailError::server("smtp_broken"),

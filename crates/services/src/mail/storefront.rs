@@ -12,10 +12,11 @@ use super::block::Block;
 use super::options::{MailOptions, ResetUrl, TOKEN};
 use firstcome_domain::value::Language;
 
-/// The path of the page that resets a password, up to the token.
+/// The URL path prefix of the password reset page. The token follows it.
 const RESET_PATH: &str = "/password/";
 
-/// What mails take from the shop's profile, with the settings as a fallback.
+/// The shop's details that mails show. They come from the shop's profile, or else from the mail
+/// settings.
 #[derive(Clone, Debug)]
 pub struct Storefront {
     pub(super) name: String,
@@ -25,7 +26,7 @@ pub struct Storefront {
     pub(super) seller: Seller,
     /// Whether the shipping fee depends on the address.
     pub(super) has_shipping_rules: bool,
-    /// How to pay by transfer.
+    /// The shop's instructions for paying by bank transfer.
     pub(super) payment_instructions: Option<String>,
     logo: Option<ImageId>,
     languages: Vec<Locale>,
@@ -52,11 +53,11 @@ pub(super) enum Page {
     /// The page of the sale with the first id. Each variant of a product has its own sale, and the
     /// second id, if any, names the one for the variant that the buyer chose.
     Sale(SaleId, Option<SaleId>),
-    /// The waiting room of an entry in a draw.
+    /// The page on which a buyer waits for the result of their entry in a draw.
     Place(WaitlistEntryId),
     /// The list of a buyer's waitlist entries.
     Places,
-    /// The start page of the console.
+    /// The start page of the staff console.
     Console,
 }
 
@@ -106,7 +107,7 @@ impl Storefront {
         format!("{}{path}", self.url.as_deref().unwrap_or_default())
     }
 
-    /// A button that leads to a page; `None` if the shop's address is unknown.
+    /// Returns a mail button that links to `page`, or `None` if the shop's URL is unknown.
     pub(super) fn button(&self, label: String, page: Page) -> Option<Block> {
         let url = self.url.as_ref()?;
         let url = match page {

@@ -7,7 +7,7 @@ use super::block::Block;
 use super::storefront::Page;
 use super::{Email, Mailer, Storefront};
 
-/// Characters of a reply that are reported.
+/// The most characters of the mail server's reply that a test report includes.
 const REPLY_CHARS_MAX: usize = 500;
 
 /// The result of sending a test mail. It does not implement `Debug`, because the server's reply may
@@ -31,7 +31,8 @@ impl Mailer {
         self.report_on(&Email::new(to.to_owned(), locale, &shop, subject, body)).await
     }
 
-    /// Sends a test copy of a message from staff to one address, and reports the result.
+    /// Sends a test copy of a message that staff wrote for buyers to the address `to`, and reports the
+    /// result.
     pub async fn test_message(
         &self,
         to: &str,

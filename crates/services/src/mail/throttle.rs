@@ -11,7 +11,7 @@ use tokio::time::Instant;
 /// How long the limit stays lowered after the server refused a connection.
 const QUIET_TIME: Duration = Duration::from_secs(5);
 
-/// The limit on attempts in flight.
+/// The adaptive limit on concurrent SMTP sends.
 pub(super) struct Throttle {
     max: usize,
     limit: usize,

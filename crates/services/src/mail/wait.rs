@@ -12,7 +12,7 @@ use firstcome_storage::query::ReadView;
 use parking_lot::Mutex;
 use tokio::time::Instant;
 
-/// How long an estimate is kept.
+/// How long the estimated wait for an e-mail code is cached.
 const PERIOD: Duration = Duration::from_secs(2);
 /// The granularity of the estimated wait for an e-mail code. A shorter wait is not reported, and a
 /// longer one is rounded up to a multiple of this.

@@ -9,10 +9,10 @@ use firstcome_domain::shop_name::ShopNames;
 
 use super::probe::{AddressProbe, NameProbe, Reply};
 
-/// The result of probing all names, divided into an alarm and advice.
+/// The result of probing all of the shop's DNS names, divided into an alarm and advice.
 #[derive(Default, Debug)]
 pub struct Findings {
-    /// The failures that raise the alarm, in words.
+    /// A description of the failed probes that raise the alarm.
     pub fault: Option<String>,
     /// Advice about IP addresses whose probe failed, but possibly only because this node cannot reach
     /// them from inside its own network.

@@ -1,9 +1,9 @@
-//! The shop's names: which one is its address, and whether their DNS records lead to this shop.
+//! The shop's DNS names: which one is primary, and whether their records point to this shop.
 //!
-//! - `site`: what a node's ports need to know about the names; `typed`: a name as an operator types it
+//! - `site`: the names in memory, for a node's listeners; `typed`: parses a name that an operator typed
 //! - `lookup`: the addresses of a name; `probe`: whether each of them answers as this shop
-//! - `findings`: which failed probes are an alarm, and which only advice
-//! - `monitor`: probes regularly, and when an operator asks; `advice`: settings that contradict the list
+//! - `findings`: which failed probes raise an alarm, and which only give advice
+//! - `monitor`: probes regularly and on request; `advice`: settings that contradict the stored names
 
 mod advice;
 mod findings;

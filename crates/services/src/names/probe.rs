@@ -28,7 +28,7 @@ const TOKEN: &str = "probe";
 pub enum Reply {
     /// No response, or a server error, as from a node that is starting or from a CDN without an origin.
     Silent,
-    /// A response of some other server.
+    /// A response from a server other than this shop.
     Other,
     /// The correct answer to the challenge, which only this shop knows.
     Shop,
@@ -45,7 +45,7 @@ pub struct AddressProbe {
     pub https: Option<Reply>,
 }
 
-/// The result of a probe of one name.
+/// The result of probing one DNS name.
 #[derive(Clone, Debug)]
 pub struct NameProbe {
     /// The name that was probed.
@@ -61,13 +61,13 @@ pub struct NameProbe {
 /// to request it on.
 pub(super) struct Prober {
     pub(super) thumbprint: String,
-    /// The ports that this node listens on, for challenges and for browsers.
+    /// The HTTP port (for ACME challenges) and the HTTPS port (for browsers) that this node listens on.
     pub(super) own_ports: [u16; 2],
     /// The public HTTP and HTTPS ports, for ACME challenges and for browsers. A router may forward them
     /// to `own_ports` only for traffic from outside, so a probe succeeds if either these ports or
     /// `own_ports` answer.
     pub(super) public_ports: [u16; 2],
-    /// Whether the port for browsers should be open, and answer challenges.
+    /// Whether the HTTPS port is expected to be open and to answer ACME challenges too.
     pub(super) checks_https: bool,
 }
 
@@ -93,7 +93,8 @@ impl Prober {
             };
             let (plain, secure) = tokio::join!(ask(ip, "http", http), secure);
             let secure = secure.map(|all| best_reply(&all, expected));
-            // A CDN may redirect everything to HTTPS, and the authority follows that.
+            // A CDN may redirect everything to HTTPS, and the certificate authority follows such a
+            // redirect.
             let target = format!("https://{name}");
             let redirects = |it: &Response<String>| {
                 let location = it.headers().get(LOCATION).and_then(|it| it.to_str().ok());

@@ -13,7 +13,7 @@ use tokio::time::Instant;
 
 use super::probe::NameProbe;
 
-/// Where nodes serve browsers.
+/// The ports on which nodes serve browsers.
 #[derive(Clone, Copy, Debug, Serialize, Deserialize)]
 pub struct BrowserPorts {
     /// The port of `node.listen.https`.
@@ -22,18 +22,18 @@ pub struct BrowserPorts {
     pub http: Option<u16>,
 }
 
-/// What a node's settings say about the shop's name.
+/// A node's settings for the shop's DNS name and URL.
 #[derive(Clone, Debug, Default)]
 pub struct SiteOptions {
-    /// `tls.acme.name`; `None` if the cluster orders no certificate.
+    /// The DNS name in `tls.acme.name`, or `None` if the cluster orders no TLS certificate.
     pub name: Option<String>,
-    /// `setup.url`, or else the URL of that name.
+    /// The shop's URL: `setup.url`, or else the URL built from the DNS name in `name`.
     pub url: Option<String>,
-    /// The host of that URL.
+    /// The host part of `url`.
     pub url_host: Option<String>,
     /// The port of `url`. The URLs of all the shop's DNS names use this same port.
     pub url_port: Option<u16>,
-    /// Where this node listens.
+    /// The ports on which this node serves browsers.
     pub ports: Option<BrowserPorts>,
 }
 
@@ -42,7 +42,7 @@ pub struct SiteOptions {
 pub struct Site {
     pub(super) options: SiteOptions,
     served: RwLock<Served>,
-    /// The latest probe of all names, and when it began. It is locked during a probe.
+    /// The latest probe of all the shop's DNS names, and when it began. It is locked during a probe.
     pub(super) latest: tokio::sync::Mutex<Option<(Instant, Vec<NameProbe>)>>,
 }
 
@@ -106,7 +106,7 @@ impl Site {
         self.options.url_port.unwrap_or(443)
     }
 
-    /// Returns the shop's URL under this name.
+    /// Returns the shop's URL with the DNS name `name` as its host.
     pub fn url_of(&self, name: &str) -> String {
         match self.port() {
             443 => format!("https://{name}"),

@@ -22,14 +22,14 @@ const FIRST_WAIT_MS: i64 = 1_000;
 /// The longest retry delay.
 const LONGEST_WAIT_MS: i64 = 60 * 60 * 1_000;
 
-/// Whether attempts are made.
+/// The state of a circuit breaker, which decides whether the external service is called.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum BreakerState {
     /// Attempts are allowed.
     Closed,
-    /// No attempts until the pause is over.
+    /// No attempts are allowed until the circuit breaker's pause is over.
     Open,
-    /// One attempt, to see whether the service works again.
+    /// One trial attempt is allowed, to see whether the service works again.
     HalfOpen,
 }
 
@@ -44,7 +44,7 @@ pub struct BreakerView {
     pub retry_in: Option<Duration>,
 }
 
-/// What an attempt says about the service.
+/// What an attempt's result tells the circuit breaker about the external service's health.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Verdict {
     /// The attempt showed that the service works.
@@ -57,7 +57,7 @@ pub enum Verdict {
     Unknown,
 }
 
-/// Permission for one attempt. It must be passed to `settle`.
+/// The circuit breaker's permission for one attempt. It must be passed to `settle`.
 #[derive(Debug)]
 struct Permit {
     round: u64,

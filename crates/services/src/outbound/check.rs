@@ -2,12 +2,12 @@
 
 use std::fmt::Display;
 
-/// An invalid field. The message never repeats a secret.
+/// An invalid field in the settings of an external service. The message never repeats a secret.
 #[derive(Debug)]
 pub struct Invalid {
-    /// The field of the request.
+    /// The JSON pointer to the invalid field of the request, such as `/host`.
     pub pointer: &'static str,
-    /// `required` or `invalid`.
+    /// The error code: `required` or `invalid`.
     pub code: &'static str,
     /// What is wrong with the field's value.
     pub what: String,
@@ -23,7 +23,7 @@ impl Invalid {
     }
 }
 
-/// The service did not pass a test.
+/// A failed test of the connection to an external service.
 #[derive(Debug)]
 pub struct TestFailure {
     /// A stable, machine-readable error code.

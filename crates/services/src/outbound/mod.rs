@@ -34,7 +34,7 @@ const USER_AGENT: &str = concat!("firstcome/", env!("CARGO_PKG_VERSION"));
 /// The size limit of a response's status line and headers.
 const HEAD_BYTES_MAX: usize = 16 << 10;
 
-/// An `http` or `https` URL, taken apart.
+/// A parsed `http` or `https` URL.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct WebUrl {
     text: String,
@@ -134,7 +134,7 @@ impl fmt::Display for WebUrl {
     }
 }
 
-/// Why there is no connection.
+/// Why connecting to an external server failed.
 #[derive(Debug, thiserror::Error)]
 pub enum ConnectError {
     /// The host name has no address.
@@ -183,7 +183,7 @@ pub struct Connection {
 }
 
 impl Connection {
-    /// Connects to an address of the host that `allowed` accepts.
+    /// Connects to the URL's host, at an IP address that `allowed` accepts.
     pub async fn open(
         url: &WebUrl,
         tls: Option<&TlsConnector>,

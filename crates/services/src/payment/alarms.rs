@@ -1,4 +1,4 @@
-//! The alarms about payments. They are computed from the rows, so every node raises them.
+//! The alarms about payments. They are computed from the replicated state, so every node raises them.
 
 use firstcome_domain::Millis;
 use firstcome_domain::order::Concern;
@@ -12,7 +12,7 @@ use super::incidents::{KEY, WEBHOOK, current, sentence};
 /// After a payment provider has rejected the shop's account, that provider is hidden from buyers for
 /// this long. Then buyers may try it again.
 const UNAVAILABLE_MS: i64 = 60_000;
-/// The most payments that an alarm counts.
+/// An alarm's text counts the affected payments only up to this number.
 const COUNTED_MAX: usize = 100;
 
 /// Returns an alarm text if any payment is waiting for a review by staff.

@@ -10,12 +10,12 @@ use firstcome_domain::order::{Order, PaymentStatus, Status};
 use firstcome_domain::payment::facts::{DisputeCase, RefundStatus};
 use firstcome_domain::payment::{Provider, refunds};
 
-/// What a callback says.
+/// The payment update in a provider's callback (webhook).
 #[derive(PartialEq, Debug)]
 pub struct Callback {
     /// This shop's id for the payment, if the callback includes it.
     pub payment: Option<PaymentId>,
-    /// What the provider calls the payment.
+    /// The provider's id for the payment.
     pub name: String,
     /// What the provider claims has happened.
     pub claim: Claim,
@@ -31,7 +31,7 @@ pub enum CallbackError {
     Unavailable,
 }
 
-/// What is said to have happened at the provider.
+/// What a provider's webhook or transaction list claims has happened to a payment.
 #[derive(PartialEq, Debug)]
 #[expect(missing_docs, reason = "each variant explains its fields")]
 pub enum Claim {
@@ -39,7 +39,7 @@ pub enum Claim {
     Changed,
     /// The buyer has authorised the payment.
     Authorized,
-    /// The attempt is over, without money.
+    /// The payment attempt ended without taking money.
     Ended,
     /// The payment attempt ended without taking money, and the provider's payment object cannot be
     /// reused for another attempt.

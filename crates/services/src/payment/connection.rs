@@ -22,7 +22,7 @@ use crate::outbound::check::Invalid;
 /// How long the previous webhook secret is still accepted: for as long as Stripe retries an event.
 const FORMER_SECRET_MS: i64 = 3 * 24 * 3_600_000;
 const FORMER_SECRETS_MAX: usize = 4;
-/// Orders that are read at once.
+/// The number of orders that are read in one batch.
 const ORDERS_AT_ONCE: usize = 500;
 
 /// The keys of a payment provider. They are stored as encrypted JSON, so the field names are part of the

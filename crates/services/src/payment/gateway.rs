@@ -161,13 +161,14 @@ pub(super) trait Gateway: Send + Sync {
     }
 }
 
-/// One call about the payment of an order.
+/// The input of one call to a payment provider about an order's payment.
 pub(super) struct ProviderRequest<'a> {
     pub(super) order: &'a Order,
     pub(super) effect: &'a Effect,
     pub(super) permit: &'a Permit<'a>,
     pub(super) now: Millis,
-    /// The cluster's id, which tells this shop's payments from those of others in the same account.
+    /// The cluster's id, which distinguishes this shop's payments from other shops' payments in the same
+    /// provider account.
     pub(super) shop: &'a str,
     /// Returns whether the order's units are still reserved for long enough to take the buyer's money.
     /// Each call checks again.
@@ -221,7 +222,7 @@ impl ProviderRequest<'_> {
         if has_new_key(self.effect) { format!("{key}:{}", self.effect.attempts) } else { key }
     }
 
-    /// Returns whether an earlier try, by any leader, may have reached the provider.
+    /// Returns whether an earlier try of this call, by any leader, may have reached the provider.
     pub(super) const fn was_tried(&self) -> bool {
         self.effect.attempts > 0
             || matches!(&self.effect.work, Work::Payment(call) if call.begun_at.is_some())
@@ -245,7 +246,7 @@ impl ProviderRequest<'_> {
 
 /// What the buyer's browser needs to pay.
 pub struct Checkout {
-    /// The public key of the shop.
+    /// The shop's public API key at the payment provider.
     pub client_key: String,
     /// The provider's order id for the next attempt, if the browser has to supply it.
     pub order_id: Option<String>,
@@ -265,7 +266,7 @@ pub(super) enum Created {
     Refused(Unpayable),
 }
 
-/// How far the current attempt is at the provider.
+/// The status of the current payment attempt at the provider.
 #[derive(PartialEq, Debug)]
 pub(super) enum Progress {
     /// The money was taken.
@@ -276,7 +277,7 @@ pub(super) enum Progress {
     Authorized,
     /// The provider is still processing the payment, or the provider's answer is inconclusive.
     Processing,
-    /// The provider knows nothing of the attempt.
+    /// The provider has no record of the payment attempt.
     Absent,
 }
 
@@ -338,7 +339,7 @@ pub(super) struct ListedCharge {
 /// The charges in a provider's transaction list, keyed by the provider's ids for them.
 pub(super) type ChargeList = BTreeMap<String, ListedCharge>;
 
-/// A charge in full.
+/// A payment provider's full record of one charge.
 pub(super) struct ChargeRecord {
     /// All disputes of the charge, oldest first.
     pub(super) cases: Vec<DisputeCase>,
@@ -360,12 +361,12 @@ pub(super) enum Failure {
     NotSent,
     /// It is unknown whether the provider acted on the request.
     Unknown,
-    /// The provider wants to be asked later.
+    /// The call should be retried later, after this delay if the provider has given one.
     Busy(Option<Duration>),
     /// The provider is reachable, but refused a call that the shop must make, so staff have to review
     /// the case.
     Refused,
-    /// Somebody has to change a setting first.
+    /// The call cannot succeed until somebody changes a setting.
     Misconfigured,
 }
 

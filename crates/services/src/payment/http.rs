@@ -46,7 +46,7 @@ pub(super) struct HttpClient {
     pub(super) notes: Notes,
 }
 
-/// One request.
+/// An HTTP request to a payment provider.
 pub(super) struct Outgoing<'a> {
     /// The name of the endpoint whose rate limit this request counts against.
     pub(super) endpoint: &'static str,
@@ -108,7 +108,7 @@ pub(super) enum Content {
     Form(String),
 }
 
-/// A whole reply.
+/// A payment provider's HTTP response, with its whole body.
 pub(super) struct Reply {
     pub(super) status: StatusCode,
     pub(super) retry_after: Option<Duration>,

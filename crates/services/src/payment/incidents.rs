@@ -47,7 +47,8 @@ const PERIOD: Duration = Duration::from_secs(1);
 const REFRESH_MS: i64 = 20_000;
 const HOUR_MS: i64 = 3_600_000;
 
-/// The latest result for each subject: the code of a failure, or `None`.
+/// The latest result for each incident subject, such as the provider's API key: the error code of a
+/// failure, or `None` for a success.
 #[derive(Default)]
 pub(super) struct Notes(Mutex<BTreeMap<&'static str, Option<String>>>);
 

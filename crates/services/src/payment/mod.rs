@@ -1,24 +1,25 @@
 //! Payment providers: charges, refunds and reconciliation.
 //!
-//! The rows say what a provider has to be asked ([`firstcome_domain::payment::Payment::next_call`]);
-//! the leader asks it ([`worker`]) and proposes what it said. A request handler may read from a
-//! provider, but changes nothing there except for the payment or order of a test.
-//! Each call carries a key that depends on the payment alone, so a call that is repeated, by the same
-//! node or by another one, is the same call to the provider.
+//! The replicated state determines which provider call an order needs next
+//! ([`firstcome_domain::payment::Payment::next_call`]). The leader makes that call ([`worker`]) and
+//! proposes its result to the log. A request handler may read from a provider, but changes nothing
+//! there except for a test payment or a test order.
+//! Each call carries an idempotency key that depends on the payment alone, so the provider recognises
+//! a repeated call, whichever node repeats it.
 //!
 //! - `gateway`: the one trait that `stripe`, `toss` and the `sandbox` implement
-//! - `external`: the seller's other shop
-//! - `options`, `credentials`: what the settings say, and the keys that they name
-//! - `connection`: keys that the cluster stores instead
+//! - `external`: the seller's external shop, such as WooCommerce
+//! - `options`, `credentials`: the payment settings, and the key files that they name
+//! - `connection`: provider keys that are stored in the cluster instead of in files
 //! - `setup_test`: tests a connection by doing what a sale will do
 //! - `remedy`: says what to change after such a test has failed
 //! - `limiter`, `http`: rate limits, and the HTTP client
-//! - `callback`: which callbacks are worth a call
+//! - `callback`: which webhooks require fetching the payment from the provider
 //! - `incidents`, `explanation`, `alarms`: failures that an operator must know about
-//! - `worker`: what the leader does
+//! - `worker`: how the leader makes the queued provider calls
 //! - `reconciler`: how the leader compares a provider's transactions with the orders
 //! - `unknown`: payments whose orders a restore has lost; `reentered`: those that staff have recorded again
-//! - `placed`: the orders of a period
+//! - `placed`: reads the orders that were placed in a period
 
 pub mod alarms;
 mod callback;
@@ -87,16 +88,16 @@ const CHECK_TIME: Duration = Duration::from_secs(2);
 /// account works again.
 const BUYER_PAUSES: (Duration, Duration) = (Duration::from_secs(5), Duration::from_secs(15));
 
-/// The providers that a node can call.
+/// The payment providers that a node can call.
 pub struct Providers {
     options: PaymentOptions,
-    /// In the order of [`Provider::ALL`].
+    /// The state of each payment provider, in the order of [`Provider::ALL`].
     links: [Channel; Provider::ALL.len()],
 }
 
 /// One provider, and the state of this node's calls to it.
 struct Channel {
-    /// The account from `cluster.toml`, which overrides the cluster's connection.
+    /// The provider account from `cluster.toml`, which overrides the one that is stored in the cluster.
     configured: Option<Account>,
     stored: RwLock<Option<Account>>,
     limiter: Limiter,
@@ -203,7 +204,7 @@ impl Providers {
         self.link(provider).configured.is_some()
     }
 
-    /// Returns the public key for browsers, if the provider is set.
+    /// Returns the provider's public API key for browsers, if the provider has an account set up.
     pub(crate) fn client_key(&self, provider: Provider) -> Option<String> {
         self.account(provider).map(|it| it.client_key)
     }

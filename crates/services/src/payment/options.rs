@@ -9,23 +9,23 @@ use ipnet::IpNet;
 
 use crate::outbound::WebUrl;
 
-/// The payment providers that a node can ask.
+/// A node's settings for each payment provider.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct PaymentOptions {
-    /// Whether buyers may pay with play money.
+    /// Whether buyers may pay with the sandbox provider, which moves no real money.
     pub sandbox: bool,
     /// Toss Payments.
     pub toss: TossOptions,
     /// Stripe.
     pub stripe: StripeOptions,
-    /// The seller's other shop.
+    /// The seller's external shop, such as WooCommerce.
     pub external: ExternalOptions,
 }
 
 /// The settings for Toss Payments. Buyers can pay with Toss once a secret key is configured.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct TossOptions {
-    /// Holds the secret key.
+    /// The file with the secret API key.
     pub secret_file: String,
     /// The public key for the browser.
     pub client_key: String,
@@ -38,13 +38,13 @@ pub struct TossOptions {
 /// The settings for Stripe. Buyers can pay with Stripe once a secret key is configured.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct StripeOptions {
-    /// Holds the secret key.
+    /// The file with the secret API key.
     pub secret_file: String,
     /// The publishable key for the browser.
     pub client_key: String,
     /// The file with the secrets that Stripe signs its webhook calls with, one per line.
     pub webhook_secret_file: String,
-    /// Which ways to pay buyers are offered.
+    /// Which payment methods buyers are offered.
     pub methods: StripeMethods,
     /// The URL of the Stripe API.
     pub url: ProviderUrl,
@@ -52,7 +52,7 @@ pub struct StripeOptions {
     pub limits: ProviderLimits,
 }
 
-/// Which ways to pay Stripe offers to buyers.
+/// Which payment methods Stripe offers to buyers.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum StripeMethods {
     /// Card payments, including cards in wallets such as Apple Pay.
@@ -84,14 +84,15 @@ impl fmt::Display for StripeMethods {
     }
 }
 
-/// The other shop: `payments.external.*`. Buyers can pay there once there is a secret.
+/// The settings for the seller's external shop, `payments.external.*`. Buyers can pay there once a
+/// secret is configured.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct ExternalOptions {
     /// The kind of external shop, which selects the driver that communicates with it.
     pub kind: ExternalKind,
-    /// The shop's own address, or that of the bridge.
+    /// The URL of the WooCommerce shop, or of the bridge (the seller's own adapter for another shop).
     pub url: String,
-    /// Holds `USER:APPLICATION PASSWORD`, or the bridge's `whsec_` secret.
+    /// The file with WooCommerce's `USER:APPLICATION PASSWORD`, or with the bridge's `whsec_` secret.
     pub secret_file: String,
     /// The limits on how fast the external shop is called.
     pub limits: ProviderLimits,
@@ -109,12 +110,12 @@ impl Default for ExternalOptions {
     }
 }
 
-/// The kind of integration with the other shop.
+/// The kind of integration with the seller's external shop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum ExternalKind {
-    /// The shop's REST API.
+    /// A WooCommerce shop, called through its REST API.
     WooCommerce,
-    /// A program that answers our signed requests.
+    /// The seller's own adapter program, which answers our signed requests.
     Bridge,
 }
 
@@ -143,11 +144,11 @@ impl fmt::Display for ExternalKind {
 /// How fast a provider is called, at most. A 429 or a 503 lowers the rate for a while.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct ProviderLimits {
-    /// Calls in flight.
+    /// The most calls in flight at once.
     pub concurrency: u64,
-    /// Requests a second to each endpoint; 0 for no limit.
+    /// The most requests per second to each endpoint; 0 for no limit.
     pub rate: u64,
-    /// Requests a second in all; 0 for no limit.
+    /// The most requests per second to all endpoints together; 0 for no limit.
     pub total_rate: u64,
 }
 
@@ -155,7 +156,7 @@ impl ProviderLimits {
     /// The limits for a provider that publishes none. They allow about 500 payments a second if each
     /// takes a second.
     pub(super) const UNPUBLISHED: Self = Self { concurrency: 512, rate: 0, total_rate: 0 };
-    /// <https://docs.stripe.com/rate-limits>
+    /// Stripe's published limits: <https://docs.stripe.com/rate-limits>
     const STRIPE: Self = Self { concurrency: 100, rate: 25, total_rate: 100 };
 }
 

@@ -35,13 +35,14 @@ use super::reentered::{Claimant, ReenteredOrders};
 use super::unknown::{RESTORED_DAYS_MAX, has_order, placed_at};
 use crate::order_archive;
 
-/// How often the leader looks for a day to compare.
+/// How often the leader checks whether a day's payments are due to be reconciled.
 const PERIOD: Duration = Duration::from_secs(1);
 /// How long the reconciler waits after a payment provider did not respond.
 const PAUSE: Duration = Duration::from_mins(1);
 /// A day is reconciled automatically this long after its end, when its payments have settled.
 const SETTLED_MS: i64 = 60 * 60 * 1_000;
-/// How many days back a missed reconciliation is made up automatically.
+/// A day whose reconciliation was missed is reconciled automatically if it is at most this many days
+/// ago.
 const DAYS_BACK: u32 = 7;
 /// The most days that one reconciliation pass takes from the days that staff have requested, and
 /// separately from the days that must be rechecked after a restore from backup. Further days wait for a
@@ -72,7 +73,7 @@ struct Comparison {
     record: Option<Action>,
 }
 
-/// Why a day has no report yet.
+/// Why a day's payments could not be reconciled yet.
 #[derive(Debug, thiserror::Error)]
 enum ReconcileError {
     #[error("the payment provider did not answer: {0}")]

@@ -18,7 +18,8 @@ use super::incidents::{WEBHOOK, current};
 use super::remedy::{failure, quoting};
 use crate::outbound::check::TestFailure;
 
-/// How long a test waits for the event about its payment. Stripe usually sends one within three seconds.
+/// How long a connection test waits for the webhook event about its test payment. Stripe usually sends
+/// one within three seconds.
 const WEBHOOK_WAIT: Duration = Duration::from_secs(8);
 const WEBHOOK_POLL: Duration = Duration::from_millis(50);
 /// `payments.external.rate` in the example configuration of releases up to 0.5.0.
@@ -146,7 +147,7 @@ impl Providers {
     }
 }
 
-/// Returns whether no event has arrived since the last test payment.
+/// Returns whether no webhook event has arrived since the last test payment.
 fn awaits_webhook(rows: &ReadView) -> bool {
     current(rows, Millis::MAX).iter().any(|(_, it)| it.subject == WEBHOOK)
 }

@@ -1,4 +1,4 @@
-//! Payments that a provider holds, and whose orders a restore has lost.
+//! Payments that a provider holds, but whose orders were lost in a restore from backup.
 
 use firstcome_domain::order::Order;
 use firstcome_domain::order_archive::ArchivedOrder;
@@ -24,13 +24,13 @@ const CLOCK_SLACK_MS: i64 = 10 * 60_000;
 pub struct UnknownPayment {
     /// The provider that holds the money.
     pub provider: Provider,
-    /// The order that was lost.
+    /// The id of the order that was lost in the restore.
     pub order: OrderId,
     /// The provider's id for the payment.
     pub provider_ref: String,
     /// The number of the payment's lost order, if the payment provider has stored it.
     pub order_number: Option<String>,
-    /// What has been neither refunded nor charged back.
+    /// The amount that has been neither refunded nor charged back.
     pub kept: Money,
     /// The buyer's e-mail address, if the provider has it.
     pub email: Option<String>,
@@ -138,7 +138,7 @@ impl Providers {
     }
 }
 
-/// Returns whether the rows or the archive have this order.
+/// Returns whether this order exists, either in the replicated state or in the archive.
 pub(super) fn has_order(node: &Node, id: OrderId) -> Result<bool, Failure> {
     node.read(|rows| rows.get::<Order>(id).is_some() || rows.get::<ArchivedOrder>(id).is_some())
 }

@@ -64,7 +64,7 @@ impl BucketState {
 /// A problem that keeps a restored shop closed unless the operator forces the reopening.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Obstacle {
-    /// A stable name for programs.
+    /// A stable, machine-readable code for the problem.
     pub code: &'static str,
     /// What is wrong and what to do, as a sentence without its full stop.
     pub detail: String,
@@ -75,16 +75,16 @@ pub struct Obstacle {
 pub struct DoubtfulDraw {
     /// The draw's sale, or the parent sale if the draw is for variants.
     pub sale: Arc<Sale>,
-    /// How many entries the restored data has.
+    /// How many entries the draw has in the restored data.
     pub entries: u32,
     /// Whether the restored data has the draw's final list of entries. If so, running the draw again
     /// picks the same winners.
     pub is_list_final: bool,
 }
 
-/// All that was found about a restored shop.
+/// The results of inspecting a restored shop before it reopens.
 pub struct Findings {
-    /// The log time that the data was restored to.
+    /// The restore point: the time, by the cluster's clock, that the data was restored to.
     pub restored_to: Millis,
     pub(super) point: RestorePoint,
     /// The sales that the restore paused, and that can be resumed.
@@ -93,7 +93,7 @@ pub struct Findings {
     pub products: Vec<Arc<Product>>,
     /// The draws among `sales` that may already have been drawn.
     pub draws: Vec<DoubtfulDraw>,
-    /// The payments that have no order.
+    /// The payments at a provider for which the restored data has no order.
     pub unknown_payments: Vec<UnknownPayment>,
     /// The payments without an order that are only authorised, not captured. They do not keep the shop
     /// closed.
@@ -190,7 +190,7 @@ impl Findings {
         self.warn_of(what, recorded.into_iter());
     }
 
-    /// Returns what the operator should know, although it does not keep the shop closed.
+    /// Returns the warnings for the operator, which do not keep the restored shop closed.
     pub fn warnings(&self) -> Vec<String> {
         let mut warnings = self.warnings.clone();
         match &self.bucket {

@@ -1,4 +1,4 @@
-//! Compares the payments whose orders were lost with the orders that staff have entered again.
+//! Compares the payments whose orders were lost in a restore with the orders that staff have re-entered.
 
 use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::Millis;
@@ -10,9 +10,9 @@ use crate::payment::reentered::{Claimant, ReenteredOrders};
 /// The prefixes of Stripe's payment ids. Toss's ids cannot be distinguished from a bank's reference.
 const STRIPE_PREFIXES: [&str; 3] = ["pi_", "ch_", "py_"];
 
-/// What staff have done about a payment whose order was lost.
+/// What staff have done about a payment whose order was lost in a restore.
 pub(super) enum PaymentMatch {
-    /// No order claims the payment.
+    /// Staff have not recorded the payment on any order.
     Unclaimed,
     /// Staff have recorded the payment correctly since the restore.
     Recorded,

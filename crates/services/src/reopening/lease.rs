@@ -14,7 +14,7 @@ use firstcome_raft::{Failure, Node};
 use tokio::time::sleep;
 
 const RENEWAL_PERIOD: Duration = Duration::from_secs(1);
-/// A lease that was not renewed for this long counts as abandoned.
+/// An attempt to reopen the shop counts as abandoned if it has not renewed its lease for this long.
 pub(super) const EXPIRY_TIME: Duration = Duration::from_secs(5);
 /// How often a new attempt to reopen checks whether the previous attempt has ended.
 const WAIT_PERIOD: Duration = Duration::from_millis(100);
@@ -28,7 +28,8 @@ pub(super) struct Lease<'a> {
 }
 
 impl<'a> Lease<'a> {
-    /// Waits until no other attempt is running, and begins one. Returns `None` if the shop is open.
+    /// Waits until no other attempt to reopen the shop is running, and then takes the lease for a new
+    /// one. Returns `None` if the shop is already open.
     pub(super) async fn take(node: &'a Node) -> Result<Option<Self>, Failure> {
         loop {
             node.linearize().await?;
@@ -74,7 +75,7 @@ impl<'a> Lease<'a> {
     }
 }
 
-/// Returns whether any attempt holds the lease.
+/// Returns whether any attempt to reopen the shop holds the lease.
 pub(super) fn is_held(node: &Node) -> Result<bool, Failure> {
     node.read(|rows| rows.get::<Reopening>(()).is_some_and(|row| row.stage.is_running()))
 }

@@ -25,7 +25,7 @@ use crate::payment::Providers;
 /// restore has lost orders.
 pub(crate) const ORDERS_LOST: &str = "orders_lost";
 
-/// How often the leader looks for something to finish.
+/// How often the leader checks whether an attempt to reopen the shop has left unfinished work.
 const PERIOD: Duration = Duration::from_millis(250);
 /// The first pause before a retry. It doubles up to `RETRY_MAX`, because the backup bucket may be
 /// permanently unreachable.
@@ -52,7 +52,7 @@ pub(crate) fn lost_orders_alarm(rows: &ReadView, now: Millis) -> Option<String> 
     }
 }
 
-/// The result of comparing the data with the bucket after the shop has reopened.
+/// The result of searching the backup bucket for lost orders after a restored shop has reopened.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum Comparison {
     /// The comparison had no definite result, and must be repeated later.
@@ -61,7 +61,8 @@ enum Comparison {
     OrdersLost,
 }
 
-/// Finishes what reopenings have left, whenever this node leads. Never returns.
+/// Finishes the work that attempts to reopen a restored shop have left, whenever this node is the
+/// leader. Never returns.
 pub(crate) async fn finish_reopenings(
     node: Node,
     keyring: KeyLoader,

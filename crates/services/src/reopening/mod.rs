@@ -2,18 +2,20 @@
 //!
 //! An attempt has these stages, and their order matters:
 //!
-//! 1. Inspect: ask the providers and the bucket what the restore has lost.
-//! 2. Fence: upload a backup and claim the bucket, which closes an old host at its next round. Then search
-//!    the old history once more.
+//! 1. Inspect: ask the payment providers and the backup bucket what the restore has lost.
+//! 2. Fence: upload a backup and write a claim file that makes this cluster the bucket's owner. A host of
+//!    the old cluster closes when it sees that file at its next log upload. Then search the old
+//!    cluster's files once more.
 //! 3. Refund the payments that have no order.
-//! 4. Resume sales and products. The caller then releases the hold.
+//! 4. Resume sales and products. The caller then ends the hold that keeps the shop closed.
 //!
-//! An attempt that does not open the shop deletes its claim again. Each stage can be repeated, so an
+//! An attempt that does not open the shop deletes its claim file. Each stage can be repeated, so an
 //! interrupted reopening is simply run again.
 //!
-//! - `findings`: what is shown, and what keeps the shop closed; `search`: what the bucket has
+//! - `findings`: what the operator is shown, and what keeps the shop closed
+//! - `search`: the lost changes that the bucket holds
 //! - `honoured`: the payments whose orders staff have entered again
-//! - `lease`: the progress in the log; `leftovers`: what the leader finishes
+//! - `lease`: lets only one attempt run at a time; `leftovers`: the work that the leader finishes
 //! - `refunds`, `resume`: the last two stages
 
 mod findings;
@@ -54,16 +56,17 @@ const PERIOD: Duration = Duration::from_millis(100);
 /// shop.
 const CLEANUP_TIME: Duration = Duration::from_secs(8);
 
-/// What the operator has decided.
+/// The operator's choices for reopening a restored shop.
 #[derive(Default, Debug)]
 pub struct Choices {
-    /// Whether to go on in spite of obstacles.
+    /// Whether to reopen the shop despite the problems that would otherwise keep it closed.
     pub is_forced: bool,
-    /// Whether to give back the payments that have no order.
+    /// Whether to refund the payments for which the restored data has no order.
     pub refunds_unknown: bool,
     /// If set, only the payments with these provider references are refunded.
     pub provider_refs: Option<Vec<String>>,
-    /// Whether to resume the sales and offer the products that the restore stopped.
+    /// Whether to resume the sales that the restore paused, and put back on sale the products that it
+    /// took off sale.
     pub resumes: bool,
     /// The sales whose lottery draw the operator allows to run, although it may already have run in the
     /// period that the restore lost. Any other sale whose draw may already have run stays paused.
@@ -86,13 +89,13 @@ pub struct Prepared {
     pub resumed: Vec<SaleId>,
     /// The sales that stay paused, and whose draws are held back for now.
     pub held: Vec<SaleId>,
-    /// The products and variants that are on offer again.
+    /// The products and variants that were put back on sale.
     pub offered: Vec<ProductId>,
     /// How many payments were refunded.
     pub refunded: u64,
     /// How many authorisations were canceled.
     pub canceled: u64,
-    /// What the operator should know.
+    /// The warnings for the operator.
     pub warnings: Vec<String>,
 }
 
@@ -121,7 +124,7 @@ impl From<Failure> for ReopenError {
     }
 }
 
-/// Inspects and reopens the shop. Any node can do that.
+/// Inspects and reopens the shop after a restore. It can run on any node.
 #[derive(Clone, Copy)]
 pub struct Reopener<'a> {
     /// The node that serves the request.
@@ -320,7 +323,7 @@ impl Reopener<'_> {
         self.search(bucket, found).await
     }
 
-    /// Records in `found` what the bucket has beyond the restored point.
+    /// Records in `found` the changes from after the restore point that the backup bucket holds.
     async fn search(&self, bucket: &SharedBucket, found: &mut Findings) -> Result<(), BackupError> {
         let Findings { restored_to, point, .. } = &*found;
         let search = LostChangeSearch { node: self.node, bucket, restored_to: *restored_to, point };
@@ -329,7 +332,7 @@ impl Reopener<'_> {
         Ok(())
     }
 
-    /// Fails with the obstacles that the operator's choices do not remove.
+    /// Fails with the obstacles to reopening the shop that remain given the operator's choices.
     fn require_no_obstacle(&self, found: &Findings, choices: &Choices) -> Result<(), ReopenError> {
         if choices.is_forced {
             return Ok(());
@@ -379,7 +382,8 @@ impl Reopener<'_> {
         Ok(())
     }
 
-    /// Deletes what attempts have written to the bucket, unless the shop has opened.
+    /// Deletes the files that attempts to reopen the shop have written to the backup bucket, unless the
+    /// shop has reopened.
     async fn clean_up_bucket(&self) -> Result<(), BackupError> {
         let Some(bucket) = self.old_bucket() else { return Ok(()) };
         let is_on_hold = self.node.read(|rows| rows.get::<Restored>(()))?.is_some();
@@ -394,7 +398,7 @@ impl Reopener<'_> {
             .read(|rows| rows.get::<Restored>(()).is_some() && rows.get::<Reopening>(()).is_some())
     }
 
-    /// Returns an obstacle for each provider that has a day left to reconcile.
+    /// Returns an obstacle to reopening for each payment provider that still has a day to reconcile.
     fn unreconciled(&self) -> Result<Vec<Obstacle>, Failure> {
         let now = self.node.log_time();
         self.node.read(|rows| {

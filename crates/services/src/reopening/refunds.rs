@@ -19,7 +19,7 @@ use super::{Obstacle, Reopener};
 use crate::mail::{Letter, Template};
 use crate::payment::{GiveBackError, UnknownPayment};
 
-/// What has become of some refunds.
+/// The results of refunding payments whose orders were lost in a restore.
 #[derive(Default)]
 pub(super) struct Refunds {
     /// How many payments were refunded.
@@ -30,7 +30,7 @@ pub(super) struct Refunds {
 }
 
 impl Reopener<'_> {
-    /// Finishes the refunds that an earlier attempt has recorded.
+    /// Finishes the refunds that an earlier attempt to reopen the shop has recorded in the log.
     pub(super) async fn finish_recorded_refunds(&self) -> Result<Refunds, Failure> {
         let mut refunds = Refunds::default();
         for payment in self.node.read(recorded_refunds)? {

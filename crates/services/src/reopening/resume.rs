@@ -1,4 +1,5 @@
-//! Resumes the sales and offers the products that a restore has stopped.
+//! Resumes the sales that a restore has paused, and puts back on sale the products that it took off
+//! sale.
 
 use firstcome_domain::command::{ProductSetStatus, SaleResume};
 use firstcome_domain::product::Product;

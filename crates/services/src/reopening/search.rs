@@ -1,4 +1,4 @@
-//! Searches the bucket for the changes that a restore has lost.
+//! Searches the backup bucket for the changes that a restore has lost.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -15,11 +15,11 @@ use crate::backup::{BackupError, ClaimState, ListedBackup, SharedBucket, reach};
 const READ_FILES_MAX: usize = 500;
 const PARALLEL_READS: usize = 16;
 
-/// The changes that the bucket has, and the restored data lacks.
+/// The changes that the backup bucket holds and that are missing from the restored data.
 #[derive(Clone, PartialEq, Eq, Default, Debug)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent facts")]
 pub struct LaterChanges {
-    /// The address of the bucket.
+    /// The URL of the backup bucket.
     pub bucket_url: String,
     /// The time of the latest change that the restored data lacks, or `None` if there is none.
     pub until: Option<Millis>,
@@ -36,7 +36,7 @@ pub struct LaterChanges {
     /// Whether some changes from after the restore point could not be read. They may include changes to
     /// orders.
     pub has_unknown: bool,
-    /// Whether a read has failed for a temporary reason, so that another search may know more.
+    /// Whether a read from the backup bucket failed temporarily, so that another search may find more.
     pub(super) is_incomplete: bool,
     /// Whether another restored cluster has claimed the backup bucket after this cluster did.
     pub(super) has_lost_claim: bool,
@@ -46,7 +46,7 @@ pub struct LaterChanges {
 pub(super) struct LostChangeSearch<'a> {
     pub(super) node: &'a Node,
     pub(super) bucket: &'a SharedBucket,
-    /// The log time that the data was restored to.
+    /// The restore point: the time, by the cluster's clock, that the data was restored to.
     pub(super) restored_to: Millis,
     pub(super) point: &'a RestorePoint,
 }
@@ -197,7 +197,7 @@ impl LostChangeSearch<'_> {
     }
 }
 
-/// What some files of the log hold.
+/// The contents of the log files that were read from the backup bucket.
 #[derive(Default)]
 struct Contents {
     /// The logged commands, keyed by revision (log index).

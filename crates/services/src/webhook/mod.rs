@@ -69,9 +69,9 @@ impl std::fmt::Debug for WebhookSender {
     }
 }
 
-/// What is sent: the same id and bytes in every attempt.
+/// A webhook message. Its id and body are the same in every delivery attempt.
 pub struct Message {
-    /// The `webhook-id`.
+    /// The value of the `webhook-id` header.
     pub id: EventId,
     body: Bytes,
 }
@@ -103,7 +103,7 @@ impl Endpoint {
     }
 }
 
-/// What became of an attempt.
+/// The result of an attempt to deliver a webhook message.
 pub struct Attempt {
     /// How long the attempt took.
     pub took: Duration,
@@ -116,7 +116,7 @@ pub struct Attempt {
 }
 
 impl WebhookSender {
-    /// A sender that also reaches endpoints in these private networks.
+    /// Creates a webhook sender that may reach these private networks as well as public addresses.
     pub fn new(private: Vec<IpNet>) -> Self {
         let sender = Self { private, ..Self::default() };
         for result in ["delivered", "failed"] {
@@ -204,7 +204,7 @@ impl WebhookSender {
         Ok((status, wait))
     }
 
-    /// Registers metrics of what this node sent, and of the progress of all webhooks.
+    /// Registers the metrics for this node's webhook deliveries, and for the progress of all webhooks.
     pub fn register_metrics(&self, rows: &ReadView, now: Millis, registry: &mut Registry) {
         let help = "Attempts of this node to deliver events to webhooks";
         registry.register("webhook_attempts", help, self.attempts.clone());

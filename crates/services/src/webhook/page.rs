@@ -33,7 +33,7 @@ pub(super) struct Page {
     pub(super) items: Vec<Item>,
     /// The webhook's position in the event stream once this page's events have been delivered.
     pub(super) then: EventPosition,
-    /// There are no more events.
+    /// Whether this is the last page, with no more events after it.
     pub(super) is_last: bool,
     /// The revision at which the page was read.
     pub(super) applied: Revision,

@@ -29,7 +29,7 @@ use super::{Attempt, Endpoint, WebhookSender, delivery};
 use crate::backup::BucketGate;
 use crate::outbound::breaker::wait_ms;
 
-/// How often the leader looks for new events.
+/// How often the leader checks for new events to deliver to webhooks.
 const PERIOD: Duration = Duration::from_millis(50);
 /// How long a batch of deliveries lasts, counted from its first delivery. Progress is stored once per
 /// batch, so each webhook costs at most one log entry per second, and a crash repeats only a second's

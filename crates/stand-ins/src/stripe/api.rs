@@ -16,7 +16,7 @@ const VERSIONS: [&str; 5] =
     ["2026-08-26.dahlia", "2026-09-30.endive", "2026-10-28.endive", "2026-11-18.endive", VERSION];
 /// The Stripe API version that removed the `payment_method_types` parameter.
 const ENDIVE: &str = VERSIONS[1];
-/// The currencies of this account, and about 0.50 USD in each.
+/// The currencies that the simulated account supports, each with its minimum amount (about 0.50 USD).
 const MINIMUMS: [(&str, i64); 5] =
     [("usd", 50), ("eur", 50), ("jpy", 75), ("krw", 700), ("kwd", 150)];
 const AMOUNT_MAX: i64 = 999_999_999_999;

@@ -25,9 +25,9 @@ pub const SECRET_KEY: &str = "sk_test_1";
 pub const CLIENT_KEY: &str = "pk_test_1";
 /// The publishable key of another account, which sees none of this account's payments.
 pub const FOREIGN_CLIENT_KEY: &str = "pk_test_other";
-/// What webhooks are signed with.
+/// The secret with which webhooks are signed.
 pub const WEBHOOK_SECRET: &str = "whsec_1";
-/// A second key of the same account. While a key is rolled, both work.
+/// A second secret key of the same account. Both keys work during a key rotation.
 pub const ROLLED_KEY: &str = "sk_test_2";
 /// The newest API version, which is the default of a new account.
 pub const VERSION: &str = "2026-12-16.endive";
@@ -54,9 +54,9 @@ pub struct Intent {
 /// A refund of all or part of a charge.
 #[derive(Clone, Debug)]
 pub struct Refund {
-    /// The id of the intent.
+    /// The id of the refunded `PaymentIntent`.
     pub intent: String,
-    /// In minor units.
+    /// The refunded amount, in minor currency units.
     pub amount: i64,
     /// Stripe's status, such as `pending`.
     pub status: &'static str,
@@ -97,7 +97,7 @@ pub struct Stripe {
     pub page_size_max: usize,
     /// The status that a new refund has.
     pub refund_status: &'static str,
-    /// Pending refunds wait for the account to be topped up.
+    /// Whether the account's balance is too low, so that pending refunds wait for a top-up.
     pub lacks_balance: bool,
     /// The `case_type` of disputes.
     pub case_type: &'static str,
@@ -111,7 +111,7 @@ pub struct Stripe {
     pub methods: Vec<&'static str>,
     /// The reason that banks give for a decline.
     pub decline_code: &'static str,
-    /// The version of requests without `Stripe-Version`.
+    /// The API version for requests without a `Stripe-Version` header.
     pub default_version: &'static str,
     now: i64,
 }

@@ -15,7 +15,7 @@ fn shipping(sent: &Value) -> Value {
     json!({ "name": sent["name"], "address": address })
 }
 
-/// Adds fields that are `null`.
+/// Adds a `null` field to `object` for each of the whitespace-separated `names`.
 fn with_nulls(mut object: Value, names: &str) -> Value {
     for name in names.split_whitespace() {
         object[name] = Value::Null;

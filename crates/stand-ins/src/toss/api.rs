@@ -219,7 +219,7 @@ impl Toss {
             _ if amount < payment.total && !payment.is_partial_cancelable => {
                 refused(403, "NOT_ALLOWED_PARTIAL_REFUND")
             }
-            // Of two cancellations within a second, only the first is made.
+            // Refuse a second cancellation of the same payment within one second.
             _ if payment.canceled_at == Some(self.now) => {
                 refused(403, "FORBIDDEN_CONSECUTIVE_REQUEST")
             }

@@ -31,7 +31,7 @@ pub struct Payment {
     pub balance: i64,
     /// The part of the balance that has no tax.
     pub tax_free: i64,
-    /// Whether the buyer pays by a deposit, and not by card.
+    /// Whether the buyer pays by bank transfer into a virtual account, and not by card.
     pub is_virtual_account: bool,
     /// Whether a partial refund is possible. It is not for escrow and some debit cards.
     pub is_partial_cancelable: bool,

@@ -9,7 +9,7 @@ pub fn page_table<T>(page: &List<T>, headers: &[&str], row: impl Fn(&T) -> Vec<S
     table_of(&page.data, headers, row) + &next_page(page.next_cursor.as_deref())
 }
 
-/// Which page of a list.
+/// The options that select one page of a list.
 #[derive(clap::Args)]
 pub struct Paging {
     /// Rows per page, 1 to 100.

@@ -8,7 +8,7 @@ use super::tls::ClientTls;
 use crate::credentials::DEVELOPMENT_KEY;
 use crate::session::{SessionFile, StoredSession};
 
-/// Where a development node serves.
+/// The URL of a local development node.
 pub(super) const DEFAULT_URL: &str = "http://127.0.0.1:7400";
 
 /// Returns the stored logins that have TLS options, newest first. The session file is read only once per

@@ -6,10 +6,10 @@
 //! - `remote`: the arguments that select the node and the user; `logins`: their defaults
 //! - `http`: requests and responses; `problem`: problem documents as error messages
 //! - `http::renew`: refreshes an expired access token
-//! - `http::proof`: the nodes that a session holds for; `http::outage`: nodes without a leader
+//! - `http::proof`: the nodes that a session is valid for; `http::outage`: nodes without a leader
 //! - `http::failure`: why a node cannot be reached
 //! - `url`: pasted URLs and tokens; `tls`: certificates for https
-//! - `intervention`: the warning before a write that the outcome of a draw would show
+//! - `intervention`: the warning before a command that could change who wins a draw
 //! - `save`: downloads to files
 //! - `show`: prints a response; `list`: pagination
 

@@ -19,7 +19,7 @@ pub(super) fn refusal(status: StatusCode, body: &Value, is_write: bool) -> ExitE
     };
     let maybe = problem.may_have_executed();
     let exit = if maybe { Exit::Unknown } else { Exit::Refused };
-    // The members of every problem document; all others are specific to this problem.
+    // The fields that every problem document has. All other fields are specific to this error.
     let standard = [
         "type",
         "title",

@@ -24,7 +24,7 @@ use crate::{output, parse};
 /// Lifetime of a token generated for one command.
 const TOKEN_SECONDS: u64 = 600;
 
-/// The user of the tokens that are generated for [`Remote::client_for_retries`].
+/// The fixed user id in the tokens that are generated for [`Remote::client_for_retries`].
 const RETRYING_STAFF: UserId = UserId::new(u128::MAX);
 
 /// The options that say which node to connect to.

@@ -1,4 +1,4 @@
-//! Downloads that become files.
+//! Saves downloads to files.
 
 use std::io::Write as _;
 use std::path::Path;

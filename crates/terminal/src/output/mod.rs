@@ -65,7 +65,7 @@ pub fn clear_screen() {
     bytes(if io::stdout().is_terminal() { "\x1b[H\x1b[J" } else { "\n" }.as_bytes());
 }
 
-/// A download on its way to stdout: escaped for a terminal, byte for byte for a file or a program.
+/// Writes a download to stdout: escaped for a terminal, and byte for byte for a file or a program.
 pub struct Download(Option<LineBuffer>);
 
 impl Download {
@@ -122,7 +122,7 @@ pub fn remark(format: Format, text: &str) {
     }
 }
 
-/// A note that waits for the end of the command.
+/// A note for stderr that is held back until the command has succeeded.
 static DEFERRED: OnceLock<String> = OnceLock::new();
 
 /// Prints a note on stderr. With `--json`, the first note is instead held for [`flush_deferred`]

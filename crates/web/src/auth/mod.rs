@@ -271,7 +271,7 @@ pub(super) async fn sign_up(v: &Visit) -> Result<Page, PageError> {
         return Ok(page);
     }
     match error {
-        // The proof has expired, so a new code is needed.
+        // The token that proves the e-mail address (`proof`) has expired, so a new code is needed.
         PageError::Refused(problem) if problem.code == Code::EmailUnverified => {
             Ok(email_page(v, Some(&problem)))
         }

@@ -31,7 +31,7 @@ const ACCESS: Field = Field("access", Pick(&["open", "code"]));
 
 /// The admission fields that are locked once the sale is open or somebody has entered its draw.
 pub(super) const OPENING: &[Field] = &[MODE, ENTRIES_OPEN_AT];
-/// The fields that can always be changed.
+/// The fields for admitting buyers to a sale that can be changed at any time.
 pub(super) const TERMS: &[Field] = &[PACE, LIMIT_BY, ACCESS];
 /// The `limit_by` field in the shop's settings, as opposed to that of one sale.
 pub(super) const SETTING: Field =

@@ -1,4 +1,4 @@
-//! Calling off a sale: a preview of its effects, and its progress.
+//! Canceling ("calling off") a sale: a preview of the effects, and the progress of the cancellation.
 
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;

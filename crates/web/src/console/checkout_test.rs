@@ -1,4 +1,4 @@
-//! Tests whether a sale can be paid for in the seller's other shop.
+//! Tests whether buyers can pay for a sale in the seller's external shop, such as WooCommerce.
 
 use firstcome_api_types::checkout_test::{CheckoutFinding, NewCheckoutTest};
 use firstcome_api_types::op;
@@ -39,7 +39,7 @@ pub(super) async fn show(v: &Visit, sale: &str) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "console-checkout-test"), &body))
 }
 
-/// Renders one finding of a checkout test.
+/// Renders one problem that a test of the external shop's checkout has found.
 fn finding(v: &Visit, it: &CheckoutFinding) -> Markup {
     html! {
         @if let Some(sku) = &it.sku { code { (sku) } " " }

@@ -1,4 +1,4 @@
-//! The long lists that forms offer, as values with their labels.
+//! The countries, currencies and time zones that forms offer, as values with their labels.
 
 use firstcome_domain::kernel::currency::currencies as all_currencies;
 

@@ -18,7 +18,7 @@ use crate::visit::Visit;
 use crate::words::word;
 use crate::{form, order_lines};
 
-/// The field that only the confirmation page has.
+/// The form field that marks an action as confirmed by staff. Only confirmation pages send it.
 pub(super) const CONFIRMED: &str = "confirmed";
 /// The field with the amount that staff were shown, in minor units.
 pub(super) const SHOWN_AMOUNT: &str = "shown_amount";
@@ -31,7 +31,7 @@ pub(super) struct Preview<'o> {
     pub(super) amount: i64,
     /// The units to refund of each line.
     pub(super) units: Vec<u32>,
-    /// `None` if some units are restocked and others scrapped.
+    /// Whether the refunded units go back into stock, or `None` if some do and others are scrapped.
     pub(super) restocks: Option<bool>,
 }
 

@@ -39,7 +39,7 @@ pub(super) async fn since(
     match search(v, order, revision.saturating_add(1)).await {
         Err(PageError::Refused(problem)) if problem.status == 403 => Ok(None),
         Err(PageError::Refused(problem)) if problem.code == Code::CursorExpired => {
-            // The older events are gone, but those of the latest change may still be there.
+            // The order's older events have expired, but those of its latest change may still exist.
             let latest = search(v, order, order.revision).await.unwrap_or_default();
             Ok(Some(html! { p.empty { (text!(v, "console-history-expired")) } (latest) }))
         }

@@ -215,7 +215,7 @@ fn refused(v: &Visit, title: &str, problem: &Problem, body: &Markup) -> Page {
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }
 
-/// The mark of an order that was paid through the sandbox.
+/// Renders the "test" badge for an order that was paid through the sandbox provider.
 fn test_mark(v: &Visit, is_test: bool) -> Markup {
     html! { @if is_test { " " (badge(v, "test")) } }
 }

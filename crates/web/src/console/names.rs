@@ -1,4 +1,5 @@
-//! The shop's names, and the commands that change them. A change needs the master key.
+//! The page with the shop's DNS names, and the CLI commands that change them. A change needs the master
+//! key.
 
 use firstcome_api_types::name::NameBody;
 use firstcome_api_types::op;

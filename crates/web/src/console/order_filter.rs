@@ -55,12 +55,12 @@ impl OrderFilter {
         form_urlencoded::Serializer::new(String::new()).extend_pairs(&self.0).finish()
     }
 
-    /// Returns the path of the list with these filters.
+    /// Returns the URL path of the console's order list with these filters.
     pub(super) fn path(&self) -> String {
         format!("/console/orders?{}", self.query()).trim_end_matches('?').to_owned()
     }
 
-    /// Returns whether this has all the filters in a query string.
+    /// Returns whether these filters include all of those in the query string `query`.
     pub(super) fn has(&self, query: &str) -> bool {
         Self::parse(query).0.iter().all(|(name, value)| self.0.get(name) == Some(value))
     }

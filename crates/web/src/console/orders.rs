@@ -36,7 +36,7 @@ pub(super) const STATUSES: [&str; 10] = [
     "payment_failed",
 ];
 
-/// A list of orders that wait for staff.
+/// A filtered list of the orders that are waiting for staff to act.
 pub(super) struct Queue {
     /// The translation key of the list's label.
     pub(super) name: &'static str,

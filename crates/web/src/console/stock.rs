@@ -1,4 +1,4 @@
-//! What the pages of sales and products show of their units and their state.
+//! The stock counts and state badges on the console's pages for sales and products.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;

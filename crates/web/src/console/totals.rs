@@ -1,4 +1,4 @@
-//! The money of a sale: paid, refunded and owed.
+//! A sale's totals: the amounts paid, refunded and owed.
 
 use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;

@@ -1,5 +1,5 @@
-//! The fields of an address, for the account page and for an order. The console reads them the same
-//! way.
+//! The address form fields, for the account page and for an order's page. The staff console parses its
+//! address form the same way.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;

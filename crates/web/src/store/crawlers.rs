@@ -17,7 +17,7 @@ use crate::visit::Visit;
 
 /// The maximum number of items that one API list request returns.
 const PAGE_SIZE: u32 = 100;
-/// The sitemap has the newest products, from this many requests.
+/// The most pages of products, newest first, that are fetched for the sitemap.
 const PRODUCT_PAGES_MAX: usize = 10;
 
 /// The rules of `robots.txt`. Crawlers may fetch the pictures below `/v1/`, but must not index a link

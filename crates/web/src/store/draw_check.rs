@@ -25,7 +25,7 @@ use crate::visit::Visit;
 use crate::words::{SLOT, fill, word};
 use crate::{assets, url};
 
-/// Where drand publishes the rounds of quicknet.
+/// The URL at which drand's public randomness beacon, quicknet, publishes its rounds.
 const QUICKNET_ROUNDS: &str =
     "https://api.drand.sh/52db9ba70e0cc0f6eaf7803dd07447a1f5477735fd3f661792ba94600c84e971/public";
 /// How many variants' draws are read before pausing between reads. A sale has up to 100 variants, and

@@ -38,7 +38,7 @@ pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
     }
     let change = ProfileChange {
         name: Some(v.form_value("name").to_owned()),
-        // An emptied field removes the number. The form on an order's page has no such field.
+        // An empty phone field removes the phone number. The form on an order's page has no phone field.
         phone: v.form().contains_key("phone").then(|| v.optional_form_value("phone")),
         language: None,
     };

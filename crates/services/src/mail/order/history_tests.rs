@@ -1,4 +1,5 @@
-//! The mails of a random history, sent through a relay that defers them at random.
+//! Tests the order mails of a random sequence of commands, sent through a simulated SMTP relay that
+//! defers them at random.
 
 use std::collections::BTreeMap;
 
@@ -13,7 +14,7 @@ use firstcome_testing::history::History;
 use super::*;
 use crate::mail::MailOptions;
 
-/// A history, and what its relay has done.
+/// A random sequence of commands, and the mails that the simulated SMTP relay has sent for it.
 struct Run {
     history: History,
     /// What each mail would have said if it had been sent at once.
@@ -36,7 +37,8 @@ impl Run {
         let rows = &self.history.memory;
         let (id, topic) = topic_of(mail)?;
         let facts = OrderFacts::read(rows, mail.id, topic, &rows.get::<Order>(id).unwrap())?;
-        // The shop's name, links and bank details are meant to be those of today.
+        // Use a fixed profile: a delayed mail is meant to show the shop's current name, links and bank
+        // details.
         let profile = Profile { payment_instructions: Some("IBAN".into()), ..Profile::default() };
         let shop = Storefront::new(&MailOptions::default(), &profile);
         let email = facts.render(topic, String::new(), Locale::ENGLISH, &shop)?;
@@ -93,7 +95,8 @@ impl Run {
     fn assert_last_mails_are_true(&self, seed: u64) {
         for (id, (_, topic, then)) in &self.last {
             let now = self.history.memory.get::<Order>(*id).unwrap();
-            // A call-off has its own mail, and after a payment in the other shop that shop writes.
+            // A canceled sale has its own mail, and an external shop mails the buyer itself once they
+            // have paid there.
             let is_told_elsewhere = now.lines.iter().any(|it| it.extra.is_called_off)
                 || (now.is_external() && now.paid_at().is_some());
             if is_told_elsewhere {
@@ -123,7 +126,7 @@ fn a_delayed_mail_keeps_its_content_and_the_last_mail_matches_the_final_order_st
     for seed in 0..count {
         let history = History::new(seed, Level::NEWEST);
         let mut run = Run { history, at_once: BTreeMap::new(), last: BTreeMap::new(), late: 0 };
-        // In every other history, the relay takes nothing until the end.
+        // With odd seeds, the SMTP relay accepts no mail until all commands have run.
         for _ in 0..150 {
             let chosen = run.history.choose();
             run.history.apply(&chosen.command);

@@ -36,7 +36,7 @@ pub(super) enum Topic {
     Promoted,
     /// The order entered the given status.
     Entered(Status),
-    /// The order changed in some other way, which the notice names.
+    /// The order changed in some other way, which the `OrderNotice` describes.
     Changed(OrderNotice),
 }
 
@@ -66,7 +66,7 @@ impl Topic {
         }
     }
 
-    /// Returns the order and the topic of a notice, if it is about an order.
+    /// Returns the order id and the topic of an automatic mail (`notice`), if it is about an order.
     pub(super) const fn of(notice: Notice) -> Option<(OrderId, Self)> {
         match notice {
             Notice::Promoted { order } => Some((order, Self::Promoted)),
@@ -89,7 +89,7 @@ impl Topic {
     }
 }
 
-/// What mails about an order are made from.
+/// The data from which a mail about an order is rendered.
 pub(super) struct OrderFacts {
     pub(super) order: Order,
     /// The delivery address. The caller decrypts it and sets it here if the mail shows it.

@@ -1,4 +1,4 @@
-//! The mails about a withdrawal from the contract.
+//! The mails about a buyer's legal withdrawal from a purchase.
 
 use firstcome_domain::Millis;
 use firstcome_domain::order::statement::{Withdrawal, WithdrawalEffect};
@@ -64,7 +64,7 @@ pub(super) fn reject(w: &mut Writer<'_>, order: &Order, at: Millis) -> Option<()
     Some(())
 }
 
-/// Returns how many units of an order line the withdrawal covers.
+/// Returns how many units of an order line the buyer's withdrawal from the purchase covers.
 fn units_in(statement: &Withdrawal, line: &Line) -> u32 {
     statement.units.iter().find(|it| it.0 == line.pool).map_or(0, |it| it.1)
 }

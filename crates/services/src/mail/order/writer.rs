@@ -18,7 +18,8 @@ use crate::mail::storefront::Page;
 use crate::mail::{Email, Storefront};
 use firstcome_api_types::tracking;
 
-/// A mail that is being written. Every message can use `$shop` and `$order`.
+/// A builder for a mail about an order. Every translated message in it can use the variables `$shop` and
+/// `$order`.
 pub(super) struct Writer<'a> {
     order: &'a Order,
     products: &'a [Arc<Product>],
@@ -44,12 +45,12 @@ impl<'a> Writer<'a> {
         self.body.push(Block::Text(self.message(id, Some((name, value)))));
     }
 
-    /// Adds a message with an `$amount` in the order's currency.
+    /// Adds the translated message `id`, with its `$amount` variable in the order's currency.
     pub(super) fn say_amount(&mut self, id: &str, amount: i64) {
         self.say_with(id, "amount", &self.money(amount));
     }
 
-    /// Adds a message with a `$time` in the shop's zone.
+    /// Adds the translated message `id`, with its `$time` variable in the shop's time zone.
     pub(super) fn say_time(&mut self, id: &str, at: Millis) {
         self.say_with(id, "time", &self.locale.date_time(at.get(), &self.shop.zone));
     }
@@ -91,8 +92,8 @@ impl<'a> Writer<'a> {
         }
     }
 
-    /// Returns whether the buyer was shown how to pay by bank transfer, or may have been, and so
-    /// may have sent one.
+    /// Returns whether the buyer may have sent a bank transfer, because they were or may have been shown
+    /// how to pay that way.
     pub(super) fn may_have_transferred(&self) -> bool {
         self.order.may_get_transfer(self.shop.payment_instructions.is_some())
     }

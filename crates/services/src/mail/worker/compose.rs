@@ -22,7 +22,7 @@ use crate::mail::order::{OrderFacts, Topic};
 use crate::mail::{Email, Letter, Storefront, Template};
 use crate::mail::{alarm_mail, digest, mailing, reminder};
 
-/// Why a mail could not be made.
+/// Why a queued mail could not be rendered.
 pub(super) enum ComposeError {
     /// A permanent failure.
     Failed(&'static str),

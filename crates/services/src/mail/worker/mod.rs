@@ -31,9 +31,9 @@ use crate::mailings::walk_mailings;
 use crate::outbound::breaker::wait_ms;
 use crate::reminders::walk_reminders;
 
-/// How often the leader looks for new mail, unless an attempt ends sooner.
+/// How often the leader checks for new mail to send. It also checks whenever a send ends.
 const PERIOD: Duration = Duration::from_millis(250);
-/// How often idle connections are looked at.
+/// How often the worker checks for idle SMTP connections to close.
 const IDLE_PERIOD: Duration = Duration::from_secs(1);
 /// Sending pauses once this many send results are not yet recorded in the log, because the next leader
 /// would send those mails again.

@@ -131,7 +131,7 @@ impl Bridge {
         })
     }
 
-    /// Tests the bridge's URL and secret, by requesting a payment link that does not exist.
+    /// Tests the bridge's URL and secret, by asking it for an external order that does not exist.
     pub(super) async fn test_connection(&self, permit: &Permit<'_>) -> Result<(), CallError> {
         let reply =
             self.send(permit, &envelope("read", PaymentId::new(0), 1, Some("000000"))).await?;

@@ -73,7 +73,7 @@ pub(in crate::payment) fn report(report: LinkReport, attempt: Option<LinkAttempt
 /// The data from which an order is created in the seller's external shop. Its amounts include the tax
 /// that this shop has calculated.
 pub(in crate::payment) struct Cart {
-    /// Our number of the order.
+    /// The order's number in this shop.
     pub(in crate::payment) number: String,
     pub(in crate::payment) currency: Currency,
     pub(in crate::payment) lines: Vec<CartLine>,
@@ -81,7 +81,7 @@ pub(in crate::payment) struct Cart {
 }
 
 pub(in crate::payment) struct CartLine {
-    /// Empty if the product has none.
+    /// The product's SKU, or an empty string if it has none.
     pub(in crate::payment) sku: String,
     pub(in crate::payment) quantity: u32,
     pub(in crate::payment) unit_price: i64,
@@ -121,22 +121,23 @@ pub struct SampleSale {
     /// How many units the sale can sell, for each line of the cart.
     pub(in crate::payment) units: Vec<u64>,
     pub(in crate::payment) buyer: Buyer,
-    /// Whether the other shop may add tax.
+    /// Whether the seller's external shop may add tax to the order's total.
     pub(in crate::payment) adds_tax: bool,
-    /// Whether `external_transfer_seconds` is set.
+    /// Whether `external_transfer_seconds` is set, so that an unpaid order keeps its stock longer if the
+    /// buyer chooses a bank transfer in the external shop.
     pub(in crate::payment) holds_for_transfers: bool,
-    /// Whether the checkout test creates a real order in the other shop.
+    /// Whether the checkout test creates a real order in the seller's external shop.
     pub(in crate::payment) makes_order: bool,
 }
 
-/// The result of a checkout test.
+/// The result of testing whether buyers can pay for a sale in the seller's external shop.
 #[derive(Default)]
 pub struct CheckoutReport {
-    /// What would keep buyers from paying.
+    /// The problems that would keep buyers from paying.
     pub findings: Vec<CheckoutFinding>,
-    /// What the seller should know, although buyers can pay.
+    /// The problems that the seller should know about, but that do not keep buyers from paying.
     pub warnings: Vec<CheckoutFinding>,
-    /// Whether an order was made in the other shop.
+    /// Whether the test created an order in the seller's external shop.
     pub has_ordered: bool,
 }
 
@@ -162,15 +163,16 @@ impl CheckoutReport {
     }
 }
 
-/// A request to the other shop about one payment link.
+/// A request to the seller's external shop about one payment link, the order there at which a buyer
+/// pays.
 pub(in crate::payment) struct LinkRequest<'a> {
     pub(in crate::payment) permit: &'a Permit<'a>,
     pub(in crate::payment) call: LinkCall,
-    /// The order that the link was made for.
+    /// The order in this shop that the payment link was created for.
     pub(in crate::payment) order: &'a Order,
     pub(in crate::payment) number: u32,
     pub(in crate::payment) link: &'a PaymentLink,
-    /// Whether the other shop has certainly never been asked to create this link.
+    /// Whether it is certain that the external shop has never been asked to create this payment link.
     pub(in crate::payment) is_first_request: bool,
     /// Whether a request to close the external order leaves it open if the buyer has chosen to pay by
     /// bank transfer.
@@ -182,7 +184,7 @@ pub(in crate::payment) struct LinkRequest<'a> {
     pub(in crate::payment) buyer: Buyer,
 }
 
-/// The state and the payment URL of an order, as the other shop reports them.
+/// The state and the payment URL of an order, as the seller's external shop reports them.
 pub(in crate::payment) struct Answer {
     pub(in crate::payment) seen: ExternalOrderState,
     pub(in crate::payment) url: Option<String>,
@@ -190,7 +192,7 @@ pub(in crate::payment) struct Answer {
 }
 
 impl Answer {
-    /// The answer for an order that the other shop does not have, or refuses to create.
+    /// The answer for an order that the seller's external shop does not have, or refuses to create.
     pub(super) const NONE: Self = Self {
         seen: ExternalOrderState {
             state: LinkState::Closed,

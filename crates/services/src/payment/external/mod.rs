@@ -1,8 +1,9 @@
-//! Payments through the seller's other shop, which takes the money and fulfils the order.
+//! Payments through the seller's external shop, such as WooCommerce, which takes the money and fulfils
+//! the order.
 //!
 //! - `woocommerce`, `bridge`: the two drivers
-//! - `driver`: what both are asked, and what they answer
-//! - `sample`: the order of a checkout test
+//! - `driver`: the request and response types that both share
+//! - `sample`: the sample order for a checkout test
 
 mod bridge;
 pub(super) mod driver;
@@ -39,7 +40,7 @@ pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
 pub(super) const REST_MAX: Duration = Duration::from_mins(1);
 const NOT_SUPPORTED: CallError = CallError::refused("not_supported");
 
-/// A client of the seller's other shop.
+/// A client of the seller's external shop, such as WooCommerce.
 pub(super) struct OtherShop {
     driver: Driver,
     /// When this client was created. For an order that was placed later, the replicated log is known to
@@ -140,8 +141,8 @@ impl OtherShop {
     }
 }
 
-/// The other shop moves the money itself, so confirming, inspecting and refunding are not
-/// supported.
+/// The seller's external shop takes and refunds the money itself, so confirming, inspecting and
+/// refunding a payment are not supported.
 impl Gateway for OtherShop {
     fn checkout(&self, _: &Order) -> Option<Checkout> {
         None

@@ -1,4 +1,4 @@
-//! Builds the order with which the checkout of a sale is tested.
+//! Builds the sample order for testing a sale's checkout in the seller's external shop.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_domain::order::row::ShippingFee;

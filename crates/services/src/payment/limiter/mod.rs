@@ -20,9 +20,9 @@ use super::options::ProviderLimits;
 /// The share of a provider's rate limit that is used. The rest is a margin, because requests do not
 /// arrive as evenly as they are sent.
 const HEADROOM: f64 = 0.97;
-/// What a 429 multiplies the rate by, once a second at most.
+/// The factor by which a 429 response lowers the request rate, at most once a second.
 const SLOW_DOWN: f64 = 0.7;
-/// What each second without a 429 multiplies the rate by.
+/// The factor by which the request rate recovers in each second without a 429 response.
 const RECOVERY: f64 = 1.05;
 /// Above this rate, requests are not paced, because the gap between them is below the timer's resolution.
 const RATE_MAX: f64 = 2_000.0;
@@ -32,7 +32,8 @@ const REST: (Duration, Duration) = (Duration::from_millis(250), Duration::from_s
 /// How far requests may fall behind their evenly spaced schedule and still catch up in a burst. Without
 /// this allowance the rate would drop under heavy load, when threads keep waking up late.
 const CATCH_UP: Duration = Duration::from_millis(200);
-/// How often a background request checks whether buyers are still waiting.
+/// How often a waiting call rechecks whether it may proceed, such as a background request that yields to
+/// buyers' requests.
 const GIVE_WAY: Duration = Duration::from_millis(20);
 /// The most calls of one kind that may be waiting to send their first request when no rate limit is set.
 const UNSENT_MAX: usize = 128;
@@ -233,11 +234,11 @@ impl Pacer {
     }
 }
 
-/// When the next request may leave. Pure: time is passed in.
+/// The schedule that decides when the next request may be sent. It reads no clock: time is passed in.
 struct Pace {
     /// The allowed requests per second while no 429 response has lowered the rate.
     limit: f64,
-    /// The rate after the last 429, and when that came.
+    /// The lowered request rate after the last 429 response, and the time of that response.
     slowed: Option<(f64, Instant)>,
     next: Instant,
     /// The send times of the most recent requests, up to as many as are allowed in one second.

@@ -77,7 +77,7 @@ const NOT_CAPTURABLE: [&str; 4] = [
     "amount_too_large",
     "resource_missing",
 ];
-/// The code of a 403: a restricted key lacks a permission.
+/// The error code for a 403 from Stripe, which means that a restricted API key lacks a permission.
 const PERMISSION_MISSING: &str = "permission_missing";
 const SECRET_SETTING: &str = "payments.stripe.secret_file";
 const WEBHOOK_SETTING: &str = "payments.stripe.webhook_secret_file";

@@ -1,6 +1,6 @@
 //! The error codes of Toss Payments, by what they mean for a payment.
 
-/// Toss took no money. The buyer may try again, or pay with something else.
+/// The error codes which mean that Toss took no money. The buyer may try again, or pay another way.
 pub(super) const DECLINED: &[&str] = &[
     "BELOW_MINIMUM_AMOUNT",
     "CARD_PROCESSING_ERROR",
@@ -48,10 +48,11 @@ pub(super) const DECLINED: &[&str] = &[
     "RESTRICTED_TRANSFER_ACCOUNT",
     "UNAPPROVED_ORDER_ID",
 ];
-/// Declines that are about the merchant, not the buyer.
+/// The decline codes that concern the merchant's account, not the buyer.
 pub(super) const ACCOUNT: &[&str] =
     &["INVALID_UNREGISTERED_SUBMALL", "NOT_FOUND_TERMINAL_ID", "NOT_REGISTERED_BUSINESS"];
-/// The payment was already processed, or is being processed: a lookup shows the result.
+/// The error codes for a payment that was already processed, or is being processed. A lookup shows the
+/// result.
 pub(super) const ALREADY_DONE: &[&str] = &[
     "ALREADY_CANCELED_PAYMENT",
     "ALREADY_PROCESSED_PAYMENT",
@@ -60,9 +61,9 @@ pub(super) const ALREADY_DONE: &[&str] = &[
     "ALREADY_REFUND_PAYMENT",
     "DUPLICATED_ORDER_ID",
 ];
-/// There is no such payment.
+/// The error codes for a payment that does not exist.
 pub(super) const NOT_FOUND: &[&str] = &["NOT_FOUND_PAYMENT", "NOT_FOUND"];
-/// The secret key is wrong.
+/// The error codes for a wrong secret key.
 pub(super) const KEY_REFUSED: &[&str] =
     &["INVALID_API_KEY", "UNAUTHORIZED_KEY", "INCORRECT_BASIC_AUTH_FORMAT"];
 /// The error code which says that an earlier request with the same idempotency key is still running.
@@ -70,5 +71,6 @@ pub(super) const KEY_IN_USE: &str = "IDEMPOTENT_REQUEST_PROCESSING";
 /// Toss's error codes for too many consecutive requests. Toss may replay such an error for the same
 /// idempotency key.
 pub(super) const LATER: &[&str] = &["FORBIDDEN_CONSECUTIVE_REQUEST"];
-/// "Temporary" errors that come as a 400, after which the outcome is unknown.
+/// The codes of the "temporary" errors that Toss returns with status 400. The request's outcome is then
+/// unknown.
 pub(super) const TEMPORARY: &[&str] = &["PROVIDER_ERROR", "COMMON_ERROR"];

@@ -1,4 +1,4 @@
-//! One call to a provider, from the row that asks for it to the log entry that records the answer.
+//! Makes one queued call to a payment provider, and records the answer in the replicated log.
 //!
 //! Before a call that may move money, the leader logs that the call begins. Once that is committed,
 //! this node is known to have a quorum, the call is still wanted, and the next leader knows that it
@@ -42,7 +42,7 @@ const WAIT_MAX_MS: i64 = 60 * 60 * 1_000;
 const BUYER_WAIT_MAX_MS: i64 = 5_000;
 /// The longest wait before a provider is asked again whether it took the money.
 const LOOK_WAIT_MAX_MS: i64 = 60 * 1_000;
-/// The wait after a 429 without `Retry-After`. The limiter has slowed down already.
+/// The wait before a retry after a 429 without `Retry-After`. The rate limiter has already slowed down.
 const BUSY_WAIT_MS: i64 = 500;
 /// The longest wait before retrying a refund whose failure is not recorded in the replicated log. Such a
 /// failure is left unrecorded so that the retry uses the same idempotency key.

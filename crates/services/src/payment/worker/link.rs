@@ -1,4 +1,4 @@
-//! One call to the seller's other shop.
+//! Makes one call to the seller's external shop, such as WooCommerce.
 
 use firstcome_domain::command::LinkReport;
 use firstcome_domain::order::Order;
@@ -19,7 +19,7 @@ use crate::payment::incidents::{REFUSAL, TOTAL, WAIT};
 /// The longest interval between polls of a payment link that has been paid. The interval doubles until
 /// it reaches this.
 const POLL_MAX_MS: i64 = 6 * 3_600_000;
-/// Admins get an alarm if a buyer has waited this long for their first link.
+/// Admins get an alarm if a buyer has waited this long for their first link to pay in the external shop.
 const LONG_WAIT_MS: i64 = 3 * 60_000;
 const NUMBER_CHARS_MAX: usize = 64;
 const URL_BYTES_MAX: usize = 2_000;
@@ -109,7 +109,8 @@ impl ProviderCall<'_> {
         Ok(Next::Propose(report(link_report, attempt).into()))
     }
 
-    /// Records an incident if the buyer has been waiting long for their first link.
+    /// Records an incident if the buyer has waited too long for their first link to pay in the external
+    /// shop.
     fn note_long_wait(&self, shop: &OtherShop, external: &External) {
         let asked_at = if external.links.len() == 1 { external.asked_at } else { None };
         if asked_at.is_some_and(|at| at.plus(LONG_WAIT_MS) < self.node.log_time()) {

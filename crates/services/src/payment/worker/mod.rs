@@ -37,7 +37,7 @@ use super::{Providers, incidents};
 use crate::backup::BucketGate;
 use crate::outbound::breaker::Attempt;
 
-/// How often the leader looks for calls that are due.
+/// How often the leader checks for payment provider calls that are due.
 const PERIOD: Duration = Duration::from_millis(20);
 /// How many queued calls are scanned beyond those in flight. Calls queued at feature level 1 name no
 /// provider and share one queue per kind, so the scan must look ahead to find calls for a provider with

@@ -78,7 +78,7 @@ fn io_kind(error: &(dyn std::error::Error + 'static)) -> Option<io::ErrorKind> {
     own.get_ref().and_then(|wrapped| io_kind(wrapped)).or(Some(own.kind()))
 }
 
-/// Whether the other end answered with something else than TLS.
+/// Returns whether the server answered with something other than TLS.
 const fn is_not_tls(error: &rustls::Error) -> bool {
     matches!(error, rustls::Error::InvalidMessage(_))
 }

@@ -54,7 +54,7 @@ const RETRY_PAUSE: Duration = Duration::from_millis(50);
 /// An HTTP client for one node, or for several nodes with failover between them.
 pub struct Client {
     pool: Pool<HttpsConnector<HttpConnector>, Full<Bytes>>,
-    /// URLs without a slash at the end.
+    /// The nodes' URLs, without trailing slashes.
     nodes: Vec<String>,
     /// The index in `nodes` of the node that requests go to.
     current: AtomicUsize,
@@ -207,7 +207,7 @@ impl Client {
         stored.map_or(Ok(()), |stored| stored.file.remove(&stored.url))
     }
 
-    /// Returns the same client, which waits at least this long for a response.
+    /// Returns this client with its response timeout raised to at least `limit`.
     #[must_use]
     pub fn with_min_timeout(self, limit: Duration) -> Self {
         Self { limit: self.limit.max(limit), ..self }

@@ -24,7 +24,7 @@ const TRANSFER: &[Field] = &[
 pub(super) struct Action {
     pub(super) operation: &'static Operation,
     pub(super) label: String,
-    /// What to know before pressing the button.
+    /// A note that staff should read before they press the action's button.
     pub(super) note: Option<String>,
     pub(super) required: &'static [Field],
     pub(super) optional: &'static [Field],

@@ -39,7 +39,7 @@ const BATCH_MAX: usize = 5_000;
 pub(super) struct Batch {
     /// The API request with the batch's action and options, but without the list of orders.
     pub(super) request: NewOrderBatch,
-    /// The orders that are still to do.
+    /// The orders that the batch has yet to process.
     pub(super) orders: Vec<SeenOrder>,
     pub(super) filter: OrderFilter,
     /// Whether the filter may match more orders than this batch contains.

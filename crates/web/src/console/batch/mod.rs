@@ -71,7 +71,7 @@ pub(super) fn selection(
     }
 }
 
-/// Renders the button that prints the slips of the orders to pack.
+/// Renders the button that prints the packing slips of all orders that are waiting to be packed.
 pub(super) fn print_all_button(v: &Visit, filter: &OrderFilter) -> Markup {
     html! { @if can_print(v) { (all_button("print", filter, &text!(v, "console-batch-print-all"))) } }
 }

@@ -1,4 +1,4 @@
-//! The batches for parcels: packing slips, and the courier's file.
+//! The batch actions for shipping orders: printing packing slips, and exporting a file for the courier.
 
 use axum::body::Body;
 use firstcome_api_types::order_batch::{BatchResult, ORDERS_MAX};
@@ -16,7 +16,7 @@ use crate::page::Page;
 use crate::store::slip;
 use crate::visit::Visit;
 
-/// The most slips on one page.
+/// The most packing slips on one page.
 const SLIPS_MAX: usize = 1_000;
 
 /// Marks the batch's orders as being packed, and shows their packing slips, with buttons for the next

@@ -83,7 +83,7 @@ fn promise(v: &Visit, batch: &Batch, count: usize) -> Markup {
     }
 }
 
-/// Returns the money that would go back to the buyers, in each currency.
+/// Returns the total that the batch would refund to buyers, in each currency.
 fn refunds(results: &[BatchResult]) -> impl Iterator<Item = MoneyBody> {
     let mut sums = BTreeMap::<String, i64>::new();
     for refund in results.iter().filter_map(|result| result.refund.as_ref()) {

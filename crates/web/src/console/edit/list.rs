@@ -31,7 +31,7 @@ pub(super) const SHIPS_FROM: Field = Field("ships_from", Date);
 pub(super) const PRICE: Field = Field("price", Price);
 pub(super) const PAY_WITHIN: Field = Field("pay_within_seconds", Number);
 const BEFORE_OPENING: &[Field] = &[Field("opens_at", Time), PRICE, PAY_WITHIN];
-/// The first setting of each group, and the group's name.
+/// The groups of the settings form, each as its first setting and the group's name.
 pub(super) const GROUPS: [(&str, &str); 8] = [
     ("pay_within_seconds", "paying"),
     ("ship_after_seconds", "delivery"),
@@ -42,7 +42,7 @@ pub(super) const GROUPS: [(&str, &str); 8] = [
     ("outage_grace_min_seconds", "outages"),
     ("event_retention_seconds", "retention"),
 ];
-/// The settings that a seller chooses.
+/// The shop settings that a seller is expected to choose, as opposed to `SYSTEM_SETTINGS`.
 pub(super) const SETTINGS: &[Field] = &[
     Field("pay_within_seconds", Number),
     Field("commit_within_seconds", Number),

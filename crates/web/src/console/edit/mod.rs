@@ -36,7 +36,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::word;
 
-/// Something that is being edited.
+/// An object that staff are editing, such as a product or a sale, with the fields of its form.
 struct Edit {
     subject: Subject,
     operation: &'static Operation,
@@ -49,7 +49,7 @@ struct Edit {
     fields: Vec<Field>,
     /// The subset of `fields` that the form shows. Some are left out for an open sale or a variant.
     offered: Vec<Field>,
-    /// What to know before filling in the form.
+    /// A note that staff should read before they fill in the form.
     note: Option<String>,
 }
 

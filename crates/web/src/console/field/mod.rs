@@ -69,7 +69,7 @@ pub(super) enum Kind {
     /// A variant's options, such as `Colour: Red, Size: 42`.
     VariantOptions,
     Pictures(pictures::Kind),
-    /// What an API key may do.
+    /// The permissions of an API key.
     Scopes,
     /// A boolean that always has this value, and has no input.
     Fixed(bool),
@@ -160,7 +160,7 @@ impl Field {
         }
     }
 
-    /// Returns a value of the API, as text for an input.
+    /// Formats a value from the API as the text of this field's input.
     pub(super) fn text(self, value: &Value) -> String {
         match (self.1, value) {
             (Kind::Pictures(kind), _) => kind.text(value),
@@ -188,7 +188,7 @@ impl Field {
         }
     }
 
-    /// Renders a value of the API, formatted for display.
+    /// Renders a value from the API, formatted for display.
     pub(super) fn shown(self, v: &Visit, value: &Value) -> Markup {
         let text = self.text(value);
         match (self.1, MoneyBody::deserialize(value)) {

@@ -9,7 +9,7 @@ use xxhash_rust::xxh3::xxh3_64;
 use super::{Field, Kind};
 use crate::visit::Visit;
 
-/// The hidden field with the fingerprints.
+/// The name of the hidden field that holds a hash of each value that the form showed.
 pub(in crate::console) const SHOWN: &str = "shown";
 
 /// Returns the value of the hidden field [`SHOWN`]: a hash of each of these fields of `object`, for

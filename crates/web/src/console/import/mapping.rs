@@ -40,7 +40,7 @@ impl Mapping {
         (chosen, is_checked)
     }
 
-    /// Adds the choices to the request of an import.
+    /// Adds the chosen sheet and column assignments to an import's API request.
     pub(super) fn add_to<T>(&self, request: Request<T>) -> Request<T> {
         let request =
             self.columns.iter().fold(request, |request, pair| request.query("column", pair));

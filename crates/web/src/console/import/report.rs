@@ -11,7 +11,7 @@ use crate::visit::Visit;
 use crate::words::{lookup, word};
 use crate::{form, format};
 
-/// Lines on one page of a report.
+/// The number of lines of the imported file that one page of the report shows.
 const LINES_SHOWN_MAX: usize = 500;
 
 /// Renders an import's errors as a table of line, column and message.

@@ -26,7 +26,7 @@ use crate::format::money;
 use crate::visit::Visit;
 use crate::words::{lookup, word};
 
-/// Lines on one page of the report.
+/// The number of bank statement lines on one page of the import report.
 const PAGE_LINES: usize = 100;
 /// The settings that a statement file may not specify: date order and currency. Each is a parameter of
 /// the API.
@@ -34,13 +34,13 @@ const SETTINGS: [Field; 2] = [
     Field("date_order", Kind::Choice(date_orders)),
     Field("currency", Kind::Choice(choices::currencies)),
 ];
-/// The hidden field with the settings that the report was made with.
+/// The hidden field with the date order and currency that the import report was rendered with.
 const CHECKED: &str = "checked_settings";
 
 pub(super) struct Report {
     /// The markup that shows what was recorded and what staff can do next. It contains its own forms.
     pub(super) next_steps: Markup,
-    /// The content of the form that records the lines.
+    /// The content of the form that records the bank statement's lines as transfers.
     pub(super) lines: Markup,
     pub(super) file: ImportedFile,
 }

@@ -22,7 +22,7 @@ pub(super) const TYPED: &str = "order.";
 /// pays its order exactly.
 pub(super) const LEAVE_OUT: &str = "-";
 
-/// The choices in a submitted report, by line.
+/// How staff chose to handle each line of a bank statement, read from the submitted import report.
 #[derive(Default)]
 pub(super) struct Choices {
     pub(super) by_line: BTreeMap<usize, String>,
@@ -49,7 +49,8 @@ impl Choices {
         choices
     }
 
-    /// Returns the values of the API's `assign`.
+    /// Returns the values of the API's `assign` parameter: `LINE:CHOICE` for each bank statement line
+    /// that has a choice.
     pub(super) fn assignments(&self) -> impl Iterator<Item = String> {
         let order =
             |choice: &'_ String| if choice == LEAVE_OUT { String::new() } else { choice.clone() };

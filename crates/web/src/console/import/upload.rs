@@ -46,7 +46,8 @@ impl Upload {
         self.texts().find(|(field, _)| *field == name).map(|(_, text)| text)
     }
 
-    /// Returns whether staff have pressed the button that imports, and not one that only shows something.
+    /// Returns whether staff have pressed the button that runs the import, and not one that only
+    /// rechecks the file or shows another page of the report.
     pub(super) fn is_confirmed(&self) -> bool {
         self.text("confirmed").is_some()
             && self.text("check").is_none()

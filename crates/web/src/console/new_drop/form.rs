@@ -82,11 +82,11 @@ pub(super) fn style() -> Markup {
 
 struct Form<'a> {
     v: &'a Visit,
-    /// `None` for a new product.
+    /// The existing product that the sale is for, or `None` for a new product.
     product: Option<&'a ProductBody>,
     /// The product's last sale.
     last: Option<&'a SaleBody>,
-    /// The text of each field.
+    /// Returns the text of a form field, given its name.
     value: &'a dyn Fn(&str) -> String,
 }
 

@@ -39,7 +39,7 @@ pub(super) const SHIPS_FROM: Field = Field("ships_from", Kind::Date);
 /// immediately. It is shown if the product's last sale is a pre-order that has not begun to ship.
 pub(super) const IN_STOCK: &str = "in_stock";
 
-/// What goes into the sale.
+/// The units of stock that the new sale offers.
 pub(super) enum Units {
     /// The units of a product without variants.
     Plain(u64),
@@ -57,7 +57,7 @@ pub(super) enum Subject {
     Existing(String),
 }
 
-/// What to create and change.
+/// The validated "New drop" form: what to create and change for the new sale and its product.
 #[expect(clippy::struct_excessive_bools, reason = "independent choices in the form")]
 pub(super) struct Plan {
     pub(super) subject: Subject,
@@ -315,7 +315,7 @@ fn window(
     (opens_at, closes_at)
 }
 
-/// Returns the safe defaults for a sale with or without a draw.
+/// Returns the recommended time to pay and `sale_only` flag for a new sale, with or without a draw.
 pub(super) fn defaults(v: &Visit, is_draw: bool) -> SafeDefaults {
     SafeDefaults::of(is_draw, v.shop.pay_within_seconds)
 }

@@ -51,7 +51,7 @@ pub(super) fn copied(last: &SaleBody) -> BTreeMap<String, String> {
         admit_per_second: _,
         limit_by: _,
         access: _,
-        // Dates never carry over.
+        // Dates are never copied from the earlier sale.
         opens_at: _,
         closes_at: _,
         ships_from: _,

@@ -19,7 +19,7 @@ use crate::form::{self, Errors};
 use crate::visit::Visit;
 use crate::words::word;
 
-/// The fields with the names of a new row and a new column.
+/// The form fields in which staff name a new size (a grid row) and a new colour (a grid column).
 const NEW_ROW: &str = "new_size";
 const NEW_COLUMN: &str = "new_colour";
 /// The row or column index used in the field names of the grid's extra row and column, in which staff
@@ -254,7 +254,8 @@ pub(super) fn entered(
     (variants, added)
 }
 
-/// Reads the filled cells of the new row and the new column.
+/// Reads the variants to add from the filled cells in the grid's extra row (a new size) and extra column
+/// (a new colour).
 fn added(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Vec<Cell> {
     let grid = grid_of(product);
     let mut cells = Vec::new();

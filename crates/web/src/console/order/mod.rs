@@ -110,7 +110,8 @@ fn notices(v: &Visit, order: &OrderBody, titles: &Titles) -> Markup {
     }
 }
 
-/// Renders who has ordered. `address` is `None` until it is revealed, and `Some(None)` if there is none.
+/// Renders the box with the order's customer. `address` is `None` until staff reveal it, and
+/// `Some(None)` if the order has no address.
 #[expect(clippy::option_option, reason = "not revealed, or revealed and absent")]
 fn customer_box(
     v: &Visit,
@@ -136,7 +137,7 @@ fn customer_box(
     }
 }
 
-/// Renders the private note of staff, with the button that changes it.
+/// Renders the order's private staff note, with the button that changes it.
 fn note_box(v: &Visit, order: &OrderBody) -> Markup {
     let note = order.staff_note.as_deref();
     let label =

@@ -3,7 +3,7 @@
 use firstcome_api_types::variant::{Options, options_text};
 use maud::{Markup, html};
 
-/// Where each variant is in the grid.
+/// The layout of a product's variants in a grid of rows and columns.
 pub(in crate::console) struct Grid<'o> {
     /// The name of the option that labels the columns. Without one, the grid has a single column.
     pub(in crate::console) across: Option<&'o str>,

@@ -1,4 +1,4 @@
-//! The page of all pictures, and the URL that the script uploads to.
+//! The page that lists all uploaded pictures, and the URL to which the browser's script uploads them.
 
 use firstcome_api_types::image::ListedImageBody;
 use firstcome_api_types::op;
@@ -68,7 +68,7 @@ async fn uploaded(v: &Visit, kind: &str) -> Result<Page, PageError> {
 async fn remove(v: &Visit, id: &str) -> Result<Page, PageError> {
     let id: ImageId = id.parse().map_err(|_| PageError::NotFound)?;
     match v.send(op::remove_image(&id.to_string())).await {
-        // Already removed, by an earlier click.
+        // An earlier click has already removed the picture.
         Err(PageError::Refused(problem)) if problem.status == 404 => {}
         Err(error) => return Err(error),
         Ok(()) => {}

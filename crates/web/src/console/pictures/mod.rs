@@ -76,7 +76,7 @@ impl Kind {
             Self::List => (text!(v, "pictures-add"), text!(v, "pictures-hint", count = IMAGES_MAX)),
             Self::Single => (text!(v, "pictures-choose"), text!(v, "pictures-hint-single")),
         };
-        // The script fills in the name of the file.
+        // The browser's script replaces this placeholder with the name of the file.
         let file = "{file}";
         html! {
             fieldset.pictures data-name=(name) data-most=(IMAGES_MAX)

@@ -147,7 +147,7 @@ fn forms(
     }
 }
 
-/// Gives the order a saved address, or the one that was typed.
+/// Sets the order's delivery address to a saved address, or to the one that the buyer typed.
 pub(in crate::store) async fn set(v: &Visit, id: &str) -> Result<Page, PageError> {
     match send(v, id).await {
         Ok(()) => Ok(Page::Redirect(url::order(id))),

@@ -1,4 +1,5 @@
-//! What a buyer reads about an order that is paid for in the seller's other shop.
+//! The texts that a buyer sees for an order that is paid in the seller's external shop, such as
+//! WooCommerce.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
@@ -89,7 +90,8 @@ pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, Page
     })
 }
 
-/// Returns the sentence that sends a buyer to the external shop for everything after the payment.
+/// Returns the sentence which tells a buyer that the external shop handles their order after the
+/// payment.
 pub(super) fn handled(v: &Visit, order: &OrderBody) -> String {
     let (shop, number) = names(v, order);
     text!(v, "elsewhere-handled", shop = shop, number = number)

@@ -1,4 +1,4 @@
-//! The list of a buyer's orders, and the page of one.
+//! The list of a buyer's orders, and the page for a single order.
 
 pub(super) mod address;
 mod elsewhere;

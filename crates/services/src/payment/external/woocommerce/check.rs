@@ -32,14 +32,14 @@ const PLACEHOLDER_MARKS: [&str; 3] =
     ["woo-coming-soon-page", "woocommerce-coming-soon", "coming soon"];
 
 impl WooCommerce {
-    /// Tests the shop's URL, its version and the key's read and write access, without changing
-    /// anything.
+    /// Tests the WooCommerce shop's URL and version, and the API key's read and write access, without
+    /// changing anything.
     pub(in crate::payment) async fn test_connection(
         &self,
         permit: &Permit<'_>,
     ) -> Result<(), CallError> {
         self.test_reading(permit).await?;
-        // An empty batch needs the right to write, and does nothing.
+        // Test write access with an empty batch request, which needs that access but changes nothing.
         self.client.post::<Value>(permit, "/orders/batch", json!({})).await.map(drop)
     }
 

@@ -40,7 +40,7 @@ pub(in crate::payment) struct Client {
     /// Whether WordPress uses its "plain" permalink style. It then has no `/wp-json` path, and the API
     /// route goes into the `rest_route` query parameter.
     has_plain_permalinks: AtomicBool,
-    /// Where the last redirect led.
+    /// The target URL of the last redirect.
     redirect: Mutex<Option<String>>,
 }
 

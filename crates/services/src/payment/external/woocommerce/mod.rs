@@ -1,9 +1,9 @@
-//! WooCommerce, through its REST API and with nothing installed in it.
+//! The WooCommerce driver. It uses WooCommerce's REST API, and needs no plugin.
 //!
 //! - `client`: single requests
-//! - `order`, `create`: reading and making an order
+//! - `order`, `create`: reading and creating a WooCommerce order
 //! - `check`: the tests of a connection and of a sale
-//! - `watch`: how the leader notices changes
+//! - `watch`: how the leader polls for changed orders
 
 mod check;
 mod client;
@@ -38,9 +38,9 @@ const RELEASE_NOTE: &str =
 
 pub(in crate::payment) struct WooCommerce {
     pub(super) client: Client,
-    /// The products of each SKU, with the time at which they were read.
+    /// A cache of the WooCommerce products for each SKU, with the time at which they were fetched.
     products: Mutex<BTreeMap<String, (Instant, Vec<Product>)>>,
-    /// The states of each country, each with `code` and `name`.
+    /// A cache of WooCommerce's states (regions) for each country, each with `code` and `name`.
     states: Mutex<BTreeMap<String, Vec<Value>>>,
     /// A cached copy of the WooCommerce setting for whether shipping is taxed at the rate of the goods,
     /// with the time at which it was fetched.

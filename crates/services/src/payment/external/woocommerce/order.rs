@@ -9,9 +9,10 @@ use serde_json::Value;
 
 /// The prefix of the `created_via` field in the WooCommerce orders that this shop creates.
 pub(super) const ORIGIN: &str = "firstcome:";
-/// The custom field that keeps the status which an order had when we put it on hold.
+/// The custom field of a WooCommerce order that stores its status from before we put it on hold.
 pub(super) const STATUS_BEFORE_FLAG: &str = "firstcome_status_before_hold";
-/// The ids of WooCommerce's own gateways that put an order on hold until staff confirm the money.
+/// The ids of WooCommerce's built-in payment gateways that put an order on hold until staff confirm that
+/// the money has arrived.
 pub(super) const TRANSFER_GATEWAYS: [&str; 2] = ["bacs", "cheque"];
 
 #[derive(Clone, Deserialize)]
