@@ -8,7 +8,7 @@ use firstcome_domain::command::Scopes;
 use firstcome_domain::{Actor, ApiKeyId, Permission, Role, SessionId, UserId};
 use firstcome_secrets::external::IdentityClaim;
 
-/// The caller, identified by the token and the stored rows.
+/// The authenticated caller of a request, identified by its token and this node's stored state.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) struct Caller {
     /// The user.

@@ -60,7 +60,7 @@ pub(crate) struct App {
     pub(crate) cluster_status: SharedRound<Result<ClusterStatus, Failure>>,
     /// The spec of every route, in the same order as the per-route metrics counters.
     pub(crate) specs: Vec<&'static Spec>,
-    /// The node's name, as `X-Served-By` carries it.
+    /// The node's name, as sent in the `X-Served-By` header.
     pub(crate) served_by: HeaderValue,
 }
 

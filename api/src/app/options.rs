@@ -44,7 +44,7 @@ pub struct ApiOptions {
     pub default_consistency: Consistency,
     /// Offers the routes under `/v1/bench/`. Never in production.
     pub bench_routes: bool,
-    /// Lets admins move log time, for tests. Never in production.
+    /// Lets admins advance the cluster's clock, for tests. Never in production.
     pub test_clock: bool,
     /// Refuses tokens from `firstcome token`, except to create the first admin.
     pub production: bool,
@@ -96,11 +96,11 @@ pub struct ApiOptions {
     pub setup_url: Option<String>,
     /// The default country for an address that names none.
     pub country: Country,
-    /// The shop's details in mail, and how mail is sent.
+    /// The mail settings, such as the sender, the shop's name and the SMTP server.
     pub mail: MailOptions,
     /// Delivers events to webhooks from this node.
     pub webhooks: Arc<WebhookSender>,
-    /// The beacon chain that new draws use.
+    /// The public randomness beacon that seeds new draws (lotteries for a sale's units).
     pub beacon_chain: Chain,
     /// Makes backups on this node.
     pub backups: Arc<Backups>,

@@ -1,4 +1,4 @@
-//! The result of each line of a file.
+//! The import report, which gives the result of each line of an imported file.
 
 use std::collections::btree_map::Entry;
 use std::collections::{BTreeMap, BTreeSet};
@@ -104,7 +104,7 @@ impl Note {
     }
 }
 
-/// The actions that the report can show for a line.
+/// The actions that the import report can show for a line of the file.
 pub(super) const CREATE: &str = "create";
 pub(super) const UPDATE: &str = "update";
 pub(super) const SHIP: &str = "ship";
@@ -138,7 +138,7 @@ impl Report {
         self.notes.entry((note, None)).or_default().insert(line);
     }
 
-    /// Adds a note to a line about the column with this title.
+    /// Adds a note to the import report, about the column `title` in this line of the file.
     pub(super) fn note_on(&mut self, line: usize, note: Note, title: String) {
         self.notes.entry((note, Some(title))).or_default().insert(line);
     }

@@ -128,7 +128,7 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     step::carry_out(&call, &[sequences], report).await
 }
 
-/// Returns the order and the tracking number that a line names.
+/// Returns the order reference and the tracking number in a line of a shipment file.
 fn label_of(line: &Line) -> (&str, &str) {
     (line.cell("order_id"), line.cell("tracking_no"))
 }
@@ -182,7 +182,7 @@ impl Check<'_> {
         let order = order?;
         let tracking_no = tracking_no?;
         let ship = OrderShip { id: order.id, tracking_no: Some(tracking_no), carrier };
-        // An export has one row per order line, so an order may repeat.
+        // An order export has one row per item, so the same order may appear more than once.
         if let Some((first, sent)) = self.seen.get(&order.id) {
             let what =
                 if sent.tracking_no == ship.tracking_no { "carrier" } else { "tracking number" };

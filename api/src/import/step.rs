@@ -24,7 +24,7 @@ pub(super) trait Step: Sync {
     fn take(&self, call: &Call) -> impl Future<Output = Result<Effect, Problem>> + Send;
 }
 
-/// The result of a step.
+/// The result of one import step.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(super) enum Effect {
     Done,
@@ -49,7 +49,7 @@ pub(super) async fn check<T: Send + 'static>(
     checked.map_err(|_| Problem::new(Code::Internal))??
 }
 
-/// Returns whether the request asks only for the report.
+/// Returns whether the import is a dry run, which only produces the report.
 pub(super) fn is_dry_run(call: &Call) -> Result<bool, Problem> {
     Ok(call.query.word("dry_run", &[("true", true), ("false", false)])? == Some(true))
 }

@@ -14,7 +14,7 @@ const VALUES_MAX: usize = 6;
 /// The most characters of a value that the report shows.
 const VALUE_CHARS_MAX: usize = 40;
 
-/// A column that is not read, and has only a few distinct values.
+/// A column that the import ignores, and that has only a few distinct values.
 pub(super) struct Unread {
     pub(super) title: String,
     /// The column's distinct values, in order of first occurrence. An empty cell appears as an empty
@@ -53,7 +53,7 @@ pub(super) fn columns(table: &Table) -> impl Iterator<Item = Unread> {
     })
 }
 
-/// Returns the start of a value, on one line.
+/// Truncates a cell's value for the import report, and replaces control characters with spaces.
 fn shortened(value: &str) -> String {
     let mut chars = value.chars().map(|c| if c.is_control() { ' ' } else { c });
     let start: String = chars.by_ref().take(VALUE_CHARS_MAX).collect();

@@ -38,7 +38,7 @@ const MANY_BUY_FORMS: usize = 100;
 /// stopped reading.
 const DOWNLOAD_WAIT: Duration = Duration::from_secs(30);
 
-/// A body that counts against a memory budget until it is sent.
+/// A response body that counts against a memory limit until it is sent.
 struct BufferedBody {
     body: Bytes,
     _room: Lease,
@@ -207,7 +207,7 @@ impl Budgets {
         self.buy_forms.used() >= MANY_BUY_FORMS
     }
 
-    /// Registers the metrics of budget usage.
+    /// Registers the metrics that show how much of each concurrency and memory limit is in use.
     pub(crate) fn register_metrics(&self, registry: &mut Registry) {
         let used = Family::<_, Gauge>::default();
         let sizes = Family::<_, Gauge>::default();

@@ -14,7 +14,7 @@ use crate::limit::kind::Budget;
 pub(crate) enum Client {
     /// An IPv4 address, or the /64 of an IPv6 address, as [`network`] returns it.
     Address(IpAddr),
-    /// The first 48 bits of IPv6 addresses.
+    /// An IPv6 /48 network, as the first 48 bits of its addresses.
     Network([u16; 3]),
     Account(UserId),
     ApiKey(ApiKeyId),

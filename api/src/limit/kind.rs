@@ -1,15 +1,15 @@
 //! The kinds of requests. Each kind has its own concurrency limit, called its budget, and its own rate
 //! limits.
 
-/// Which budget a route draws from.
+/// The kind of a route's requests, which selects their concurrency limit and rate limits.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum Budget {
-    /// Health, metrics, documents and cluster changes. Never refused, because operators need them
-    /// to diagnose and fix problems.
+    /// Health checks, metrics, API documentation and cluster changes. Never refused, because operators
+    /// need them to diagnose and fix problems.
     Unbounded,
     /// Cluster status. Cheap, because concurrent requests share one round trip to the members.
     ClusterStatus,
-    /// State hash requests, each of which queries every member.
+    /// Requests for the hash of the replicated state. Each one queries every cluster member.
     StateHash,
     /// Catalogue and stock.
     PublicRead,

@@ -84,37 +84,38 @@ impl Rate {
     }
 }
 
-/// The limits of a node. `None`: no limit.
+/// The configured rate limits of a node. `None` disables a limit.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct RateLimits {
     /// The rate limit per IP address on reading the catalogue and stock. Pictures and the callbacks of
     /// payment providers each have a limit of their own, four times as high.
     pub public_read_ip: Option<Rate>,
-    /// Orders, per address.
+    /// The rate limit per IP address on placing orders.
     pub purchase_ip: Option<Rate>,
-    /// Orders, per account.
+    /// The rate limit per account on placing orders.
     pub purchase_account: Option<Rate>,
-    /// Payments and their confirmations, per address.
+    /// The rate limit per IP address on payments and their confirmations.
     pub payment_ip: Option<Rate>,
-    /// Payments and their confirmations, per account.
+    /// The rate limit per account on payments and their confirmations.
     pub payment_account: Option<Rate>,
-    /// All other requests of customers, per account.
+    /// The rate limit per account on all other customer requests.
     pub customer_account: Option<Rate>,
-    /// Requests of staff, per account.
+    /// The rate limit per account on staff requests.
     pub admin_account: Option<Rate>,
     /// The rate limit per IP address on sign-up, login and the steps before them. The limit on renewing
     /// one session is six times as high.
     pub auth_ip: Option<Rate>,
     /// The rate limit per e-mail address for sign-up, login and the requests that precede them.
     pub auth_account: Option<Rate>,
-    /// Mails with a code or a link, per address.
+    /// The rate limit per IP address on requesting mails with a code or a link.
     pub verification_ip: Option<Rate>,
     /// The rate limit per IP address on requests for sign-in codes. Submitting wrong codes has a
     /// separate limit of the same size.
     pub sign_in_ip: Option<Rate>,
-    /// Wrong access codes, per address.
+    /// The rate limit per IP address on wrong presale access codes.
     pub access_code_ip: Option<Rate>,
-    /// Wrong access codes, per account. Also applies to clients on this machine.
+    /// The rate limit per account on wrong presale access codes. Also applies to clients on this
+    /// machine.
     pub access_code_account: Option<Rate>,
     /// Whether clients on this machine are limited too.
     pub loopback: bool,
@@ -383,7 +384,7 @@ impl Checked<'_> {
     }
 }
 
-/// All limits of a node.
+/// All rate limiters of a node.
 pub(crate) struct Limits {
     public_read_ip: Option<Limit>,
     image_ip: Option<Limit>,
@@ -465,7 +466,8 @@ impl Limits {
         Some(self.of_address(budget)?.check(Client::Account(user)))
     }
 
-    /// Counts a renewal or logout against its session. Returns `None` if the limit is disabled.
+    /// Counts a session renewal or logout against that session's rate limit. Returns `None` if the
+    /// limit is disabled.
     pub(crate) fn check_session(&self, session: Client) -> Option<Checked<'_>> {
         Some(self.session.as_ref()?.check(session))
     }

@@ -166,7 +166,7 @@ pub(super) fn components() -> Map<String, Value> {
     RESPONSE_HEADERS.into_iter().map(describe).collect()
 }
 
-/// Returns the headers that a route's success may have.
+/// Returns the headers that a route's successful response may have.
 pub(super) fn of_success(spec: &Spec) -> Value {
     references(&[
         ("Request-Id", true),
@@ -183,7 +183,7 @@ pub(super) fn of_success(spec: &Spec) -> Value {
     ])
 }
 
-/// Returns the headers that a route's refusal with this status may have.
+/// Returns the headers that a route's error response with this status may have.
 pub(super) fn of_refusal(spec: &Spec, status: u16) -> Value {
     references(&[
         ("Request-Id", true),

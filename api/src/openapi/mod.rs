@@ -19,7 +19,7 @@ use crate::openapi::spec::{Form, Parameter, Spec};
 use crate::problem::Code;
 use crate::response::stream;
 
-/// The sections, in the order in which they are shown.
+/// The sections (tags) of the API documentation, in display order.
 const TAGS: [(&str, &str); 26] = [
     ("catalogue", "Products and sales, with their stock. No token needed."),
     ("accounts and sessions", "Sign up, log in, and manage the caller's account."),

@@ -107,7 +107,7 @@ const SALE_NEWS: &str = "SaleNews";
 const ID: &str = "01JD9XK3VQZ6T8M2N4P5R7S9WA";
 const INSTANT: &str = "2026-11-22T01:00:00.000Z";
 
-/// The schemas by name.
+/// The schemas of the API's request and response bodies, keyed by name.
 pub(super) struct Schemas(Map<String, Value>);
 
 impl Schemas {
@@ -211,7 +211,7 @@ fn path(name: &str) -> String {
     format!("#/components/schemas/{name}")
 }
 
-/// A reference to a schema.
+/// Builds a `$ref` to the schema with this name.
 pub(super) fn reference(name: &str) -> Value {
     json!({ "$ref": path(name) })
 }

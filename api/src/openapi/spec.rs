@@ -21,9 +21,9 @@ pub(crate) enum KeyRule {
     /// The idempotency key is ignored, because the route only reads, or is a sign-in that handles
     /// retries in its own way.
     Unused,
-    /// Optional. A retry with the same key gets the same response.
+    /// The idempotency key is optional. A retry with the same key gets the same response.
     Accepted,
-    /// Required, because the route moves stock or money.
+    /// The idempotency key is required, because the route moves stock or money.
     Required,
     /// The key is optional, and a retry with the same key gets the same response. A malformed key is not
     /// refused, because releases before 0.5.0 ignored the header on these routes.
@@ -39,9 +39,10 @@ pub(crate) enum KeyRule {
 pub(crate) enum IfMatch {
     /// The header is ignored.
     Unused,
-    /// Optional: the change is refused if the object has another version.
+    /// `If-Match` is optional. If it is sent, the change is refused unless it matches the object's
+    /// version.
     Accepted,
-    /// Required, because several people may edit the object at once.
+    /// `If-Match` is required, because several people may edit the object at once.
     Required,
 }
 
@@ -50,7 +51,7 @@ pub(crate) enum IfMatch {
 pub(crate) enum Reads {
     /// Not applicable: the route is a write, or reads no rows.
     None,
-    /// Reads what this node has applied.
+    /// Reads this node's local state, which may be stale.
     Local,
     /// Uses the node's configured `ApiOptions::default_consistency`.
     Default,
@@ -72,7 +73,8 @@ pub(crate) enum Form {
     Sample(&'static str),
     /// Text, in a parameter that may be repeated.
     Texts,
-    /// An id of the named kind: `sale`, or `sales` as in a path.
+    /// The id of an object. Holds the object's kind, either in the singular (`sale`) or as written in a
+    /// path (`sales`).
     Id(&'static str),
     /// The id or the number of an order.
     Order,
@@ -116,14 +118,15 @@ const CONSISTENCY: Parameter = parameter(
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(crate) enum MasterKey {
     Refused,
-    /// Accepted while there is no leader, when nobody can log in.
+    /// A master key token is accepted only while the cluster has no leader, because nobody can log in
+    /// then.
     InOutages,
     Accepted,
     /// Only the master key is accepted, not even an admin's session.
     Required,
 }
 
-/// One route.
+/// The specification of one API route, used both to serve it and to document it.
 #[derive(Clone, Copy)]
 #[expect(clippy::struct_excessive_bools, reason = "independent facts about one route")]
 pub(crate) struct Spec {
@@ -240,7 +243,7 @@ impl Spec {
         self.operation.body.or(takes_empty.then_some((JSON, schema_of::<EmptyBody>())))
     }
 
-    /// Every parameter in the path.
+    /// Returns all parameters in the route's path.
     pub(crate) fn path_parameters(&self) -> impl Iterator<Item = Parameter> {
         let parts = self.operation.path.split('/').zip(self.operation.path.split('/').skip(1));
         let is_for_staff = self.operation.path.starts_with("/v1/admin/");
@@ -268,7 +271,7 @@ impl Spec {
         self.query.iter().chain(paging).copied().chain(order).chain(consistency)
     }
 
-    /// Every code that the route can respond with.
+    /// Returns all error codes that the route can respond with.
     pub(crate) fn all_codes(&self) -> Vec<Code> {
         let mut codes = vec![Code::UnknownParameter, Code::ValidationFailed, Code::UriTooLong];
         codes.push(Code::Internal);

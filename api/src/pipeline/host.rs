@@ -1,4 +1,4 @@
-//! The node's implementation of `Host`, through which the pages reach the API.
+//! The node's implementation of the `Host` trait, through which its own web pages call the API.
 
 use std::sync::{Arc, LazyLock};
 use std::time::Duration;
@@ -192,7 +192,8 @@ impl Host for NodeHost {
 
     fn picture_size(&self, id: ImageId) -> Option<(u32, u32)> {
         let read = self.app.node.read(|rows| {
-            // Prefer the resized file's dimensions, because the upload's ignore the camera's rotation.
+            // Prefer the resized file's dimensions, because those of the original upload do not account
+            // for the camera's rotation.
             let made = rows.get::<ImageSizes>(id).and_then(|it| it.files.last().copied());
             let upright = made.map(|it| (it.width, it.height));
             upright.or_else(|| rows.get::<Image>(id).map(|it| (it.width, it.height)))

@@ -62,8 +62,8 @@ pub(crate) async fn caller(
     }
 }
 
-/// Returns the user that a verified token belongs to, without checking whether it is still in
-/// force. Returns `None` for an API key that is unknown or has the wrong secret.
+/// Returns the user that a verified token belongs to, without checking whether the token has been
+/// revoked. Returns `None` for an API key that is unknown or has the wrong secret.
 pub(super) fn account_of(app: &App, bearer: &Bearer) -> Option<UserId> {
     match bearer {
         Bearer::Tool { id, .. } | Bearer::External(External { id, .. }) => Some(*id),

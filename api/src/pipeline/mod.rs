@@ -67,7 +67,8 @@ const MIN_REVISION: HeaderName = HeaderName::from_static("min-revision");
 const REQUEST_ID: HeaderName = HeaderName::from_static("request-id");
 /// The trace that a request belongs to (<https://www.w3.org/TR/trace-context/>).
 const TRACEPARENT: HeaderName = HeaderName::from_static("traceparent");
-/// nginx holds a response back until its buffer is full, unless this says `no`.
+/// The header that controls nginx's buffering. Unless it is `no`, nginx holds a response back until its
+/// buffer is full.
 const X_ACCEL_BUFFERING: HeaderName = HeaderName::from_static("x-accel-buffering");
 const X_LEADER: HeaderName = HeaderName::from_static("x-leader");
 const X_POLL_INTERVAL: HeaderName = HeaderName::from_static("x-poll-interval");
@@ -195,7 +196,7 @@ fn uri_is_too_long(uri: &Uri) -> bool {
     uri.path_and_query().map_or(0, |all| all.as_str().len()) > URI_BYTES_MAX
 }
 
-/// What the response needs from the request.
+/// The parts of a request that are needed to build its response.
 struct RequestHead {
     since: Instant,
     method: Method,

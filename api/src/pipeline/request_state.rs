@@ -14,7 +14,8 @@ tokio::task_local! {
     static CURRENT: RequestState;
 }
 
-/// The limit state of a request. Requests of exempt clients have none.
+/// The per-request state for client limits and load shedding. Requests from clients that are exempt
+/// from limits have none.
 struct RequestState {
     network: Client,
     is_load: bool,

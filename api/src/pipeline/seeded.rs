@@ -10,7 +10,7 @@ use firstcome_domain::value::EmailIndex;
 use firstcome_fault::{Bug, armed};
 use parking_lot::Mutex;
 
-/// The number of tries that the rules allow for a code.
+/// How many attempts at a mailed code the business rules allow.
 const TRIES_MAX: u32 = 5;
 
 /// The sessions that logged out on this node.

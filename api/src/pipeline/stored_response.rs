@@ -1,8 +1,9 @@
-//! Idempotency for requests that are more than one command.
+//! Idempotency for requests that do more than propose one command.
 //!
-//! Most requests propose one command, and a retry gets its outcome from the receipt. Others call another
-//! server, change the membership, or first check a password or a code that their own success makes invalid.
-//! For these, the finished response is encrypted and stored in a receipt of its own.
+//! Most requests propose one command, and a retry gets its outcome from the receipt (the result stored
+//! under the idempotency key). Others call another server, change the cluster's membership, or first
+//! check a password or code that is no longer valid once they succeed. For these, the finished response
+//! is encrypted and stored in a receipt of its own.
 //!
 //! That takes a second log entry. If the node dies between the two, a retry runs the request again. These
 //! routes tolerate that: they refuse a used code, set the same value, or repeat a test.

@@ -57,7 +57,7 @@ impl Problem {
         self
     }
 
-    /// Adds an extension member to the document.
+    /// Adds an extra JSON field (an RFC 9457 extension member) to the error response.
     #[must_use]
     pub(crate) fn member(mut self, name: &'static str, value: impl Into<Value>) -> Self {
         let value = value.into();
@@ -69,7 +69,7 @@ impl Problem {
         self
     }
 
-    /// Sets the revision that the failed request read or wrote.
+    /// Sets the revision (Raft log index) that the failed request read or wrote.
     #[must_use]
     pub(crate) fn at(mut self, revision: Revision) -> Self {
         self.0.revision = Some(revision);
@@ -125,7 +125,7 @@ impl Problem {
         self.0.code
     }
 
-    /// Returns the code of the first invalid field, or else the problem's own.
+    /// Returns the error code of the first invalid field, or else this problem's own code.
     pub(crate) fn cause(&self) -> &str {
         self.0.errors.first().map_or(self.0.code.as_str(), |error| &error.invalid.code)
     }
@@ -145,8 +145,8 @@ impl Problem {
         self
     }
 
-    /// Sets `Retry-After` to the seconds from `now` until `at`, rounded up. Both times are on the clock
-    /// of the replicated log.
+    /// Sets `Retry-After` to the seconds from `now` until `at`, rounded up. Both times are on the
+    /// cluster's clock.
     #[must_use]
     pub(crate) fn retry_from(self, at: Millis, now: Millis) -> Self {
         let wait_ms = at.get().saturating_sub(now.get()).max(0).unsigned_abs();

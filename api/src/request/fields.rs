@@ -104,7 +104,7 @@ impl Fields {
         }
     }
 
-    /// The value, or `None` after recording why the field is invalid.
+    /// Returns the parsed value. If parsing failed, records an error at `pointer` and returns `None`.
     pub(crate) fn accept<T>(&mut self, pointer: &str, parsed: Result<T, Refused>) -> Option<T> {
         parsed.map_err(|why| self.push(refused(pointer, why))).ok()
     }
@@ -284,7 +284,8 @@ impl Fields {
         if self.errors.is_empty() { Ok(()) } else { Err(self.into_problem()) }
     }
 
-    /// The problem that lists the first invalid fields, and counts the rest.
+    /// Builds the validation error that lists the first `LISTED_MAX` invalid fields and counts the
+    /// rest.
     pub(crate) fn into_problem(mut self) -> Problem {
         if self.unlisted > 0 {
             let detail = format!(

@@ -16,7 +16,7 @@ use serde::de::{
     Visitor,
 };
 
-/// A value of the tree.
+/// A parsed JSON value.
 pub(crate) enum Json<'de> {
     Null,
     Bool(bool),
@@ -139,7 +139,8 @@ impl<'de> Visitor<'de> for Tree {
     }
 }
 
-/// The name of a member, borrowed unless it has escapes. (`Cow` alone is always owned.)
+/// The key of a JSON object member, borrowed from the input unless it has escapes. A plain `Cow` would
+/// always be deserialized as owned.
 struct Name<'de>(Cow<'de, str>);
 
 impl<'de> Deserialize<'de> for Name<'de> {

@@ -1,7 +1,7 @@
 //! Recognises a picture by its bytes.
 //!
-//! Nothing is decoded. The structure of the file is followed to its end marker, so that one that was
-//! cut off is refused. What follows the marker stays: phones keep videos and depth maps there.
+//! Nothing is decoded. The structure of the file is followed to its end marker, so that a truncated
+//! file is refused. Data after the marker is kept, because phones store videos and depth maps there.
 
 use firstcome_domain::ImageId;
 use firstcome_domain::command::ImageAdd;

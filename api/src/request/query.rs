@@ -15,13 +15,13 @@ use crate::openapi::spec::{Form, Spec};
 use crate::problem::{Code, Problem};
 use crate::request::{fields, tidy};
 
-/// How fresh a read must be when the request does not say.
+/// How fresh the data of a read must be, unless the request chooses its own consistency.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default)]
 pub enum Consistency {
     /// Sees every write that was acknowledged before the request.
     #[default]
     Linearizable,
-    /// Sees what this node has applied.
+    /// Reads this node's local state, which may be stale.
     Local,
 }
 
@@ -119,7 +119,7 @@ impl Query {
         parsed.transpose()
     }
 
-    /// The consistency of the read, if the request says.
+    /// Returns the read consistency that the query asks for, if any.
     pub(crate) fn consistency(&self) -> Result<Option<Consistency>, Problem> {
         let words = [("linearizable", Consistency::Linearizable), ("local", Consistency::Local)];
         self.word("consistency", &words)

@@ -32,7 +32,7 @@ const SPELLINGS: [(&str, &str); 12] = [
     ("ue", "u"),
 ];
 
-/// The ways of writing a word of a street's name, each with its abbreviation.
+/// Common words in street names, each with its abbreviation.
 const STREET_WORDS: [(&str, &str); 4] =
     [("strasse", "str"), ("street", "st"), ("road", "rd"), ("avenu", "ave")];
 /// The minimum length for matching the start of a street name. Shorter texts match too many streets.

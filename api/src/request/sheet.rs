@@ -118,7 +118,7 @@ fn mapping(query: &Query, layouts: &[Layout]) -> Result<Mapping, Problem> {
     Ok(Mapping { sheet: query.get("sheet").map(str::to_owned), columns })
 }
 
-/// Returns the JSON pointer for the errors of a line.
+/// Returns the JSON pointer for errors in one line of an uploaded table.
 pub(crate) fn pointer(line: usize) -> String {
     format!("/lines/{line}")
 }
@@ -140,12 +140,12 @@ pub(crate) fn report(faults: Vec<Fault>, fields: &mut Fields) {
     }
 }
 
-/// Returns a value as a cell.
+/// Formats a value as the text of a table cell.
 pub(crate) fn text(value: &impl ToString) -> Cow<'static, str> {
     Cow::Owned(value.to_string())
 }
 
-/// Returns an optional value as a cell, which is empty for `None`.
+/// Formats an optional value as the text of a table cell, which is empty for `None`.
 pub(crate) fn optional(value: Option<impl ToString>) -> Cow<'static, str> {
     value.map_or(Cow::Borrowed(""), |value| text(&value))
 }

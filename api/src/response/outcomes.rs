@@ -32,7 +32,8 @@ const PAGE_ROWS: u32 = 1_000;
 /// from the same version of the stored state.
 pub(crate) struct SignedOutcome {
     pub(crate) body: OutcomeBody,
-    /// The quantity and the status of each place.
+    /// The requested quantity and the result of each entry that has had its turn, in the draw's
+    /// shuffled order.
     pub(crate) places: Vec<(u8, PlaceStatus)>,
     /// The revision (Raft log index) of the state that `body` and `places` were read from.
     pub(crate) read_at: Revision,
@@ -112,7 +113,7 @@ impl Outcomes {
         }
         *began = Some(Instant::now());
         let slot = Arc::clone(&slot);
-        // The result is cached even if this reader has disconnected by then.
+        // The task caches the result even if this client disconnects before it finishes.
         let computed = tokio::task::spawn_blocking(move || {
             let outcome = compute().map(Arc::new);
             slot.last.lock().clone_from(&outcome);

@@ -23,7 +23,7 @@ fn cost(chunk: &[u8]) -> usize {
     chunk.len().max(8 << 10)
 }
 
-/// A picture, and the number of a chunk.
+/// A cache key: a picture's id, and the number of one of its chunks.
 type Key = (ImageId, u8);
 
 /// A node's cache of picture chunks.

@@ -47,7 +47,7 @@ const ADDRESS_MAX: usize = 20;
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 enum Client {
     Account(UserId),
-    /// The anonymous clients at an address.
+    /// Counts the streams of all anonymous clients at one IP address.
     Anonymous(IpAddr),
     /// Counts the streams of all non-staff clients at one IP address. They are limited because they use
     /// up the same per-address connection limit as purchases from that address.
@@ -149,7 +149,8 @@ impl Streams {
         Ok(StreamSlot { open: Arc::clone(&self.open), is_staff, clients })
     }
 
-    /// Registers the metrics of open streams and of how full the shares are.
+    /// Registers the metrics of open streams, including the usage and limits for visitors and for
+    /// staff.
     pub(crate) fn register_metrics(&self, registry: &mut Registry) {
         let open = self.open.lock();
         let all = ConstGauge::new(open.watchers.open + open.staff.open);

@@ -26,7 +26,7 @@ pub(crate) struct ApiResponse {
     pub(crate) replayed: bool,
     /// Whether any cache may keep the response briefly.
     pub(crate) is_cacheable: bool,
-    /// Instead of `body`, for streamed responses.
+    /// The body of a streamed response, which replaces `body`.
     pub(crate) stream: Option<Body>,
     /// The length of the stream, if it is known.
     pub(crate) stream_bytes: Option<u32>,
@@ -97,7 +97,7 @@ impl StaticFile {
 }
 
 impl ApiResponse {
-    /// A JSON response with the route's status.
+    /// Creates a JSON response with the route's success status.
     pub(crate) fn json<T: Serialize>(route: &Spec, body: &T) -> Result<Self, Problem> {
         let mut bytes = Vec::with_capacity(2048);
         serde_json::to_writer(&mut bytes, body).map_err(|_| Problem::new(Code::Internal))?;
@@ -152,7 +152,7 @@ impl ApiResponse {
         Self { stream: Some(stream), ..Self::media(route, media, Bytes::new()) }
     }
 
-    /// Sets the revision that the request wrote or read.
+    /// Sets the revision (Raft log index) that the request wrote or read.
     #[must_use]
     pub(crate) fn at(mut self, revision: Revision) -> Self {
         self.revision = Some(revision);

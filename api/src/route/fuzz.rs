@@ -64,7 +64,7 @@ pub fn api_key(id: ApiKeyId, secret: &str) -> String {
     api_key::text_of(id, secret).to_string()
 }
 
-/// The id in an API key, and the hash of its secret.
+/// Parses an API key into its id and the hash of its secret.
 pub fn read_api_key(text: &str) -> Option<(ApiKeyId, [u8; 32])> {
     api_key::parse(text).map(|claim| (claim.id, claim.secret))
 }
@@ -75,7 +75,7 @@ pub fn issuer_token(issuers: &Issuers, token: &str, now: u64) -> Option<UserId> 
     Some(issuers.verify(token, now).ok()?.id)
 }
 
-/// A token with any header and claims, signed with HS256.
+/// Builds a JWT from an arbitrary header and claims, signed with HS256.
 pub fn signed(secret: &[u8], header: &[u8], claims: &[u8]) -> String {
     let message = format!("{}.{}", URL_SAFE_NO_PAD.encode(header), URL_SAFE_NO_PAD.encode(claims));
     let signature = EncodingKey::from_secret(secret)

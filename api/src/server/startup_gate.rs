@@ -18,7 +18,7 @@ use crate::problem::{Code, Problem};
 use crate::request::language;
 use crate::server::challenge;
 
-/// The paths that monitoring asks for.
+/// The paths of the monitoring endpoints.
 const LIVE: &str = "/livez";
 const READY: &str = "/readyz";
 const ALARMS: &str = "/alarmz";
@@ -36,7 +36,7 @@ pub struct StartupGate {
     pub(crate) local_proxies: Option<Arc<LocalProxies>>,
     /// If set, only these networks and this machine may connect.
     only_from: Option<Arc<[IpNet]>>,
-    /// Set on the port for browsers, which also answers ACME challenges.
+    /// The data for answering ACME challenges. Set only on the port for browsers.
     site: Option<Arc<Site>>,
 }
 

@@ -56,7 +56,7 @@ enum Verb {
         #[arg(long, value_name = "CODE", conflicts_with = "password_file")]
         sign_in_code: Option<String>,
     },
-    /// Enter the code; from then on you log in with the new address.
+    /// Confirm the new e-mail address with the mailed code; from then on you log in with that address.
     ConfirmEmail {
         /// The new address.
         #[arg(long)]
@@ -65,7 +65,7 @@ enum Verb {
         #[arg(long)]
         code: String,
     },
-    /// Print everything that the shop keeps of you, as JSON.
+    /// Print all the data that the shop stores about you, as JSON.
     Export,
 }
 

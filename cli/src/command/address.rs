@@ -39,7 +39,7 @@ enum Verb {
         /// Phone number: digits, + and -.
         #[arg(long)]
         phone: Option<String>,
-        /// First line.
+        /// First line of the street address.
         #[arg(long)]
         line1: String,
         #[command(flatten)]
@@ -67,7 +67,7 @@ enum Verb {
         /// Phone number: digits, + and -.
         #[arg(long)]
         phone: Option<String>,
-        /// First line.
+        /// First line of the street address.
         #[arg(long)]
         line1: Option<String>,
         #[command(flatten)]
@@ -93,7 +93,7 @@ struct Optional {
     /// A name for the address.
     #[arg(long)]
     label: Option<String>,
-    /// Country code of ISO 3166-1, such as KR; by default that of the shop.
+    /// ISO 3166-1 country code, such as KR; defaults to the shop's country.
     #[arg(long)]
     country: Option<String>,
     /// Postcode.
@@ -105,7 +105,7 @@ struct Optional {
     /// City.
     #[arg(long)]
     city: Option<String>,
-    /// Second line.
+    /// Second line of the street address.
     #[arg(long)]
     line2: Option<String>,
 }

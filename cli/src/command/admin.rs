@@ -1,4 +1,4 @@
-//! `firstcome admin ...`: the first account that may manage the others.
+//! `firstcome admin ...`: creates the first admin account.
 
 use std::path::PathBuf;
 
@@ -41,7 +41,7 @@ enum Verb {
         /// E-mail address to log in with.
         #[arg(long)]
         email: String,
-        /// Name.
+        /// Name of the admin.
         #[arg(long)]
         name: String,
         /// Phone number: digits, + and -.

@@ -1,4 +1,4 @@
-//! `firstcome apikey ...`: keys for programs, for admins.
+//! `firstcome apikey ...`: lets admins manage API keys.
 
 use std::path::PathBuf;
 
@@ -45,13 +45,14 @@ enum Verb {
         /// Permission to give the key, such as orders:read; may be repeated.
         #[arg(long = "scope", value_name = "PERMISSION", required = true)]
         scopes: Vec<String>,
-        /// An address or network from which it may be used [default: anywhere]; repeat it for more.
+        /// An IP address or network from which the key may be used [default: anywhere]; repeat it for
+        /// more.
         #[arg(long = "network", value_name = "NETWORK")]
         networks: Vec<String>,
-        /// Days until it expires, 1 to 365.
+        /// Days until the key expires, 1 to 365.
         #[arg(long, default_value_t = 90, value_parser = parse::between::<u64>(1, 365))]
         days: u64,
-        /// The user whose permissions it uses [default: you].
+        /// The user whose permissions the key uses [default: you].
         #[arg(long, value_name = "usr_...", value_parser = parse::id)]
         owner: Option<String>,
         /// File with your password; - is standard input. Without this option, you are prompted for the

@@ -39,7 +39,7 @@ enum Verb {
         #[arg(value_name = "ORDER|FILE", value_parser = parse_target)]
         target: Target,
     },
-    /// Compare every file on every member with its checksum.
+    /// Verify the checksum of every archive file on every member.
     Verify,
 }
 

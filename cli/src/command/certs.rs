@@ -1,4 +1,5 @@
-//! `firstcome certs ...`: a cluster's own authority, and the certificates that its members use.
+//! `firstcome certs ...`: a cluster's own certificate authority, and the certificates that its members
+//! use.
 
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
@@ -155,7 +156,7 @@ pub(super) async fn await_order(
     let since = Instant::now();
     let mut said = None;
     while since.elapsed() < ORDER_TIME {
-        // The node may be restarting.
+        // Ignore a failed request, because the node may be restarting.
         if let Ok(all) = client()?.get(op::get_certificates()).await {
             match all
                 .acme

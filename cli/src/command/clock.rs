@@ -27,9 +27,9 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Show log time, by which sales open and orders expire.
+    /// Show the cluster's clock, which decides when sales open and orders expire.
     Show,
-    /// Move log time forward, on nodes that were started with --test-clock.
+    /// Advance the cluster's clock; works only on nodes that were started with --test-clock.
     Advance {
         /// How far to advance the clock, such as 90s, 15m or 36h. The clock can never be moved back.
         #[arg(value_name = parse::DURATION, value_parser = parse::seconds)]

@@ -55,15 +55,16 @@ enum Verb {
         #[command(flatten)]
         options: Box<Options>,
     },
-    /// Check that the service accepts the shop; exits with 1 if not.
+    /// Test the connection to an external service; exits with 1 if the test fails.
     Test(Which),
-    /// Remove a connection, unless payments still need it.
+    /// Remove the connection to an external service, unless payments still need it.
     Remove(Which),
 }
 
 #[derive(clap::Args)]
 struct Which {
-    /// The provider, smtp for the mail relay, external for your other shop, or backup for a bucket.
+    /// A payment provider's name, smtp for the mail relay, external for the other shop that you use for
+    /// checkout, or backup for the backup bucket.
     #[arg(value_parser = NAMES)]
     name: String,
 }

@@ -12,7 +12,7 @@ use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{self, Format, cells};
 use serde_json::Value;
 
-/// How often new events are asked for.
+/// How often `event tail` polls for new events.
 const PERIOD: Duration = Duration::from_millis(500);
 /// The value of `--after` that starts at the oldest retained event. It is not sent to the API, which
 /// would refuse it once any event has expired.

@@ -1,4 +1,5 @@
-//! `firstcome export ...`: orders, transactions, products, lines and stock movements as CSV files.
+//! `firstcome export ...`: orders, transactions, products, waitlist entries and stock movements as CSV
+//! files.
 
 use std::path::PathBuf;
 
@@ -24,7 +25,8 @@ A cell that a spreadsheet would take for a formula, such as +82-10-1234-5678, be
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
-    /// File to write, for a spreadsheet, readable only by you; stdout by default.
+    /// File to write, in a form that spreadsheets can open, and readable only by you; stdout by
+    /// default.
     #[arg(long, value_name = "FILE", global = true)]
     output: Option<PathBuf>,
     #[command(subcommand)]
@@ -33,7 +35,7 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Orders, with a line for each line of an order.
+    /// Orders, with one row for each item of an order.
     Orders {
         /// Only orders with this status: payment_pending, paid, shipping, ...
         #[arg(long)]

@@ -49,7 +49,7 @@ enum Verb {
     },
     /// List the pictures, newest first.
     List(Paging),
-    /// Remove a picture that nothing shows.
+    /// Remove a picture that is not in use.
     Remove {
         /// Picture id (img_...).
         #[arg(value_parser = parse::id)]

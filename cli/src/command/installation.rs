@@ -1,4 +1,5 @@
-//! What `init --address`, `init --from` and `join` all do: write the files of a host, and start its node.
+//! The steps that `init --address`, `init --from` and `join` share: writing a host's files, and
+//! starting its node.
 
 use std::net::{IpAddr, SocketAddr};
 use std::time::{Duration, Instant};

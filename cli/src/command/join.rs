@@ -59,7 +59,7 @@ pub(crate) struct Args {
     /// Port for the other hosts.
     #[arg(long, value_name = "PORT", default_value_t = PEER_PORT, value_parser = value_parser!(u16).range(1..))]
     peer_port: u16,
-    /// A setting in which this host differs; may be repeated.
+    /// Override one of the shop's settings on this host; may be repeated.
     #[arg(long, value_name = "SECTION.KEY=VALUE")]
     set: Vec<String>,
     /// Catches a token given as an argument, so that it can be refused without clap printing the secret

@@ -71,7 +71,7 @@ enum Verb {
         /// Number of the version.
         number: u32,
     },
-    /// Stop accepting this version; refused while anything needs it.
+    /// Stop accepting a version of the master key; refused while anything still needs it.
     Retire {
         /// Number of the version.
         number: u32,

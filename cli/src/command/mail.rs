@@ -33,7 +33,7 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// List mails that wait or have failed, newest first.
+    /// List mails that are queued or have failed, newest first.
     List {
         /// Only mails in this state.
         #[arg(long, value_parser = ["waiting", "failed"])]

@@ -38,7 +38,7 @@ struct Letter {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Mail a text to each buyer, to each person in line, or to both.
+    /// Mail a text to each buyer, to each person on the waitlist, or to both.
     Send {
         /// Sale (sal_...), or product (prd_...) with its variants and sales.
         #[arg(value_parser = parse::id)]
@@ -61,9 +61,9 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// List the messages of staff, newest first.
+    /// List the bulk messages that staff have written, newest first.
     List(Paging),
-    /// End a message that is being sent.
+    /// Stop a bulk message that is being sent.
     Stop {
         /// Message (msg_...).
         #[arg(value_parser = parse::id)]

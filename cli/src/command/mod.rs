@@ -110,7 +110,7 @@ enum Command {
     Init(init::Args),
     /// Add this host to a shop, with a token.
     Join(join::Args),
-    /// List and revoke the invitations with which hosts join.
+    /// List and revoke the invitations that let new hosts join the cluster.
     Invitation(invitation::Args),
     /// Take this host out of its shop, and remove the service.
     Uninstall(uninstall::Args),
@@ -141,7 +141,7 @@ enum Command {
     Admin(admin::Args),
     /// List, show, block and unblock users, and change their roles.
     Customer(customer::Args),
-    /// Create, list, show and revoke keys for programs.
+    /// Create, list, show and revoke API keys.
     Apikey(apikey::Args),
     /// List, read and verify the archive of old orders and ledger rows.
     Archive(archive::Args),
@@ -159,7 +159,7 @@ enum Command {
     Order(order::Args),
     /// Show payments, and resolve unknown outcomes.
     Payment(payment::Args),
-    /// Wait in line for sold-out stock.
+    /// Join or leave a waitlist for sold-out stock, or enter a draw.
     Waitlist(waitlist::Args),
     /// Show, change and order a customer's wishlist.
     Wishlist(wishlist::Args),
@@ -189,7 +189,7 @@ enum Command {
     Node(node::Args),
     /// Check a cluster, and show what to do about each problem.
     Doctor(doctor::Args),
-    /// List what needs an operator.
+    /// List the alarms that need an operator's attention.
     Alarm(alarm::Args),
     /// Check a draw, compare the data of all nodes, or check the data of a stopped node.
     Verify(verify::Args),
@@ -297,7 +297,8 @@ impl Cli {
     }
 }
 
-/// Runs a client on one thread; the other cores are for the nodes it talks to.
+/// Runs a client command on a single thread, which leaves the other cores to the nodes that it talks
+/// to.
 fn wait(work: impl Future<Output = anyhow::Result<Exit>> + 'static) -> anyhow::Result<Exit> {
     /// Runs `work` to completion. The future is boxed so that the runtime's generic code is compiled
     /// once, not once per command.

@@ -1,4 +1,4 @@
-//! `firstcome name ...`: the shop's names in DNS.
+//! `firstcome name ...`: the shop's domain names.
 
 use std::time::Duration;
 
@@ -44,7 +44,8 @@ enum Verb {
     List,
     /// Check that a domain name points to this shop, add the name, and wait for its TLS certificate.
     Add(New),
-    /// Make a name the shop's address, for pages and for links in mails. Adds it first if needed.
+    /// Make a domain name the shop's primary one, for pages and for links in mails. Adds it first if
+    /// needed.
     Use {
         #[command(flatten)]
         new: New,

@@ -75,14 +75,14 @@ enum Attention {
     /// Money is owed to the buyer and its refund is not confirmed yet. This includes money paid by bank
     /// transfer.
     Owed,
-    /// Staff must look at it, for example after a failed refund, a dispute, or a difference with the
-    /// other shop.
+    /// Staff must review the payment, for example after a failed refund, a dispute, or a mismatch with
+    /// the external shop that is used for checkout.
     Review,
 }
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Show what the whole shop has taken and given back on each day.
+    /// Show the whole shop's payments and refunds for each day.
     Revenue {
         /// How many days, today included; up to 366.
         #[arg(long, default_value_t = 30, value_parser = parse::count::<u16>)]
@@ -98,7 +98,7 @@ enum Verb {
         #[command(flatten)]
         paging: Paging,
     },
-    /// Staff: make a new refund for the money that a failed one did not give back.
+    /// Staff: retry a failed refund, for the amount that was not returned.
     RetryRefund {
         #[arg(help = PAYMENT)]
         id: OrderName,
@@ -130,7 +130,7 @@ enum Verb {
         #[arg(long)]
         reason: String,
     },
-    /// Admins: close a payment by hand when no provider can tell what became of it.
+    /// Admins: resolve a payment manually when its provider cannot report the result.
     Resolve {
         #[arg(help = PAYMENT)]
         id: OrderName,

@@ -1,4 +1,5 @@
-//! `firstcome rehearse`: a whole drop on a throwaway cluster, from sign-up to paid and mailed.
+//! `firstcome rehearse`: simulates a whole sale on a throwaway cluster, from sign-up through payment
+//! and mails.
 
 use std::num::NonZeroU32;
 use std::path::PathBuf;
@@ -74,7 +75,7 @@ pub(crate) struct Args {
     /// How buyers sign in.
     #[arg(long, value_enum, default_value_t = SignIn::Password, conflicts_with = "skip_accounts")]
     sign_in: SignIn,
-    /// Let the winners wait for each other, and confirm their payments at the same moment.
+    /// Make the winning buyers wait for each other, and confirm their payments at the same moment.
     #[arg(long)]
     together: bool,
     /// How long a buyer waits at one stage before giving up.

@@ -54,7 +54,8 @@ pub(crate) struct Args {
     /// Address of the REST API; port 0 picks a free port.
     #[arg(long, value_name = "HOST:PORT")]
     listen: Option<String>,
-    /// Check every page on disk and rebuild the indexes in memory before the node works.
+    /// Before the node starts serving, check every storage page on disk and rebuild the in-memory
+    /// indexes.
     #[arg(long)]
     verify: bool,
     /// Override one setting; may be repeated.
@@ -154,7 +155,7 @@ impl NodeArgs {
     }
 }
 
-/// `firstcome cluster join`
+/// The arguments of `firstcome cluster join`.
 #[derive(clap::Args)]
 pub(super) struct JoinArgs {
     /// Peer addresses of members, separated by commas [default: the other nodes of the settings file].

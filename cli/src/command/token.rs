@@ -22,7 +22,7 @@ pub(crate) struct Args {
     /// Role: customer, support, operator or admin.
     #[arg(long, value_parser = parse_role)]
     role: Role,
-    /// User of the token [default: a new user].
+    /// The user that the token identifies [default: a new user].
     #[arg(long, value_name = "usr_...", conflicts_with = "count", value_parser = parse::user)]
     subject: Option<UserId>,
     /// Time until the token expires.

@@ -40,7 +40,8 @@ pub(super) struct Reader<'a> {
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
     pub(super) origin: Origin,
-    /// Options that were too long, grouped by their shortened text.
+    /// The variant option texts that were too long, grouped by their shortened form. Each has a number
+    /// that distinguishes it within its group.
     pub(super) long_options: BTreeMap<String, BTreeMap<String, usize>>,
     /// The numbers of the file's lines whose status cell could not be read. Their products count as
     /// unpublished drafts.

@@ -70,15 +70,16 @@ const TOPICS: [(Topic, &str); 8] = [
     ),
     (Topic::Shows, "status state statut estado stato 상태"),
 ];
-/// Words in the title of a reduced price.
+/// Keywords in the title of a column that holds a discounted price.
 const SALE_PRICE: &str =
     "sale special promo offer discount angebot aktion solde oferta rebaj sconto 할인 세일 セール";
-/// Words in the title of a date that says nothing about a price.
+/// Keywords in the title of a date column that is unrelated to prices, such as "Created".
 const RECORD_DATE: &str = "creat updat modif added publish erstellt geändert 등록 수정";
 const SIZES: &str = "xxs xs s m l xl xxl xxxl 2xl 3xl 4xl small medium large";
-/// What shops write for the only variant of a product.
+/// The placeholder option values that other shops export for a product's only variant.
 const ONLY_VARIANT: [&str; 6] = ["regular", "default", "default title", "one size", "none", "-"];
-/// A longer value is treated as free text, not as an option value.
+/// The maximum length of a variant's option value in an unrecognised column. A longer value is treated
+/// as free text.
 const WORD_CHARS_MAX: usize = 20;
 
 /// Adds import warnings to the `doubts` list of each `Family` (a product with its variants). It warns

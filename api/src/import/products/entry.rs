@@ -62,7 +62,7 @@ impl Entry {
         }
     }
 
-    /// Returns this entry with the stock of another.
+    /// Returns this imported product with its stock fields taken from `other`.
     pub(super) fn with_stock_of(self, other: Self) -> Self {
         let Self { stock, is_stock_unknown, stock_fault, .. } = other;
         Self { stock, is_stock_unknown, stock_fault, ..self }

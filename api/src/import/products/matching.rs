@@ -107,7 +107,7 @@ pub(super) fn product_of(rows: &ReadView, entry: &Entry) -> Option<Arc<Product>>
     entry.id.and_then(|id| rows.get(id)).or_else(|| rows.get(owner_of(rows, entry.sku.as_ref()?)?))
 }
 
-/// The product that has this SKU.
+/// Returns the id of the stored product that has this SKU.
 pub(super) fn owner_of(rows: &ReadView, sku: &str) -> Option<ProductId> {
     let key = sku_key(sku);
     let first = (key, ProductId::new(0));

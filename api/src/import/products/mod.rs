@@ -41,7 +41,7 @@ use crate::response::success::ApiResponse;
 
 pub(crate) const LAYOUTS: &[Layout] =
     &[columns::BY_NAME, columns::BY_ID, columns::BY_SKU, shopify::LAYOUT, woocommerce::LAYOUT];
-/// Indexes into [`LAYOUTS`].
+/// The indexes of the Shopify and `WooCommerce` file layouts in [`LAYOUTS`].
 const SHOPIFY: usize = 3;
 const WOOCOMMERCE: usize = 4;
 /// A file with this many unknown columns was not written for this shop.

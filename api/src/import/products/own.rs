@@ -232,7 +232,7 @@ fn tax(line: &Line, reader: &mut Reader<'_>) -> Option<u16> {
         points.ok_or("must be 0 to 10000; 1900 is 19 %")
     });
     let rate = reader.value(line, "tax_rate", "invalid", |cell| match number::percent(cell) {
-        // A spreadsheet stores 19% as 0.19.
+        // A spreadsheet stores 19% as 0.19, so a rate of up to 1 without a percent sign is ambiguous.
         Ok(1..=100) if !cell.contains('%') => Err("add a percent sign, for example 19%".to_owned()),
         read => read.map_err(|error| error.to_string()),
     });

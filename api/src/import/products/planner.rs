@@ -245,7 +245,7 @@ impl<'a> Planner<'a> {
         Some(())
     }
 
-    /// Returns the report line for an update that results in this product.
+    /// Builds the import report's line for `entry`. `product` is the product after the update.
     fn summary(&self, entry: &Entry, product: &Product, changed: &[&'static str]) -> ImportedLine {
         let visibility = match &product.extra {
             _ if product.discontinued || entry.discontinued == Some(true) => "discontinued",

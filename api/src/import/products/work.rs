@@ -22,7 +22,7 @@ use crate::series::{self, key_of};
 /// Maximum number of attempts for a change that conflicts with concurrent ones.
 const ATTEMPTS_MAX: usize = 5;
 
-/// One command for a product.
+/// One step of a product import: a command for one product, and its line in the import report.
 pub(super) struct Work {
     pub(super) summary: ImportedLine,
     /// The lowest cluster feature level that supports this command.
@@ -104,7 +104,7 @@ async fn decide(call: &Call, action: &Action, revision: Revision) -> Result<Effe
     step::decide(call, key, action).await
 }
 
-/// The command that creates a product.
+/// Builds the command that creates a product with this initial stock.
 pub(super) fn create(product: Product, stock: u64) -> Action {
     let Product { id, name, description, image_url, no_shipping, price, waitlist, extra, .. } =
         product;

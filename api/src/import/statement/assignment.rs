@@ -11,15 +11,16 @@ use crate::problem::{Code, Problem};
 use crate::request::query::wrong;
 use crate::route::shop::order::fresh_id;
 
-/// What staff want done with a line.
+/// The decision of staff about one line of a bank statement: which order it is for, and how to record
+/// it.
 pub(super) struct Assignment {
-    /// The id or the number of an order. It is empty if the line is to be left out.
+    /// The id or number of the order, or empty if the statement line is to be skipped.
     pub(super) order: String,
     pub(super) purpose: Purpose,
     pub(super) is_repeat: bool,
 }
 
-/// The assignments of a request, by line.
+/// The `assign` parameters of a request, keyed by the bank statement's line number.
 pub(super) type Assignments = BTreeMap<usize, Assignment>;
 
 /// Reads each `assign=LINE:ORDER[:reinstate[:from_other_sale]|:pay_back][:repeat]`.

@@ -106,7 +106,8 @@ async fn record_all(call: &Call, lines: &mut [Line]) -> Result<(), Problem> {
     Ok(())
 }
 
-/// Proposes the command of a line, and updates the line with the outcome.
+/// Proposes the command that records a statement line as a bank transfer, and updates `line` with the
+/// result.
 async fn record(call: &Call, line: &mut Line) -> Result<(), Problem> {
     let Some(command) = line.command.take() else { return Ok(()) };
     match series::decide(call, series::fresh_key(), &Action::StatementRecord(command), None).await?

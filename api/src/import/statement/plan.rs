@@ -45,7 +45,8 @@ const AHEAD_MAX_MS: i64 = 7 * DAY_MS;
 /// the transfer is for something else. Some margin is needed, because staff may enter an order after its
 /// money has arrived.
 const BEFORE_ORDER_MAX_MS: i64 = 60 * DAY_MS;
-/// Looking for mistyped numbers is slow, so only this many lines get suggestions.
+/// The maximum number of bank statement lines for which orders are suggested, because looking for
+/// mistyped order numbers is slow.
 const SUGGESTED_LINES_MAX: usize = 200;
 /// The maximum number of orders suggested for a statement line. If more orders than this are waiting for
 /// exactly the line's amount, none is suggested on that basis.
@@ -72,14 +73,14 @@ impl Line {
     }
 }
 
-/// The keyed hashes by which a line is recognised later.
+/// The keyed hashes by which later imports recognise a bank statement line.
 #[derive(Clone, Copy)]
 struct Digests {
     line: Digest,
     gist: Option<Digest>,
 }
 
-/// The numbers of the skipped lines, by the reason.
+/// The numbers of the bank statement's skipped lines, grouped by the reason for skipping them.
 pub(super) type Skipped = BTreeMap<&'static str, Vec<usize>>;
 
 pub(super) struct Planner<'r> {

@@ -51,7 +51,8 @@ pub(crate) enum Scope {
     Everything,
     /// Health checks and metrics, on their own port.
     HealthPort,
-    /// One request for a health check or metrics, on a spare slot.
+    /// The connection is over the limit and uses a spare slot. It may make one request, for a health
+    /// check or metrics.
     OverLimit,
 }
 
@@ -145,7 +146,7 @@ impl Connections {
     }
 }
 
-/// Hands out the slots of a port.
+/// Hands out a port's connection slots, one for each open connection.
 pub(crate) struct Slots {
     connections: Arc<Connections>,
     max: usize,

@@ -54,7 +54,7 @@ pub(super) struct State {
     /// The keys in `evictable` of the connections that are idle.
     pub(super) idle: BTreeSet<u64>,
     last_number: u64,
-    /// When a connection last found the node full.
+    /// When a new connection last got no slot because the node was at its connection limit.
     pub(super) full_at: Option<Instant>,
     /// The latest reconnection time given to a polling client that had to close its connection.
     pub(super) next_poll_at: Option<Instant>,

@@ -66,8 +66,8 @@ impl Customer {
 }
 
 impl Call {
-    /// Returns the country for an address that names none: from the shop's profile, or else from
-    /// the settings.
+    /// Returns the default country for addresses: the one in the shop's profile, or else the one in
+    /// this node's settings.
     pub(crate) fn default_country(&self) -> Country {
         let of_shop = self.app.node.read(|rows| rows.shop().profile.country).ok().flatten();
         of_shop.and_then(|code| code.as_str().parse().ok()).unwrap_or(self.app.options.country)

@@ -215,7 +215,7 @@ impl Call {
         preferred.filter(can_store).unwrap_or(Language::English)
     }
 
-    /// Returns the current time on the clock of the replicated log, as this node sees it.
+    /// Returns the current time on the cluster's clock, as this node sees it.
     pub(crate) fn now(&self) -> Millis {
         self.app.node.log_time()
     }

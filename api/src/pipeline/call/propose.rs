@@ -23,7 +23,8 @@ use crate::problem::{Code, Problem};
 /// How long to wait for this node to apply a client's command after the cluster has returned its result.
 const DECIDED_WAIT: Duration = Duration::from_secs(5);
 
-/// Maximum number of attempts for a change without `If-Match`.
+/// The maximum number of attempts for a change that conflicts with concurrent ones. A request with
+/// `If-Match` is not retried.
 const ATTEMPTS_MAX: u32 = 5;
 
 impl Call {

@@ -48,7 +48,7 @@ routes! {
     /// sent to.
     update_address { key: KeyRule::Stored, if_match: IfMatch::Accepted } => update;
 
-    /// Removes an address. If it was the default, the oldest one left becomes it.
+    /// Removes an address. If it was the default, the oldest remaining address becomes the default.
     remove_address { if_match: IfMatch::Accepted } => remove;
 }
 

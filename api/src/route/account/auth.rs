@@ -51,7 +51,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: TAG, permission: AuthPublic, budget: Auth }
 
-    /// Mails a code to an address. The response is the same whether or not it has an account.
+    /// Mails a verification code to an e-mail address. The response is the same whether or not the
+    /// address has an account.
     request_email_verification {
         key: KeyRule::Lenient, status: 202, codes: &[EmailCodeTooSoon, EmailCodeTooMany],
     } => verify;
@@ -88,8 +89,8 @@ routes! {
         status: 204, body_optional: true, codes: &[TokenMissing, TokenInvalid, TokenExpired],
     } => log_out;
 
-    /// Mails a link for a new password, if the address has an account. The response is always the
-    /// same.
+    /// Mails a password reset link if the e-mail address has an account. The response is the same
+    /// either way.
     request_password_reset { key: KeyRule::Lenient, status: 202 } => reset;
 
     /// Sets a new password with the token from the mail, and ends every session.
@@ -236,7 +237,7 @@ async fn log_out(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&(), &reply)
 }
 
-/// What a reset token begins with.
+/// The prefix of a password reset token.
 const RESET_PREFIX: &str = "rst_";
 
 async fn reset(call: Call) -> Result<ApiResponse, Problem> {

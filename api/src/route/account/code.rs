@@ -55,7 +55,8 @@ impl CodeScope {
         Self { purpose: CodePurpose::SignIn, email, address: index, context }
     }
 
-    /// Returns the scope of a withdrawal code for the account with this address.
+    /// Returns the scope of a one-time code for withdrawing from a purchase, for the account with this
+    /// e-mail address.
     pub(super) fn withdrawal(email: EmailIndex) -> Self {
         Self {
             purpose: CodePurpose::Withdrawal,

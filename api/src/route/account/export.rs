@@ -38,8 +38,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "accounts and sessions" }
 
-    /// Returns what is kept of the caller: profile, addresses, wishlist, places in line, reminders,
-    /// sessions, and the newest 1,000 orders, archived ones included.
+    /// Returns the data that the shop stores about the caller: profile, addresses, wishlist, waitlist
+    /// entries, reminders, sessions, and the newest 1,000 orders, including archived ones.
     export_me { codes: &[NotReady] } => export;
 }
 

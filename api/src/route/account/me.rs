@@ -38,12 +38,11 @@ routes! {
     /// Changes the caller's name or phone number.
     update_me { key: KeyRule::Stored, if_match: IfMatch::Accepted, codes: &[NotFound] } => update;
 
-    /// Erases the caller: account, addresses, wishlist, places in line and sessions. For
-    /// bookkeeping, their orders stay under the user's id, without a name or an address: items,
-    /// amounts, times, payments, refunds, provider references and tracking numbers. So do the country
-    /// whose tax an order has, and withdrawals without their names. Bank references and what staff wrote
-    /// on the orders are removed. Refused while an order is not finished or the shop owes
-    /// money.
+    /// Erases the caller: account, addresses, wishlist, waitlist entries and sessions. For bookkeeping,
+    /// their orders stay under the user's id, without a name or an address: items, amounts, times,
+    /// payments, refunds, provider references and tracking numbers. Each order's tax country is kept
+    /// too, and so are withdrawals from the purchase, without names. Bank references and what staff
+    /// wrote on the orders are removed. Refused while an order is not finished or the shop owes money.
     erase_me { if_match: IfMatch::Accepted, codes: &[NotFound, OrdersOpen, LastAdmin] } => erase;
 
     /// Sets a new password, and ends all other sessions.
@@ -96,7 +95,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     Ok(call.wrote(&user_body(&call.app.keys, &user)?, &reply)?.tagged(user.row.version))
 }
 
-/// Builds the command that applies the change to the current profile.
+/// Builds the command that applies `change` to the current version of the caller's profile.
 async fn changed(
     call: &Call,
     if_version: Option<u64>,
@@ -189,7 +188,7 @@ async fn change_password(call: Call) -> Result<ApiResponse, Problem> {
     let user = current(&call).await?;
     let opened = unlock(&call, &user)?;
     if sign_in_code.is_some() {
-        // Refuse a weak password before the code is used up.
+        // Refuse a weak password first, because verifying the sign-in code uses that code up.
         require_strong(&call, &new_password, "/new_password", &opened)?;
     }
     verify_either(&call, (current_password, sign_in_code), &opened).await?;

@@ -1,4 +1,5 @@
-//! Sign-in by code. No response shows whether an address has an account, and no password is hashed.
+//! Sign-in with a code that is sent by e-mail. No response reveals whether an address has an account,
+//! and no password is hashed.
 
 use super::device;
 use firstcome_api_types::auth::{CodeLoginRequest, SignInCodeRequest};

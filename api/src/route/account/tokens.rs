@@ -11,7 +11,7 @@ use firstcome_secrets::token::refresh::refresh_token;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
 
-/// Returns the session in a command's outcome.
+/// Extracts the login session from a command's result.
 pub(super) fn decided_session(reply: &Reply) -> Result<&Session, Problem> {
     match &reply.outcome {
         Outcome::Done(Done::Session(session)) => Ok(session),

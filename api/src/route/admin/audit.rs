@@ -43,13 +43,13 @@ routes! {
         key: KeyRule::Unused,
     }
 
-    /// Shows the delivery address of an order. Who asks, and why, goes into the audit log.
+    /// Shows the delivery address of an order. The audit log records who asked and why.
     reveal_order { tag: "staff: orders" } => reveal_order;
 
     /// Shows the customers of up to 100 orders, with one entry in the audit log.
     reveal_orders { tag: "staff: orders" } => reveal_orders;
 
-    /// Shows a user's address, name and phone number. Who asks, and why, goes into the audit log.
+    /// Shows a user's e-mail address, name and phone number. The audit log records who asked and why.
     reveal_user { tag: "staff: users" } => reveal_user;
 
     /// Lists what staff did, newest first by default. Each entry has the hash of the one before.
@@ -160,7 +160,8 @@ pub(super) fn customer_of(
     })
 }
 
-/// The delivery address of an order; none if nothing is shipped, or the customer was erased.
+/// Decrypts an order's delivery address. Returns `None` if the order has none, or its customer was
+/// erased.
 pub(crate) fn address_of(
     call: &Call,
     order: &Order,

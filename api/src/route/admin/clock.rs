@@ -1,4 +1,4 @@
-//! Admins of a test cluster: moving log time.
+//! The admin route that advances the clock of a test cluster.
 
 use std::time::Duration;
 
@@ -19,7 +19,7 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: settings", permission: ClusterAdmin, budget: Admin }
 
-    /// Moves log time forward, on nodes that were started with --test-clock.
+    /// Advances the cluster's clock. Works only on nodes that were started with --test-clock.
     advance_test_clock { codes: &[TestClockOff] } => advance;
 }
 
@@ -40,7 +40,8 @@ async fn advance(call: Call) -> Result<ApiResponse, Problem> {
     // If this is a replayed retry, the first request has already moved the clock, so do not wait for a
     // further advance.
     let wanted = if reply.replayed { call.now() } else { wanted };
-    // Respond when everything that became due is done, so that the next request sees it.
+    // Respond only after the timers that became due have run, so that the next request sees their
+    // effects.
     let is_pending = || {
         let next_due = call.app.node.read(|rows| restore::next_timer(rows))?;
         Ok::<_, Problem>(call.now() < wanted || next_due.is_some_and(|at| at <= wanted))

@@ -22,8 +22,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: effects", budget: Admin }
 
-    /// Lists mails that are not sent and calls to payment providers that are not done, newest first
-    /// by default. Failed mails stay for 7 days.
+    /// Lists unsent mails and unfinished calls to payment providers, newest first by default. Failed
+    /// mails stay for 7 days.
     list_effects {
         permission: PaymentsRead,
         sortable: true,
@@ -33,7 +33,8 @@ routes! {
         ],
     } => list;
 
-    /// Puts a failed mail back into the queue. A code can be resent until it expires.
+    /// Puts a failed mail back into the queue. A mail that contains a code can be resent only until the
+    /// code expires.
     resend_mail {
         permission: OrdersAct, body_optional: true, codes: &[MailNotFailed, MailExpired],
     } => resend;

@@ -1,4 +1,4 @@
-//! Staff: the numbered events.
+//! Staff route that lists and streams the shop's events.
 
 use std::sync::Arc;
 use std::time::Duration;
@@ -54,9 +54,9 @@ fn place(text: &str) -> Result<EventPosition, Problem> {
 #[derive(Default)]
 struct EventPage {
     items: Vec<(EventPosition, EventBody)>,
-    /// Where to continue, if there may be more.
+    /// The position at which the next page begins, if there may be more events.
     next: Option<EventPosition>,
-    /// The newest revision whose events are gone.
+    /// The newest revision (Raft log index) whose events are no longer kept.
     removed_until: Revision,
 }
 

@@ -43,7 +43,7 @@ use crate::route::shop::catalogue::{pool_of, show_product};
 use crate::route::shop::order::current;
 use crate::route::table::routes;
 
-/// Rows that are read at a time.
+/// The number of rows that an export reads at a time.
 pub(super) const PAGE_ROWS: usize = 200;
 
 const ADDRESSES: Parameter = parameter(

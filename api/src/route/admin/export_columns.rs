@@ -1,6 +1,6 @@
 //! The columns of the CSV exports. Each export declares its own beside the code that fills them.
 
-/// A column's title, and its meaning for the manual.
+/// An export column's title, and its description for the manual.
 pub(super) type ExportColumn = (&'static str, &'static str);
 
 /// Returns the header row of an export.

@@ -17,8 +17,8 @@ use crate::response::success::ApiResponse;
 use crate::route::shop::order::answer;
 use crate::route::table::routes;
 
-/// When the payment deadlines of a sale's orders are extended, orders whose deadline is already later
-/// stay unchanged. This is the most such orders that are counted.
+/// Extending a sale's payment deadlines skips orders whose deadline is already later. The response
+/// counts those orders up to this limit.
 const COUNTED_MAX: usize = 1_000;
 
 routes! {

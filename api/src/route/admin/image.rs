@@ -54,7 +54,7 @@ routes! {
     /// Lists pictures, newest first by default.
     list_images { sortable: true } => list;
 
-    /// Removes a picture that no product shows and that is not the shop's logo.
+    /// Removes a picture that no product uses and that is not the shop's logo or cover picture.
     remove_image { codes: &[ImageInUse] } => remove;
 }
 

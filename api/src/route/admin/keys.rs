@@ -60,7 +60,7 @@ routes! {
         codes: &[NotFound, KeyVersionInUse],
     } => retire;
 
-    /// Replaces a key of the cluster: `access_token`, `refresh_token`, `email_code` or
+    /// Rotates one of the cluster's keys: `access_token`, `refresh_token`, `email_code` or
     /// `email_index`. Nobody is logged out.
     rotate_cluster_key {
         names: &[parameter(

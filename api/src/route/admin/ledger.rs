@@ -20,8 +20,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: records", permission: StockAdjust, budget: Admin }
 
-    /// Lists stock movements, oldest first: those of one pool, or of all pools, in the order of the
-    /// log.
+    /// Lists stock movements in log order, oldest first: either those of one stock pool (a product's or
+    /// a sale's units), or all of them.
     list_ledger {
         query: &[parameter(
             "pool",

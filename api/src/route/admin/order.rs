@@ -97,7 +97,8 @@ routes! {
         key: KeyRule::Required, codes: &[WrongStatus, RefundLimitExceeded],
     } => receive;
 
-    /// Takes orders off the lists `label_outdated`, `called_off` and `postponed`. Nothing else changes.
+    /// Acknowledges orders that are flagged for staff as `label_outdated`, `called_off` or `postponed`,
+    /// which takes them off those lists. Nothing else changes.
     acknowledge_orders { status: 204, codes: &[NotFound] } => acknowledge;
 
     /// Rejects a request to return an order. The order gets back the status and deadline that it had

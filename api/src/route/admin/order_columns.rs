@@ -174,7 +174,7 @@ pub(super) fn parcel(order: &Order, customer: &OrderCustomerBody) -> Option<Vec<
     Some([name_of(order)].into_iter().chain(address_cells(address)).chain(rest).collect())
 }
 
-/// The layout of one export.
+/// The options that determine the columns and rows of an order export.
 #[derive(Clone, Copy)]
 pub(super) struct OrderColumns {
     pub(super) with_addresses: bool,

@@ -21,7 +21,7 @@ use crate::request::query::wrong;
 use crate::route::shop::order::{STATUS, status_of};
 
 /// An upper bound on the number of orders that one log entry can create. Such orders all have the same
-/// `ticket`.
+/// `ticket`, which is that entry's index and time.
 const PER_TICKET_MAX: usize = 256;
 
 const CONCERNS: [(&str, &[Concern]); 7] = [
@@ -162,7 +162,7 @@ impl OrderSearch {
         })
     }
 
-    /// A page of the orders that match.
+    /// Returns one page of the orders that match this search.
     pub(crate) fn page(
         &self,
         view: &ReadView,

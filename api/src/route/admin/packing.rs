@@ -22,10 +22,10 @@ routes! {
     /// decision. The orders' versions do not change. Exporting parcels has the same effect.
     pack_orders { status: 204, codes: &[NotFound] } => pack;
 
-    /// Removes the mark that an order is being packed. Its version does not change.
+    /// Unmarks an order as being packed. The order's version does not change.
     unpack_order { body_optional: true } => unpack;
 
-    /// Rejects a buyer's request to cancel. To grant it, cancel the order.
+    /// Rejects a buyer's request to cancel an order. To grant the request, cancel the order.
     reject_cancellation { codes: &[WrongStatus] } => reject;
 }
 

@@ -18,8 +18,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: orders", permission: RefundsCreate, budget: Admin }
 
-    /// Refunds an amount, some units, or all that is left. For an order that has ended, this
-    /// retries a failed refund.
+    /// Refunds an amount, some of an order's units, or everything that is not refunded yet. For an
+    /// order that has ended, this retries a failed refund.
     refund_order {
         key: KeyRule::Required,
         body_optional: true,

@@ -32,8 +32,8 @@ use crate::route::table::routes;
 routes! {
     with { tag: "staff: sales", permission: SalesWrite, budget: Admin }
 
-    /// Creates a sale. Its units come out of the available stock of the product, or of each
-    /// variant. The response has `warnings` about what you have probably not intended.
+    /// Creates a sale. Its units come out of the available stock of the product, or of each variant.
+    /// The response has `warnings` about settings that are probably unintended.
     create_sale { codes: &[NotFound, ProductDiscontinued, NotEnoughUnits, IdInUse] } => create;
 
     /// Changes a sale. Once the sale is open, its opening settings cannot be changed, and its price can
@@ -61,7 +61,7 @@ routes! {
         permission: PaymentsResolve, key: KeyRule::Required, codes: &[SaleClosed, PartOfSale],
     } => call_off;
 
-    /// Adds a variant to a sale that has not opened, or that has no draw.
+    /// Adds a product variant to a sale. A sale with a draw accepts new variants only before it opens.
     add_sale_variant {
         codes: &[SaleOpen, SaleClosed, PartOfSale, ProductDiscontinued, NotEnoughUnits],
     } => add_variant;
@@ -250,7 +250,7 @@ async fn step(
 ) -> Result<ApiResponse, Problem> {
     let id: SaleId = call.id()?;
     let EmptyBody {} = call.json()?;
-    // Pausing must be quick, so the version is optional here.
+    // Staff must be able to pause a sale quickly, so `If-Match` is optional here.
     let sent = call.headers.contains_key(IF_MATCH);
     let if_version = sent.then(|| call.if_match()).transpose()?;
     answer(&call, &call.propose(action(id, if_version)).await?)

@@ -27,7 +27,7 @@ use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// Orders that are read at a time.
+/// The number of orders that are read at a time when summing a sale's totals.
 const PAGE_ROWS: usize = 200;
 
 routes! {

@@ -48,7 +48,8 @@ async fn reset(call: Call) -> Result<ApiResponse, Problem> {
     call.wrote(&staff_user_body(&call.app.keys, &user)?, &reply)
 }
 
-/// The user whom a request names; `None` for an address without an account.
+/// Returns the user that the request names by id or e-mail address, or `None` if the address has no
+/// account.
 async fn named(call: &Call, body: SecondFactorResetRequest) -> Result<Option<UserId>, Problem> {
     match (body.user_id, body.email) {
         (Some(id), None) => {

@@ -1,4 +1,4 @@
-//! Admins: the replicated settings.
+//! Admin routes for the settings that all nodes share.
 
 use std::sync::Arc;
 

@@ -17,7 +17,7 @@ use crate::response::success::ApiResponse;
 use crate::route::shop::order::fresh_id;
 use crate::route::table::routes;
 
-/// How many awaited transfers a page has without `limit`.
+/// The default page size of the list of orders that await a bank transfer.
 const AWAITED_DEFAULT: usize = 100;
 
 routes! {

@@ -32,7 +32,7 @@ use crate::route::table::routes;
 
 const TAG: &str = "staff: webhooks";
 
-/// How long an old secret keeps signing by default: a day.
+/// By default, a webhook's old secret still signs deliveries for a day after it is rotated.
 const OVERLAP_SECONDS: i64 = 24 * 60 * 60;
 
 routes! {
@@ -197,7 +197,7 @@ async fn rotate(call: Call) -> Result<ApiResponse, Problem> {
 
 async fn test(call: Call) -> Result<ApiResponse, Problem> {
     let id: WebhookId = call.id()?;
-    // Proposed so that the audit log records the test.
+    // Propose a command, so that the audit log records the webhook test.
     let reply = call.propose(Action::WebhookTest(WebhookTest { id })).await?;
     let (webhook, _) = rows(&reply)?;
     let at = call.now();

@@ -35,8 +35,8 @@ routes! {
 
     with { tag: "staff: settings", permission: SettingsWrite, budget: Admin }
 
-    /// Sends a test mail from this node at once, and returns what the relay said. A mail that the
-    /// relay refuses is a 200 too, with `accepted: false`.
+    /// Sends a test mail from this node at once, and returns the SMTP server's reply. If that server
+    /// refuses the mail, the status is still 200, with `accepted: false`.
     send_test_mail { key: KeyRule::Stored, status: 200 } => test_mail;
 }
 

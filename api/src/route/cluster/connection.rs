@@ -36,8 +36,9 @@ routes! {
 
     with { names: NAME, status: 200, time_max: TIME_MAX, budget: Admin, ..CHANGE }
 
-    /// Tests a connection from this node. A failed test is a 200 too, with `passed: false`. For Stripe,
-    /// the test creates a payment, cancels it, and waits up to 8 seconds for its webhook.
+    /// Tests the connection to an external service from this node. If the test fails, the status is
+    /// still 200, with `passed: false`. For Stripe, the test creates a payment, cancels it, and waits
+    /// up to 8 seconds for its webhook.
     test_connection { master_key: MasterKey::Accepted, codes: &[] } => test;
 
     /// Tests new settings for a connection, and stores them for all nodes. Needs a token signed with the
@@ -48,7 +49,7 @@ routes! {
         codes: &[ConnectionFailed, OtherAccount, VersionMismatch],
     } => set;
 
-    /// Removes the stored settings. Needs a token of the master key.
+    /// Removes the stored settings for an external service. Needs a token signed with the master key.
     remove_connection {
         master_key: MasterKey::Required,
         if_match: IfMatch::Unused,

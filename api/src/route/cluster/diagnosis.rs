@@ -26,10 +26,11 @@ routes! {
     /// `limit` is sent.
     list_alarms => alarms;
 
-    /// Checks the cluster, probes the shop's names, and returns what fails with its remedy.
+    /// Checks the cluster, probes the shop's domain names, and returns each problem with its remedy.
     get_diagnosis => diagnosis;
 
-    /// Returns what a bug report needs from this node: no secrets and no rows.
+    /// Returns this node's diagnostic data for a bug report. It contains no secrets and no stored
+    /// records.
     get_dump { permission: ClusterAdmin, master_key: MasterKey::InOutages } => dump;
 }
 

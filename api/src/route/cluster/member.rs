@@ -38,7 +38,7 @@ routes! {
     /// again.
     remove_member { status: 204, master_key: MasterKey::Accepted } => remove;
 
-    /// Makes a learner that is in sync a voter.
+    /// Promotes a learner that has caught up to a voter.
     promote_member => promote;
 
     /// Makes a voter a learner: it still serves requests, but does not count for a majority.

@@ -100,7 +100,7 @@ routes! {
 
     with { permission: ClusterAdmin, ..READ }
 
-    /// Returns everything this node has applied as a file for `firstcome backup restore`.
+    /// Returns a backup of this node's current state, as a file for `firstcome backup restore`.
     get_backup { reads: Reads::None, master_key: MasterKey::InOutages } => backup;
 }
 

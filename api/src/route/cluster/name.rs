@@ -116,7 +116,7 @@ fn stored(call: &Call) -> Result<Arc<ShopNames>, Problem> {
     Ok(call.read_applied(|rows| call.app.options.site.names(rows))?.value.unwrap_or_default())
 }
 
-/// Looks up the name that the request's path gives, or fails with 404.
+/// Looks up the DNS name in the request's path, or fails with 404.
 fn named<'a>(call: &Call, names: &'a ShopNames) -> Result<&'a ListedName, Problem> {
     let name = parse_name(&call.path_id, call.app.options.site.port()).ok();
     name.and_then(|it| names.find(&it)).ok_or_else(|| {

@@ -24,8 +24,8 @@ routes! {
         tag: "accounts and sessions", permission: AuthPublic, budget: Auth, key: KeyRule::Unused,
     }
 
-    /// Creates the first admin, with the token of the link that a node prints at its start. Refused
-    /// once there is an admin.
+    /// Creates the first admin, using the token from the setup link that a node prints at startup.
+    /// Refused once there is an admin.
     set_up { key: KeyRule::Stored, codes: &[SetupLinkInvalid, AdminExists, EmailTaken, AuthBusy] } => create;
 
     /// Checks that the token of the setup link for the first admin is still valid. Changes nothing.

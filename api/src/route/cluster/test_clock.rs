@@ -1,4 +1,4 @@
-//! Clears the alarm that the test clock has been advanced on this data.
+//! Clears the alarm which warns that the cluster's clock was advanced for a test.
 
 use firstcome_api_types::op;
 use firstcome_domain::Action;

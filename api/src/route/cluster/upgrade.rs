@@ -1,4 +1,5 @@
-//! The last step of a rolling upgrade: raising the feature level once every member knows the next one.
+//! The last step of a rolling upgrade: raising the cluster's feature level once every member supports
+//! the next one.
 
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
@@ -19,12 +20,14 @@ use crate::route::table::routes;
 routes! {
     with { master_key: MasterKey::Accepted, ..READ }
 
-    /// Returns the feature level, the release of each member, and what blocks a finalization.
+    /// Returns the cluster's feature level, the release of each member, and what prevents finalizing
+    /// the upgrade.
     get_upgrade { reads: Reads::None, codes: &[NoQuorum] } => status;
 
     with { master_key: MasterKey::Accepted, ..CHANGE }
 
-    /// Raises the feature level to the highest one. Earlier releases cannot run afterwards.
+    /// Finalizes an upgrade by raising the cluster's feature level to the highest supported one.
+    /// Earlier releases cannot run afterwards.
     finalize_upgrade => finalize;
 }
 

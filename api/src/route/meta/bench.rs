@@ -18,7 +18,7 @@ routes! {
     noop { is_direct: true, hidden: true } => noop;
 }
 
-/// A response as large as an order.
+/// The benchmark's dummy response, which is as large as that of a real order.
 #[derive(Serialize)]
 struct NoopBody {
     object: &'static str,

@@ -1,7 +1,7 @@
 //! The OpenAPI document, a viewer for it, and the page of error codes; all served from the binary.
 //!
-//! The viewer is Swagger UI, as npm has it: `assets/swagger-ui` holds its files, compressed.
-//! `just swagger-ui VERSION` replaces them.
+//! The viewer is Swagger UI, as published on npm: `assets/swagger-ui` holds its compressed files. `just
+//! swagger-ui VERSION` replaces them.
 
 use std::fmt::Write as _;
 use std::sync::OnceLock;

@@ -1,4 +1,4 @@
-//! Public reads: log time, products, sales, stock.
+//! Public routes that read the cluster's clock, products, sales and stock.
 
 use std::sync::Arc;
 
@@ -56,7 +56,7 @@ routes! {
 
     /// Lists products without their variants, newest first unless asked otherwise; staff also see
     /// drafts, and find discontinued ones with `status=discontinued`. A filtered page may be short:
-    /// go on while there is a `next_cursor`.
+    /// keep paging while there is a `next_cursor`.
     list_products {
         reads: Reads::Local,
         sortable: true,
@@ -84,7 +84,7 @@ routes! {
     get_product_stock { is_direct: true } => product_stock;
 
     /// Lists sales without those of their variants, newest first unless asked otherwise. A filtered
-    /// page may be short: go on while there is a `next_cursor`.
+    /// page may be short: keep paging while there is a `next_cursor`.
     list_sales {
         reads: Reads::Local,
         sortable: true,
@@ -99,7 +99,7 @@ routes! {
     /// Returns a sale with its opening times, state and stock.
     get_sale { is_polled: true, is_direct: true } => sale;
 
-    /// Returns the stock of a sale, as far as it is disclosed.
+    /// Returns the stock of a sale, in as much detail as the sale discloses.
     get_sale_stock { is_direct: true } => sale_stock;
 }
 

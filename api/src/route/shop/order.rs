@@ -1,4 +1,4 @@
-//! The caller's orders. Another customer's order gives the same 404 as no order.
+//! The caller's orders. Another customer's order gives the same 404 as one that does not exist.
 
 use std::sync::Arc;
 
@@ -105,13 +105,14 @@ routes! {
         codes: &[OrderNotPayable, AddressRequired, PaymentInProgress, PriceChanged],
     } => commit;
 
-    /// Cancels an unpaid or paid order. One that is being packed is refused: request its cancellation.
+    /// Cancels an unpaid or paid order. If the order is being packed, this is refused; request a
+    /// cancellation instead.
     cancel_order {
         key: KeyRule::Required, body_optional: true, codes: &[NotCancelable],
     } => cancel;
 
-    /// Cancels an unpaid or paid order, unless it is being packed. Then it asks staff to cancel it, and the
-    /// response has `cancellation_request`. The storefront's Cancel button does this.
+    /// Cancels an unpaid or paid order. If the order is being packed, asks staff to cancel it instead,
+    /// and the response has `cancellation_request`. The storefront's Cancel button does this.
     request_cancellation {
         key: KeyRule::Required, body_optional: true, codes: &[NotCancelable, PaymentInProgress],
     } => |call| step(call, |id| Action::CancellationAsk(CancellationAsk { id }));

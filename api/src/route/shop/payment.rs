@@ -31,14 +31,14 @@ use crate::request::fields::Fields;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
-/// How long a request waits for the provider.
+/// How long a request waits for the payment provider.
 const PATIENCE: Duration = Duration::from_secs(8);
 /// The extra time that a request may wait when its call to the payment provider is delayed. With a
 /// backup bucket, such a call starts only after the log has been uploaded there.
 const BUCKET_PATIENCE: Duration = Duration::from_secs(6);
 /// The first interval between polls of the payment; it doubles each time.
 const FIRST_LOOK: Duration = Duration::from_millis(5);
-/// The longest interval between polls.
+/// The longest interval between polls of a payment's status.
 const LAST_LOOK: Duration = Duration::from_millis(250);
 
 routes! {

@@ -25,10 +25,11 @@ routes! {
     /// `status` says whether a mail will be sent.
     book_reminder { codes: &[SaleOpen, SaleClosed, ProductDiscontinued] } => book;
 
-    /// Returns the caller's reminder. It is deleted when the sale opens or closes.
+    /// Returns the caller's reminder of a sale's opening. The reminder is deleted when the sale opens
+    /// or closes.
     get_reminder => get;
 
-    /// Cancels the caller's reminder.
+    /// Cancels the caller's reminder of a sale's opening.
     cancel_reminder => cancel;
 
     /// Asks to be notified of a product's next public sale. Drafts and sales with access codes do not

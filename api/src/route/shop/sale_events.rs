@@ -20,9 +20,9 @@ use crate::route::table::routes;
 routes! {
     with { ..READ }
 
-    /// Streams what happens to a sale, as server-sent events: its stock, and when it opens, sells
-    /// out or closes. The first event shows how it is now. After 15 quiet seconds comes the event
-    /// `heartbeat`, with `{}` as its data.
+    /// Streams a sale's changes as server-sent events: its stock, and when it opens, sells out or
+    /// closes. The first event has the current state. After 15 seconds without a change, a `heartbeat`
+    /// event is sent, with `{}` as its data.
     watch_sale {
         is_cacheable: false,
         is_direct: true,

@@ -53,7 +53,7 @@ routes! {
         ],
     } => |call| join(call, |id| id.parse().ok().map(PoolId::Sale));
 
-    /// Takes a place in line for the sold-out general stock of a product.
+    /// Joins the waitlist for a product whose general stock is sold out.
     join_product_waitlist {
         codes: &[
             WaitlistOff, CurrencyMixed, VariantRequired, SaleOnly, CountryNotServed,
@@ -63,14 +63,14 @@ routes! {
 
     with { tag: TAG, if_match: IfMatch::Unused }
 
-    /// Returns one of the caller's waitlist entries with its position and address. After a draw, it also
-    /// has its drawn place and proof. Ended entries are kept for 30 days.
+    /// Returns one of the caller's waitlist entries with its position and address. After a draw, the
+    /// entry also has its position in the drawn order, and a proof. Ended entries are kept for 30 days.
     get_waitlist_entry { is_direct: true } => get;
 
     /// Lowers the quantity of a waitlist entry. The entry keeps its position on the waitlist.
     update_waitlist_entry { codes: &[NotWaiting] } => update;
 
-    /// Gives up a place in line.
+    /// Removes one of the caller's entries from its waitlist.
     leave_waitlist => leave;
 
     /// Lists the caller's waitlist entries, newest first by default.

@@ -50,8 +50,8 @@ routes! {
     /// Removes everything from the wishlist.
     clear_wishlist => |call| take_off(call, Action::WishlistClear(WishlistClear));
 
-    /// Orders everything on the wishlist at its current prices, or nothing; at most 20 items. What
-    /// was bought leaves the wishlist.
+    /// Orders all items on the wishlist at their current prices, at most 20. Either all are ordered or
+    /// none. Ordered items are removed from the wishlist.
     order_wishlist {
         budget: Purchase, key: KeyRule::Required, body_optional: true, codes: &ORDER_CODES,
     } => order;

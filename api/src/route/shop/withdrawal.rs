@@ -1,4 +1,5 @@
-//! Withdrawal from the contract: the buyer's statement, and the decision of staff.
+//! Routes for a buyer's legal withdrawal from a purchase contract, and for staff to accept or reject
+//! it.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, NewWithdrawal};
@@ -21,12 +22,13 @@ use crate::route::table::routes;
 routes! {
     with { key: KeyRule::Required }
 
-    /// Withdraws from the contract for an order, or for some of its units. The statement is recorded
-    /// and acknowledged by mail, whatever its `effect`.
+    /// Withdraws from the purchase contract for an order, or for some of its units. The withdrawal is
+    /// recorded and acknowledged by mail, whatever its `effect`.
     withdraw_from_order { tag: "orders", codes: &[WithdrawalOff, NothingToWithdraw] } => withdraw;
 
-    /// Records a withdrawal that the buyer has sent by letter or mail. It has the same effects as their own,
-    /// and they get the same acknowledgement.
+    /// Records a withdrawal from the purchase contract that the buyer has sent by letter or e-mail. It
+    /// has the same effects as one that the buyer submits online, and they get the same
+    /// acknowledgement.
     record_withdrawal {
         tag: "staff: orders", permission: RefundsCreate, budget: Admin,
         codes: &[WithdrawalOff, NothingToWithdraw, RefundLimitExceeded],

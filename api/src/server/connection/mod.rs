@@ -91,7 +91,7 @@ pub(crate) async fn serve(
         .timer(TokioTimer::new())
         .header_read_timeout(idle_timeout)
         .max_buf_size(HEAD_BYTES_MAX)
-        // A client may close its side once it has sent everything, and still wants the response.
+        // A client may close its side after sending its request, and still expect the response.
         .half_close(true);
     let service = service_fn(|request| requests.respond(request));
     let mut connection = pin!(builder.serve_connection(io, service));
@@ -180,7 +180,7 @@ struct Phase {
     unread_since: AtomicU64,
     /// Whether a handler is working on a request, in which case incoming bytes are that request's body.
     in_flight: AtomicBool,
-    /// Requests so far.
+    /// The number of requests on this connection so far.
     requests: AtomicU64,
     /// Whether the latest response is streamed, so that this layer cannot tell when it ends.
     is_open_ended: AtomicBool,

@@ -1,4 +1,4 @@
-//! Metrics of open sales: where their units are, and whether deadlines are kept.
+//! Metrics of open sales: their stock, and how late the node handles deadlines.
 
 use std::time::Duration;
 

@@ -66,7 +66,7 @@ pub(super) struct RestoreArgs {
 /// Whether a restored shop keeps its connections to external services.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, clap::ValueEnum)]
 pub(crate) enum Connections {
-    /// For the real shop.
+    /// Keep the connections to external services, because this is the real shop.
     Keep,
     /// For a test copy: it has no payment providers, mail relay or backup bucket, calls no webhook, and
     /// requests no TLS certificate.
@@ -93,7 +93,7 @@ pub(crate) struct Report {
     reapplied: Revoked,
     rotated: Vec<&'static str>,
     pub(crate) warnings: Vec<String>,
-    /// What is switched off because of `--connections`, and until when.
+    /// A message that says which features `--connections` has switched off, and until when.
     paused: Option<&'static str>,
 }
 

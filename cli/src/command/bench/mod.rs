@@ -71,7 +71,7 @@ pub(crate) struct Args {
     /// response before sending the next request.
     #[arg(long, value_parser = parse::between::<u64>(1, 1_000_000))]
     rate: Option<u64>,
-    /// First measure a no-op route of the same nodes, and print the ratio.
+    /// First measure a no-op route on the same nodes, and print the ratio of the two request rates.
     #[arg(long)]
     ceiling: bool,
     /// Which nodes receive the requests.
@@ -138,7 +138,7 @@ enum Part {
     Disk(disk::Args),
     /// Measure the rush when a sale opens: many browsers, one click each, and only a few units.
     Opening(opening::Args),
-    /// Run browsers for `bench opening`, which starts this itself.
+    /// Simulate browsers. Used internally by `bench opening`.
     #[command(hide = true)]
     Crowd,
 }

@@ -1,4 +1,4 @@
-//! `firstcome bench opening`: measures a whole opening, with a connection for each buyer.
+//! `firstcome bench opening`: measures the rush when a sale opens, with a connection for each buyer.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -8,7 +8,8 @@ use firstcome_load::bench::opening::{self, Plan};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::parse;
 
-/// The percentage of buyers who wait connected, unless `--connected` is given.
+/// The percentage of buyers who wait for the sale with an open connection, unless `--connected` is
+/// given.
 const CONNECTED_PERCENT: usize = 45;
 
 #[derive(clap::Args)]

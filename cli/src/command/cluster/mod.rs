@@ -87,7 +87,7 @@ enum RemoteVerb {
         #[arg(long, value_name = "HOST:PORT")]
         peer: String,
     },
-    /// Change where a member is reached. Start it at its new address first.
+    /// Change a member's address. Start the member at its new address first.
     SetAddress {
         /// Id or name, as shown by `cluster members`.
         member: String,
@@ -98,7 +98,7 @@ enum RemoteVerb {
         #[arg(long, value_name = "HOST:PORT")]
         peer: String,
     },
-    /// Make a learner that is in sync a voter.
+    /// Promote a learner that has caught up to a voter.
     Promote(Target),
     /// Make a voter a learner: it still serves requests, but does not count for a majority.
     Demote(Target),

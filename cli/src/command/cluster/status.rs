@@ -23,7 +23,7 @@ pub(super) async fn watch(
     format: Format,
 ) -> anyhow::Result<Exit> {
     loop {
-        // A new client each time, because a generated token expires.
+        // Create a new client for each request, because a generated access token expires.
         let response = remote.client(Role::Admin)?.send(read.clone()).await;
         if !format.is_json() {
             output::clear_screen();

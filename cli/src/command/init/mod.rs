@@ -1,7 +1,8 @@
 //! `firstcome init`: writes everything that a real shop needs to start.
 //!
-//! With `--address`, `first_host` sets this host up, or `restore` does from a backup. Otherwise all goes into one directory, for a shop
-//! behind a proxy. Those files are written aside, checked as a node would check them, and only then moved into place.
+//! With `--address`, `first_host` sets this host up, or `restore` does from a backup. Otherwise all
+//! files go into one directory, for a shop behind a proxy. They are written to a temporary directory,
+//! checked as a node would check them, and only then moved into place.
 //!
 //! - `questions`: fills in the arguments on a terminal; `plan`: checks them, and places the nodes
 //! - `proxy`: the proxies to choose from
@@ -102,7 +103,7 @@ struct Answers {
     /// The IP addresses or names under which the three machines reach each other, separated by commas.
     #[arg(long, value_name = "A,B,C", value_delimiter = ',', value_parser = parse_host)]
     hosts: Vec<String>,
-    /// REST port; further nodes on the same machine count up [default: 7400].
+    /// REST port; further nodes on the same machine use the following ports [default: 7400].
     #[arg(long, value_parser = value_parser!(u16).range(1..=65_533))]
     port: Option<u16>,
     /// Port for traffic between the nodes; further nodes on the same machine use the following ports

@@ -38,7 +38,7 @@ use firstcome_api_types::order::{
 use firstcome_api_types::packing::{CancellationRejection, NewPacking};
 use firstcome_api_types::withdrawal::WithdrawalDecision;
 
-/// The help for an [`OrderName`].
+/// The help text for an [`OrderName`] argument.
 const ORDER: &str = "Order id (ord_...) or number (K0F3QZ)";
 
 #[derive(clap::Args)]
@@ -74,11 +74,11 @@ enum Verb {
     List(list::Args),
     /// Show an order.
     Show(Target),
-    /// Cancel an order that is not shipped; what was paid goes back.
+    /// Cancel an order that is not shipped, and refund what was paid.
     Cancel {
         #[command(flatten)]
         order: Target,
-        /// With --staff: the units cannot be sold again.
+        /// With --staff: write off the order's units, so that they cannot be sold again.
         #[arg(long, requires = "staff")]
         scrap: bool,
         /// If the order is being packed, ask staff to cancel it, as the storefront does.
@@ -117,10 +117,10 @@ enum Verb {
     Exchange {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// The sale or product of a line.
+        /// The sale or product whose units in the order are replaced.
         #[arg(long, value_parser = parse::id)]
         from: String,
-        /// The sale or product of the other variant.
+        /// The sale or product of the variant that the buyer gets instead.
         #[arg(long, value_parser = parse::id)]
         to: String,
         /// Number of units.
@@ -130,7 +130,7 @@ enum Verb {
         #[arg(long)]
         from_other_sale: bool,
     },
-    /// Give an order its address, or another one, until it is shipped.
+    /// Set or change the shipping address of an order that is not shipped yet.
     #[command(group(ArgGroup::new("to").required(true)))]
     Address {
         #[command(flatten)]
@@ -155,11 +155,11 @@ enum Verb {
     Pay {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// Who takes the money; see `firstcome payment methods`.
+        /// The payment provider; see `firstcome payment methods`.
         #[arg(long, default_value = "sandbox")]
         provider: String,
-        /// What the sandbox does: ok, declined, timeout_then_ok, unknown, late_webhook or
-        /// duplicate_webhook.
+        /// The result that the sandbox payment provider simulates: ok, declined, timeout_then_ok,
+        /// unknown, late_webhook or duplicate_webhook.
         #[arg(long, value_name = "TOKEN")]
         sandbox: Option<String>,
     },
@@ -209,7 +209,7 @@ enum Verb {
         #[arg(required = true, value_parser = parse::id)]
         ids: Vec<String>,
     },
-    /// Withdraw a return, and keep the order.
+    /// Withdraw a request to return an order, and keep the order.
     WithdrawReturn {
         #[arg(help = ORDER)]
         id: OrderName,
@@ -289,17 +289,17 @@ enum Verb {
         #[arg(long, value_name = "TIME")]
         delivered_at: Option<String>,
     },
-    /// Staff: give money back, whole or in part.
+    /// Staff: refund an order, in full or in part.
     Refund(refund::Args),
-    /// Staff: record that a return has arrived, and give its money back.
+    /// Staff: record that a returned order has arrived, and refund it.
     #[command(group(ArgGroup::new("condition").required(true).multiple(true)))]
     ReceiveReturn {
         #[arg(help = ORDER)]
         id: OrderName,
-        /// The units go on sale again.
+        /// Put the returned units back on sale.
         #[arg(long, group = "condition", conflicts_with = "scrap")]
         restock: bool,
-        /// The units cannot be sold again.
+        /// Write off the returned units, so that they cannot be sold again.
         #[arg(long, group = "condition")]
         scrap: bool,
         /// Units that came back and can be sold again, such as sal_...=1; repeat it for more.

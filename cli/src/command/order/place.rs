@@ -66,7 +66,7 @@ pub(super) struct Args {
     for_email: Option<String>,
 }
 
-/// Where a new order goes.
+/// The arguments for a new order's delivery address.
 #[derive(clap::Args)]
 #[group(multiple = false)]
 pub(crate) struct Delivery {

@@ -1,4 +1,4 @@
-//! `firstcome order refund`: money and units go back, whole or in part.
+//! `firstcome order refund`: refunds an order and takes its units back, in full or in part.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::NewLine;
@@ -33,10 +33,10 @@ pub(super) struct Args {
     /// Take back these units of a sale or product, such as sal_...=2; repeat it for more.
     #[arg(long = "line", value_name = "ID=QUANTITY", value_parser = parse_line)]
     lines: Vec<(PoolId, u32)>,
-    /// The units go on sale again.
+    /// Put the refunded units back on sale.
     #[arg(long, conflicts_with = "scrap")]
     restock: bool,
-    /// The units cannot be sold again.
+    /// Write off the refunded units, so that they cannot be sold again.
     #[arg(long)]
     scrap: bool,
     /// Reason for the refund, 1 to 200 characters; shown to the customer.

@@ -1,4 +1,4 @@
-//! `firstcome order settle`: money that came outside any provider.
+//! `firstcome order settle`: records a payment that was not made through a payment provider.
 
 use firstcome_api_types::op;
 use firstcome_api_types::order::PaidOutside;
@@ -28,7 +28,7 @@ pub(super) struct Args {
     /// Accept a different amount: a shortfall is waived, and a surplus is owed back.
     #[arg(long, requires = "amount")]
     accept_difference: bool,
-    /// The order has ended or is paid already: record the money as owed back.
+    /// For an order that has ended or is already paid: record the money as owed back to the buyer.
     #[arg(long)]
     late: bool,
 }

@@ -93,7 +93,7 @@ pub(super) struct Reversal {
     /// cover the total, the difference is waived.
     #[arg(long)]
     amount: Option<Price>,
-    /// The right time of arrival: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d.
+    /// The corrected time of arrival: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d.
     #[arg(long, allow_hyphen_values = true, value_name = "TIME")]
     received_at: Option<String>,
 }

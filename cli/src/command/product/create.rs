@@ -64,7 +64,7 @@ pub(super) struct Args {
     /// Orders need no shipping address.
     #[arg(long)]
     no_shipping: bool,
-    /// Customers may wait in line when the general stock is sold out.
+    /// Let customers join a waitlist when the product's general stock is sold out.
     #[arg(long)]
     waitlist: bool,
     /// Whether buyers may return the product [default: true].

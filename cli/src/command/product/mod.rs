@@ -42,7 +42,7 @@ enum Verb {
     Create(create::Args),
     /// List the products on offer.
     List {
-        /// List the withdrawn products instead, for staff.
+        /// List the discontinued (withdrawn) products instead, for staff.
         #[arg(long)]
         withdrawn: bool,
         /// Only the product or variant with exactly this SKU.
@@ -65,7 +65,7 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Put a withdrawn product on offer again.
+    /// Put a discontinued product on offer again.
     Offer {
         /// Product id (prd_...).
         #[arg(value_parser = parse::id)]
@@ -131,7 +131,7 @@ fn parse_option(text: &str) -> Result<(String, String), &'static str> {
     Ok((name.to_owned(), value.to_owned()))
 }
 
-/// The options of a variant, if any are given; an error if a name comes twice.
+/// Collects a variant's options, or returns `None` if none are given. Fails if a name occurs twice.
 fn options(given: Vec<(String, String)>) -> Result<Option<Options>, ExitError> {
     let mut options = Options::new();
     for (name, value) in given {

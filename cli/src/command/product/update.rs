@@ -56,7 +56,7 @@ pub(super) struct Args {
     /// Whether orders need no shipping address.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     no_shipping: Option<bool>,
-    /// Whether customers may wait in line when the general stock is sold out.
+    /// Whether customers may join a waitlist when the product's general stock is sold out.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     waitlist: Option<bool>,
     /// Whether buyers may return the product; existing orders keep their terms.

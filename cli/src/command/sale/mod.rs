@@ -105,7 +105,7 @@ enum Verb {
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// List the entries in the line, newest first; `firstcome export entries` writes them all.
+    /// List a sale's waitlist entries, newest first; `firstcome export entries` writes them all.
     Entries {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
@@ -125,13 +125,13 @@ enum Verb {
         #[arg(long)]
         reason: String,
     },
-    /// Show how far the line of each variant has moved.
+    /// Show how far the waitlist of each variant has advanced.
     Line {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
         id: String,
     },
-    /// Make access codes for a sale with --access code, and print them once, one a line.
+    /// Create access codes for a sale that has `--access code`, and print them once, one per line.
     AccessCodes {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
@@ -139,7 +139,7 @@ enum Verb {
         /// Codes to make, up to 10,000.
         #[arg(long, value_parser = parse::count::<u32>)]
         count: u32,
-        /// Orders and waitlist entries that each code is good for.
+        /// Number of orders and waitlist entries that each code can be used for.
         #[arg(long, default_value_t = 1, value_parser = parse::count::<u32>)]
         uses: u32,
         /// Idempotency key; a retry with the same key prints the same codes.
@@ -170,7 +170,8 @@ enum Verb {
         #[arg(long)]
         price: Option<Price>,
     },
-    /// Close a sale, refund what is not shipped, and mail everybody; `totals` shows what is left to do.
+    /// Cancel a sale: close it, refund what is not shipped, and mail everybody affected; `totals` shows
+    /// what is left to do.
     CallOff {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
@@ -190,7 +191,7 @@ enum Verb {
         reason: Option<String>,
     },
     /// Check the settings and the sale's products in the external shop that you use for checkout; exits
-    /// with 1 on a finding.
+    /// with 1 if it finds a problem.
     TestCheckout {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]

@@ -35,10 +35,10 @@ pub(super) struct Args {
     /// price can be changed.
     #[arg(long)]
     price: Option<Price>,
-    /// New limit; customers keep the units they already have.
+    /// New purchase limit per customer; customers keep the units they already have.
     #[arg(long, value_parser = parse::count::<u32>)]
     limit_per_customer: Option<u32>,
-    /// New payment time, for later orders.
+    /// New time until an unpaid order expires; applies to future orders.
     #[arg(long, value_name = parse::DURATION, value_parser = parse::seconds)]
     pay_within: Option<u64>,
     /// How the public sees the stock: exact, bucketed or hidden.

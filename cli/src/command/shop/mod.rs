@@ -48,7 +48,7 @@ enum Verb {
     Set(set::Changes),
     /// Print one version of the terms of sale.
     Terms {
-        /// The version, from 1; firstcome shop show names the newest.
+        /// Version of the terms, counted from 1; firstcome shop show prints the newest version.
         #[arg(id = "number", value_name = "VERSION")]
         version: u64,
     },

@@ -26,10 +26,10 @@ pub(super) struct Changes {
     /// Logo to upload: JPEG, PNG or WebP, at most 2 MiB.
     #[arg(long, value_name = "FILE")]
     logo: Option<PathBuf>,
-    /// Picture for the start page to upload.
+    /// Picture to upload for the start page.
     #[arg(long, value_name = "FILE")]
     cover: Option<PathBuf>,
-    /// Terms of sale in Markdown; a changed text is a new version.
+    /// Terms of sale in Markdown; changing the text creates a new version.
     #[arg(long, value_name = "FILE")]
     terms: Option<PathBuf>,
     /// Privacy notice in Markdown.

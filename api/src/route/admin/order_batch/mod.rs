@@ -37,9 +37,10 @@ routes! {
         time_max: std::time::Duration::from_mins(1),
     }
 
-    /// Prints, exports, ships, extends or cancels up to 100 orders, each by the rules and with the
-    /// permission of its own route. An order that has changed, or does not fit the action, is left out with
-    /// a reason. If the request fails, send it again with the same key: no order gets the action twice.
+    /// Prints, exports, ships, extends or cancels up to 100 orders. Each action has the same rules and
+    /// needs the same permission as its single-order route. An order that has changed, or that the
+    /// action does not apply to, is left out with a reason. If the request fails, send it again with
+    /// the same idempotency key: the action is never applied to an order twice.
     run_order_batch => run;
 }
 

@@ -60,7 +60,7 @@ fn why_not_shippable(order: &Order, today: Date) -> Option<&'static str> {
     }
 }
 
-/// Marks the orders as being packed, and adds what their slips show to the results.
+/// Marks the orders as being packed, and adds the data for their packing slips to the results.
 pub(super) async fn print(
     call: &Call,
     request: &NewOrderBatch,
@@ -98,7 +98,7 @@ async fn print_one(call: &Call, request: &NewOrderBatch, entry: &mut Entry) -> R
     Ok(())
 }
 
-/// Marks the orders as exported, and returns the courier's file. A dry run has none.
+/// Marks the orders as exported, and returns the CSV file for the courier. A dry run returns no file.
 pub(super) async fn export(
     call: &Call,
     request: &NewOrderBatch,

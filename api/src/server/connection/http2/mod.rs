@@ -41,7 +41,8 @@ use crate::server::startup_gate;
 use crate::server::startup_gate::StartupGate;
 
 const STREAMS_MAX: u32 = 100;
-/// Requests that a client may cancel within one [`LOOK_PERIOD`] (CVE-2023-44487).
+/// The maximum number of requests that a client may cancel within one [`LOOK_PERIOD`], against the
+/// HTTP/2 rapid reset attack (CVE-2023-44487).
 const CANCELED_MAX: u32 = 2 * STREAMS_MAX;
 const LOOK_PERIOD: Duration = Duration::from_secs(2);
 /// The interval between timeout checks of an HTTP/2 connection that is only waiting. Most connections
@@ -182,7 +183,8 @@ async fn answer(
         body = Body::empty();
     } else if head.headers.get(CONTENT_TYPE).is_some_and(|media| media == MEDIA) {
         exchange.step_aside();
-        // An event stream never ends by itself. The client reconnects to another node.
+        // An event stream never ends by itself, so end it when the node stops. The client reconnects to
+        // another node.
         let stopped = async move { drop(stopping.wait_for(|stop| *stop).await) };
         body = Body::from_stream(body.into_data_stream().take_until(stopped));
     }
@@ -224,7 +226,7 @@ struct Shared {
 #[derive(Default)]
 #[expect(clippy::struct_excessive_bools, reason = "they are independent")]
 struct State {
-    /// The slot of the connection itself.
+    /// The connection's own slot in the node's connection limit.
     slot: Option<Slot>,
     requests: u64,
     /// The number of requests whose responses have not been fully sent.

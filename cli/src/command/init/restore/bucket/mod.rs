@@ -1,7 +1,7 @@
-//! Restores from a bucket: picks the shop, its current history and the newest good backup of it, and
-//! downloads that backup and the log after it. Nothing is written to the bucket.
+//! Restores from an S3 bucket: picks the shop and its newest intact backup since its last restore or
+//! recovery, and downloads that backup and the log after it. Nothing is written to the bucket.
 //!
-//! An object that cannot be read is named and skipped, unless the restore would then lose changes.
+//! An object that cannot be read is reported and skipped, unless the restore would then lose changes.
 //!
 //! - `shops`: finds the shop and its backups; `log`: downloads the log
 
@@ -270,7 +270,7 @@ impl<'a> BucketSource<'a> {
         Ok(())
     }
 
-    /// Reads only the head of a backup. Warns and returns `None` if that is unreadable or damaged.
+    /// Reads only the header of a backup. Warns and returns `None` if that is unreadable or damaged.
     async fn head(&self, backup: &Candidate, dir: &Path) -> anyhow::Result<Option<Source>> {
         if self.is_unreadable(backup) {
             return Ok(None);

@@ -12,12 +12,12 @@ use firstcome_terminal::output;
 
 use super::{BucketSource, Candidate, refused};
 
-/// The backups of each shop by its id.
+/// The backups in a bucket, grouped by shop id.
 type Shops = BTreeMap<String, Vec<Candidate>>;
 
 impl BucketSource<'_> {
-    /// Returns the id of the one shop in the bucket that the master key fits, and its backups, the
-    /// newest first.
+    /// Returns the id of the one shop in the bucket that matches the master key, and that shop's
+    /// backups, newest first.
     pub(super) async fn find_shop(&self, dir: &Path) -> anyhow::Result<(String, Vec<Candidate>)> {
         let (mut shops, unidentified) = self.list_shops(dir).await?;
         let has_shops = !shops.is_empty();
@@ -85,7 +85,7 @@ impl BucketSource<'_> {
         }))
     }
 
-    /// Checks the master key against the first of these backups that has a readable head, if any.
+    /// Checks the master key against the first of these backups that has a readable header, if any.
     async fn check_key(
         &self,
         backups: &[Candidate],
