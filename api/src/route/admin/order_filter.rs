@@ -37,7 +37,7 @@ const CONCERNS: [(&str, &[Concern]); 7] = [
 pub(super) const PRE_ORDER: Parameter = parameter(
     "pre_order",
     Form::Flag,
-    "Only orders whose parcel may not leave before a later day than today, or only the others.",
+    "Only pre-orders whose first day of shipping is after today, or only the other orders.",
 );
 
 pub(super) const PACKED: Parameter =
@@ -58,12 +58,12 @@ pub(crate) const FILTERS: [Parameter; 16] = [
     parameter(
         "external_subject",
         Form::Text,
-        "Only orders of the customer whom the shop calls so.",
+        "Only orders of the customer who has this id in your own system.",
     ),
     parameter(
         "issuer",
         Form::Text,
-        "Whose `external_subject` it is; needed if several are configured.",
+        "The token issuer of `external_subject`; needed if several are configured.",
     ),
     parameter(
         "parcel",
@@ -72,7 +72,7 @@ pub(crate) const FILTERS: [Parameter; 16] = [
     ),
     PRE_ORDER,
     PACKED,
-    parameter("reservation", Form::Flag, "Only mere reservations, or only the other orders."),
+    parameter("reservation", Form::Flag, "Only reservations, or only the other orders."),
     parameter(
         "attention",
         Form::Words(&[

@@ -46,8 +46,8 @@ routes! {
     /// that goes back is negative. In production, sandbox orders are left out.
     export_transactions {
         query: &[
-            parameter("after", Form::Instant, "Only those at this instant or later."),
-            parameter("before", Form::Instant, "Only those earlier than this instant."),
+            parameter("after", Form::Instant, "Only transactions at this instant or later."),
+            parameter("before", Form::Instant, "Only transactions before this instant."),
             parameter("recorded_after", Form::Whole(0, u64::MAX), "The `X-Revision` of your last export, or 0 at first: only those recorded since, whatever their date."),
         ],
         codes: &[CursorExpired],

@@ -21,7 +21,7 @@ use crate::route::table::routes;
 const NAME: &[Parameter] = &[parameter(
     "name",
     Form::Words(&["stripe", "toss", "smtp", "external", "backup"]),
-    "Which connection.",
+    "The name of the connection.",
 )];
 /// The time limit for the routes that test and change connections to external services. A test may wait
 /// for the service, and a change may also wait for a mail to be sent through the previous SMTP server.

@@ -62,7 +62,7 @@ routes! {
     /// the reason why the change would be refused.
     plan_member_change {
         reads: Reads::None,
-        names: &[MEMBER, parameter("change", Form::Words(CHANGES), "What would be done.")],
+        names: &[MEMBER, parameter("change", Form::Words(CHANGES), "The change to plan.")],
         query: &[parameter("with", Form::Whole(1, u64::MAX), "For `replace`: ID of the learner.")],
         codes: &[ClusterChangeRejected, NoQuorum],
     } => plan;

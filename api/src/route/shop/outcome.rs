@@ -34,7 +34,7 @@ routes! {
             parameter(
                 "revision",
                 Form::Whole(0, u64::MAX),
-                "That of the outcome which you have read: the page is of it too, if the node still has it.",
+                "The revision of the outcome that you have read. The page uses it too, if the node still has it.",
             ),
         ],
         codes: &[VariantRequired, NotDisclosed, CursorInvalid],

@@ -37,7 +37,7 @@ routes! {
     receive_webhook {
         key: KeyRule::Unused,
         status: 200,
-        names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe", "external"]), "Who sends them.")],
+        names: &[parameter("provider", Form::Words(&["sandbox", "toss", "stripe", "external"]), "The payment provider that sends the callback.")],
         codes: &[ProviderUnavailable],
     } => webhook;
 }
