@@ -20,7 +20,7 @@ pub struct Address {
     pub country: Option<CountryCode>,
     /// Whether it is the owner's default address.
     pub is_default: bool,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -49,7 +49,7 @@ pub struct ApiKey {
     pub networks: Vec<Network>,
     /// When the key expires. It is refused from this instant on.
     pub expires_at: Millis,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

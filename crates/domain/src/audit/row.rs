@@ -86,7 +86,7 @@ pub struct AuditHead {
     pub seq: u64,
     /// The hash of the newest audit entry.
     pub hash: [u8; 32],
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -14,7 +14,7 @@ pub struct FeatureLevel {
     pub level: u16,
     /// The release that asked for the level.
     pub release: String,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

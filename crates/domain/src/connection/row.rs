@@ -79,7 +79,7 @@ pub struct Connection {
     /// When the current account at the payment provider came into use. Earlier orders were paid into
     /// another account.
     pub account_since: Millis,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -244,7 +244,7 @@ pub struct Effect {
     pub last_code: Option<String>,
     /// Whether the mail or provider call has failed permanently, and is no longer retried.
     pub failed: bool,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

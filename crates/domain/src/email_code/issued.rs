@@ -24,7 +24,7 @@ pub struct IssuedCodes {
     pub codes: Vec<IssuedCode>,
     /// The counter of code requests for this exact spelling of the address.
     pub sends: Sends,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -97,7 +97,7 @@ pub struct EmailCode {
     pub sends: u32,
     /// The proof that the address is verified, issued when the correct code was entered.
     pub proof: Option<Proof>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

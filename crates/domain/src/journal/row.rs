@@ -161,7 +161,7 @@ pub struct Retention {
     pub receipts: Revision,
     /// The events of all log entries up to this revision have been removed.
     pub events: Revision,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

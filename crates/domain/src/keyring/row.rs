@@ -178,7 +178,7 @@ pub struct Keyring {
     pub versions: Vec<MasterVersion>,
     /// The cluster's own keys. Keys of the same purpose are sorted by number.
     pub keys: Vec<KeyringEntry>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -16,7 +16,7 @@ pub struct OrderNote {
     pub author: UserId,
     /// The text.
     pub text: String,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

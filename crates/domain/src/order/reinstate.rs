@@ -1,4 +1,4 @@
-//! Reinstates an expired order, for a bank transfer that arrives late.
+//! Reinstates an order that has ended unpaid, usually one that expired before its bank transfer arrived.
 //!
 //! The expired order stays as it is (invariant S9). A new order gets its lines, prices and address, if
 //! the units are available and nobody is waiting for them. It also gets the transfers that were to be

@@ -305,7 +305,7 @@ pub struct Order {
     pub reason: Option<EndReason>,
     /// The log entry that placed the order, which fixes its position among all orders.
     pub ticket: Stamp,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
     /// The order's optional fields.
     pub extra: OrderExtra,

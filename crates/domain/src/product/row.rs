@@ -34,7 +34,7 @@ pub struct Product {
     pub waitlist: bool,
     /// When the product's waitlist is next due to be served.
     pub due_at: Option<Millis>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
     /// The product's optional fields.
     pub extra: ProductExtra,

@@ -83,7 +83,7 @@ pub struct Reconciliation {
     pub wanted_at: Option<Millis>,
     /// The newest report.
     pub report: Option<Report>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -15,7 +15,7 @@ use crate::payment::row::Provider;
 pub struct Restored {
     /// The log time that the data was restored to. Anything later may be missing.
     pub to: Millis,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 
@@ -125,7 +125,7 @@ pub struct Reopening {
     pub stage: ReopeningStage,
     /// The log time that the data was restored to.
     pub restored_to: Millis,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -75,7 +75,7 @@ pub struct Sale {
     pub opened: bool,
     /// When its next timer is due: to open it, close it, or serve its waitlist.
     pub due_at: Option<Millis>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
     /// The sale's optional fields.
     pub extra: SaleExtra,

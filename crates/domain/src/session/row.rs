@@ -64,7 +64,7 @@ pub struct Session {
     pub idle_until: Millis,
     /// When the session ends at the latest, even if it is renewed.
     pub expires_at: Millis,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -74,7 +74,8 @@ pub struct Settings {
     /// What counts as one person for the purchase limit, in sales without their own `limit_by`. From
     /// feature level 2 on.
     pub limit_by: LimitBy,
-    /// Version and stamps; version 0 while nobody changed the defaults.
+    /// The row's version, and the log entries that first and last wrote it. The version is 0 until the
+    /// defaults are changed.
     pub row: RowStamp,
 }
 

@@ -34,7 +34,7 @@ pub struct Shop {
     pub profile: Profile,
     /// The number of the newest [`Terms`](super::Terms); 0 if there never were any.
     pub last_terms: u64,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

@@ -83,7 +83,7 @@ pub struct Pool {
     pub balances: Balances,
     /// The number of entries on the waitlist for this stock.
     pub waiting: u32,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 
@@ -196,7 +196,7 @@ pub struct Usage {
     pub used: u64,
     /// The customer's `payment_pending` order on this sale, if there is one (D8).
     pub holding: Option<OrderId>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

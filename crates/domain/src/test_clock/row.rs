@@ -12,7 +12,7 @@ use crate::kernel::version::Versioned;
 pub struct TestClock {
     /// The offset that each node adds to its clock when it stamps a log entry.
     pub ahead_ms: i64,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
 }
 

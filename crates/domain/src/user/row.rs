@@ -66,7 +66,7 @@ pub struct User {
     /// The issuer and subject that identify the user at the seller's own identity provider. The user's
     /// id is a hash of the two, so looking the user up needs no index.
     pub external: Option<Sealed>,
-    /// Version and stamps.
+    /// The row's version, and the log entries that first and last wrote it.
     pub row: RowStamp,
     /// The user's optional fields, from feature level 2 on.
     pub extra: UserExtra,
