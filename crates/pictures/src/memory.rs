@@ -7,8 +7,8 @@ use image::{ColorType, ImageDecoder, ImageError, ImageFormat, ImageReader, Limit
 
 use crate::Error;
 
-/// The most memory for decoding. That is enough for 100 megapixels in an ordinary JPEG, and for 50 in a
-/// progressive one.
+/// The most memory that decoding one picture may take. That is enough for 100 megapixels in an ordinary
+/// JPEG, and for 50 in a progressive one.
 pub(crate) const DECODING_MIB_MAX: u64 = 448;
 /// The maximum width or height of a picture, equal to the JPEG format's limit. A limit per side is
 /// needed because decoding and scaling keep whole rows in memory, at many bytes per pixel.

@@ -13,8 +13,8 @@ use moxcms::{Layout, Transform8BitExecutor};
 use crate::encode::OPAQUE_FROM;
 use crate::{Error, Target, colour, memory};
 
-/// The most pixels that an original may have to be served in place of a resized copy. However small its
-/// file is, a phone would have to decode every pixel.
+/// An original picture with more pixels than this is never served in place of a resized copy. However
+/// small its file is, a phone would have to decode every pixel.
 const USABLE_PIXELS_MAX: u64 = 10_000_000;
 
 /// A decoded picture, turned upright and scaled down to fit the dimensions of the largest resized copy.

@@ -152,8 +152,8 @@ fn normalise(text: &str) -> Zeroizing<String> {
     Zeroizing::new(text.nfkc().flat_map(char::to_lowercase).nfkc().collect())
 }
 
-/// Returns whether a character may appear before the `@`: neither white space nor invisible, nor
-/// one that means something else in the header of a mail.
+/// Returns whether a character may appear before the `@` of an e-mail address. White space, invisible
+/// characters and characters with a special meaning in mail headers may not.
 fn is_allowed(c: char) -> bool {
     let is_invisible = matches!(
         c,

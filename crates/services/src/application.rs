@@ -32,8 +32,9 @@ pub fn has_admin(rows: &ReadView) -> bool {
 }
 
 impl Application for Shop {
-    /// Refuses a purchase that comes too early or too late, or names an unknown product or sale, without
-    /// writing a log entry. Returns `None` if the command must go through the Raft log.
+    /// Refuses a purchase without writing a log entry if it is certain to fail, for example because the
+    /// sale is not open, is sold out or does not exist. Returns `None` if the command must go through
+    /// the Raft log.
     fn answer_early(
         &self,
         command: &Command,

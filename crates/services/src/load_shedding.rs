@@ -1,11 +1,11 @@
 //! Load shedding: when the API's threads fall behind, staff and buyers who have won units come first, then
 //! purchases, then watchers (visitors who only read).
 //!
-//! Everything that is ready to run waits in one queue, so a flood of cheap requests delays
-//! purchases even though each of them is quick. The queue is measured by a timer: the later it
-//! fires, the longer everybody waits. Watchers are then refused to shorten the queue, and refusals
-//! are held back for a second, because a client that is refused at once just retries. Watchers are
-//! not refused while there is nobody else to serve.
+//! Everything that is ready to run waits in one queue, so a flood of cheap requests delays purchases
+//! even though each of them is quick. The queue is measured by a timer: the later it fires, the longer
+//! everybody waits. To shorten the queue, the node then refuses some watchers. Each refusal is delayed
+//! by a second, because a client that is refused at once just retries. Watchers are not refused while
+//! there is nobody else to serve.
 //!
 //! Purchases are never refused here. They wait in a [`Lane`], in the order in which they came, so that
 //! the run queue stays short for winners. Watchers who are not refused wait in a narrower lane.

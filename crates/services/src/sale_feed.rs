@@ -31,8 +31,8 @@ pub const EVENT_NAMES: [&str; 8] = [
     "sale.updated",
 ];
 
-/// Returns the interval between stock updates: one millisecond per watcher, up to five seconds.
-/// This aims at a thousand events a second in total, to leave the CPU to buyers.
+/// Returns the interval between stock updates to a sale's subscribers: one millisecond per subscriber,
+/// up to five seconds. This aims at a thousand events a second in total, to leave the CPU to buyers.
 fn stock_period(watchers: usize) -> Duration {
     Duration::from_millis(watchers.min(5000) as u64)
 }

@@ -147,8 +147,8 @@ impl SessionFile {
         })
     }
 
-    /// Replaces the stored session with `next`, but only if the stored refresh token is still
-    /// `presented`, the one that this refresh used. If it is not, another process has logged out or
+    /// Replaces the stored session with `next`, but only if the stored refresh token still equals
+    /// `presented`, the token that this refresh used. Otherwise another process has logged out or
     /// renewed the session, and writing back an older token would end the session. `space` must be
     /// reserved before the refresh request is sent.
     pub fn renew(

@@ -48,8 +48,8 @@ const PAYER: Column = Column::new("payer", &[
     "기재내용", "거래기록사항", "내용",
 ]).if_several(Several::All).minor()
 .means("The payer's name.");
-/// The currency column. All columns with such a title are read, because the bank ING has it twice: for
-/// the balance, and then for the amount.
+/// The currency column. All columns with one of these titles are read, because statements from the bank
+/// ING have two: the first for the balance, and the second for the amount.
 const CURRENCY: Column =
     Column::new("currency", &["payment currency", "Waehrung", "Währung", "Munt", "devise", "통화"])
         .if_several(Several::All)

@@ -1,9 +1,9 @@
-//! Text files, in the encodings that editors and spreadsheets write.
+//! Decodes text files in the encodings that editors and spreadsheets write.
 //!
-//! A byte order mark settles the encoding. Without one, zero bytes mean UTF-16, UTF-32 or no text
-//! at all, and valid UTF-8 is UTF-8. Anything else is in a code page, which files do not declare:
-//! it is read as CP949 or Windows-1252 if exactly one of them gives plausible text, and refused
-//! otherwise.
+//! A byte order mark determines the encoding. Without one, a file that contains NUL bytes is UTF-16,
+//! UTF-32 or binary. Valid UTF-8 is read as UTF-8, unless it looks like misread Korean. Any other file
+//! uses a legacy code page, which files do not declare. It is read as CP949 or Windows-1252 if exactly
+//! one of them gives plausible text, and refused otherwise.
 //!
 //! - `wide`: UTF-16 and UTF-32
 //! - `korean`, `western`: what is plausible in CP949 and in Windows-1252

@@ -139,8 +139,8 @@ fn record(
 /// a violation if they differ. Counts the duplicate, and returns `one`.
 ///
 /// There is one exception in a sale with a waitlist. A node may refuse an order early, from its local
-/// state, without storing that refusal under the key. The responses may then differ, and the other
-/// response is returned.
+/// state, without storing that refusal under the key. The responses may then differ, which is no
+/// violation. If `one` is such a refusal, `other` is returned.
 fn compare(
     sale: &Sale,
     one: Result<Response, String>,

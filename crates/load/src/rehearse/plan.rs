@@ -148,8 +148,8 @@ impl Plan {
         self.scripts_among(buyer + 1) > self.scripts_among(buyer)
     }
 
-    /// Returns a buyer's delay before clicking: random for a person, and zero for a script or if
-    /// the plan sets no share of scripts.
+    /// Returns how long a simulated buyer takes to click: a random time for a person, and zero for a
+    /// bot. It is zero for every buyer if the plan sets no share of bots (`scripts`).
     pub(super) fn reaction(&self, buyer: usize) -> Duration {
         if self.scripts.is_none() || self.is_script(buyer) {
             return Duration::ZERO;

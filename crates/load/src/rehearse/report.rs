@@ -82,8 +82,8 @@ impl Report {
         format!("{buyers}{way}, {units}{by}, {nodes}, holds of {hold}, paid with {provider}")
     }
 
-    /// Returns the heading and rows of a table of the units that scripts and people won in each
-    /// run. `None` if the plan sets no share of scripts.
+    /// Returns the heading and rows of a table that shows how many units bots and people won in each
+    /// run. Returns `None` if the plan sets no share of bots (`scripts`).
     pub(super) fn who_won(&self) -> Option<(String, Vec<Vec<String>>)> {
         let plan = &self.plan;
         let scripts = plan.scripts.map(|_| plan.scripts_among(plan.buyers))?;

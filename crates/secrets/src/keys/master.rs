@@ -31,8 +31,9 @@ impl fmt::Debug for MasterKey {
 }
 
 impl MasterKey {
-    /// Reads lines of `version:base64`. Empty lines and lines that begin with `#` are skipped,
-    /// except those that record which numbers were used.
+    /// Parses a master key file, which has one `version:base64` line per key version. Empty lines and
+    /// `#` comments are skipped, except for `# used:` lines, which record version numbers that must not
+    /// be reused.
     pub fn parse(text: &str) -> Result<Self, KeyError> {
         let mut versions = BTreeMap::new();
         let mut newest = 0;

@@ -28,8 +28,8 @@ impl Default for Retries {
 }
 
 impl Retries {
-    /// Updates the moving average that spaces out the retries of refused clients. One password hash
-    /// `took` this long, in a pool that computes `slots` hashes at once.
+    /// Updates the moving average that spaces out the retries of refused clients. `took` is the duration
+    /// of one password hash, and `slots` is how many hashes the pool computes at once.
     pub(super) fn record(&mut self, took: Duration, slots: usize) {
         self.gap = (7 * self.gap + took / u32::try_from(slots).unwrap_or(u32::MAX)) / 8;
     }

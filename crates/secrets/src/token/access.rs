@@ -5,9 +5,9 @@
 //! those are in the user's row. The token of a tool is signed with a key derived from the master
 //! key (`kid` m1) and carries its role: anyone with the master key has full access anyway.
 //!
-//! Only HS256 with `typ` `at+jwt` and a `kid` from our keys is accepted. The header is compared
-//! with those we write, and any other spelling is parsed strictly, so that `alg` none, other
-//! algorithms, `jku`, `jwk`, `x5u` and `crit` are refused before the signature is checked.
+//! Only HS256 with `typ` `at+jwt` and a `kid` from our keys is accepted. A JWT header that is not
+//! identical to one that we write is parsed strictly. This refuses `alg` none, other algorithms, `jku`,
+//! `jwk`, `x5u` and `crit` before the signature is checked.
 
 use std::borrow::Cow;
 
@@ -86,7 +86,7 @@ fn seconds_of(instant: Millis) -> u64 {
 }
 
 /// The caller that a verified token identifies. This holds only what the token says; the caller's stored
-/// state is looked up later, in `identity`.
+/// state is looked up later, in the API's `pipeline::identity` module.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Bearer {
     /// A tool that holds the master key, acting as this user in this role.

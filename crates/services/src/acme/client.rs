@@ -21,8 +21,8 @@ use crate::outbound::{self, Connection, WebUrl};
 
 const REQUEST_TIME: Duration = Duration::from_secs(20);
 const RESPONSE_BYTES_MAX: usize = 1 << 20;
-/// How an order's status is polled. The timeout is long, because the certificate authority may
-/// first try an address that does not respond.
+/// The policy for polling the status of a certificate order. The timeout is long, because the
+/// certificate authority may first try an address that does not respond.
 const POLLING: RetryPolicy = RetryPolicy::new().backoff(1.3).timeout(Duration::from_secs(90));
 
 /// The longest `Retry-After` from a busy certificate authority that is waited out, so that the request

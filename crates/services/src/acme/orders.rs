@@ -31,8 +31,8 @@ const EXPIRED_WAIT: Duration = Duration::from_mins(1);
 /// How long a certificate renewal waits for the DNS name's IP addresses to answer a probe. That is
 /// enough for the other nodes to learn of a new ACME account, but too short to wait for a dead host.
 const RENEWAL_WAIT: Duration = Duration::from_secs(3);
-/// How many times the result of an order is proposed before giving up. A lost certificate has to be ordered
-/// again, which counts against the authority's limits.
+/// How many times the leader tries to store the result of a certificate order in the Raft log. A lost
+/// certificate has to be ordered again, which counts against the authority's limits.
 const REPORTS_MAX: u32 = 60;
 /// The purposes under which the account's key and a certificate's key are encrypted.
 const ACCOUNT: &str = "acme_account";

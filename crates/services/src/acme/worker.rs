@@ -20,8 +20,9 @@ use crate::names::Site;
 
 const PERIOD: Duration = Duration::from_millis(100);
 
-/// Loads the stored DNS names into `site` at once. Returns a future that never completes, which
-/// keeps the node's certificates for browsers up to date, and orders them while it leads.
+/// Loads the stored DNS names into `site` at once. Returns a future that keeps this node's TLS
+/// certificates for browsers up to date, and orders new ones while the node is the leader. The future
+/// never completes.
 pub(crate) fn keep_certificates(
     node: Node,
     keys: &Keys,

@@ -1,7 +1,7 @@
-//! Advice: what works, but is unwise for a real shop, and what to do about it.
+//! Advice for operators about setups that work but are unwise for a real shop, and how to improve them.
 //!
 //! Unlike an alarm, advice may describe a deliberate choice. So it does not change the exit code of
-//! `doctor`. What a shop has to set before it sells is in [`checklist`].
+//! `doctor`. [`checklist`] covers the settings that a shop needs before it starts selling.
 
 pub mod checklist;
 

@@ -85,9 +85,9 @@ impl BucketGate {
         self.state.borrow().is_bypassed || armed(Bug::CallBeforeUpload)
     }
 
-    /// Records that a call to an external service is being made at the log time `now`. Counts the call
-    /// as unprotected if waiting for the backup bucket is suspended, and no recent upload includes
-    /// `cause`, the log entry that caused the call.
+    /// Records that a call to an external service is being made at `now`, by the cluster's clock. Counts
+    /// the call as unprotected if waiting for the backup bucket is suspended, and no recent upload
+    /// includes `cause`, the log entry that caused the call.
     pub(crate) fn enter(&self, rows: &ReadView, cause: Revision, now: Millis) {
         let is_bypassed = self.state.borrow().is_bypassed;
         if is_bypassed && self.lacks(rows, cause) {

@@ -13,8 +13,8 @@ use super::gate::BucketGate;
 /// The name of the note which says that the backup bucket has responded, so that automatic refunds may
 /// go out.
 const ANSWERED: &str = "bucket_has_answered";
-/// The name of the note that holds the time of a node's latest external call that did not wait for the
-/// bucket.
+/// The name of the status value in which a node tells its peers when it last called an external service
+/// without waiting for the log upload to the backup bucket.
 const UNPROTECTED_AT: &str = "bucket_bypassed_at";
 const PERIOD: Duration = Duration::from_secs(1);
 

@@ -291,8 +291,8 @@ impl Uploader<'_> {
     }
 
     /// Lists the backup bucket, and repeats that for as long as the listing is slow and there is nothing
-    /// to upload. A slow response lets calls to external services go out without waiting for the bucket,
-    /// and only a quick response ends that, so this keeps trying for a quick one.
+    /// to upload. After a slow response, calls to external services stop waiting for the log upload.
+    /// Only a quick response makes them wait again.
     async fn list_until_quick(&self, mut near: u64) -> Result<BucketListing, Conflict> {
         loop {
             self.watchdog.begin_step();

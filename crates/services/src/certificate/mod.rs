@@ -175,8 +175,8 @@ impl CertificateStore for Certificates {
     fn report(&self) -> TlsReport {
         let mut report = self.report.lock().clone();
         report.certificates.extend(self.issued.read().iter().flat_map(|it| it.infos.clone()));
-        // Report an uncovered host only for the certificate that all nodes share. Any other certificate
-        // may deliberately cover only the shop's domain name.
+        // Report that the API certificate lacks this member's host only if all nodes share that
+        // certificate. Any other certificate may deliberately cover only the shop's domain name.
         if let Some((host, true)) = self.missing_host() {
             report.errors.push(missing_host_message(host, true));
         }

@@ -120,8 +120,8 @@ impl Issuers {
         Ok(Self { issuers, client })
     }
 
-    /// Keeps the keys current for as long as the node runs. Fetched key sets are kept
-    /// in `data_dir`, and those of an earlier run are used at once.
+    /// Keeps the token issuers' verification keys up to date for as long as the node runs. Fetched key
+    /// sets are cached in `data_dir`, so that they are available at once after a restart.
     pub async fn run(&self, data_dir: &Path) {
         let each = |issuer| refresh::run(issuer, self.client.as_ref(), data_dir);
         futures_util::future::join_all(self.issuers.iter().map(each)).await;

@@ -1,7 +1,8 @@
-//! A cache of verified tokens: with a public key, verifying is the slowest step of a request.
+//! A cache of tokens whose signature has been verified. Checking a public-key signature is the slowest
+//! step of a request.
 //!
-//! Only the signature is remembered, and only for as long as the key set that verified it is in use.
-//! Claims, and so expiry, are checked on every request.
+//! Only the result of the signature check is cached, and only for as long as the key set that verified
+//! it is in use. A token's claims, including its expiry, are checked on every request.
 
 use std::collections::HashSet;
 

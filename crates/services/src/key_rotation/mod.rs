@@ -132,8 +132,9 @@ impl KeyRotation {
         true
     }
 
-    /// Returns a user's key-dependent values, recomputed with the current keys. `None` if the user
-    /// is gone, or if this node lacks the master key version that wraps their key.
+    /// Re-encrypts a user's data key and recomputes the lookup hash of their e-mail address, both with
+    /// the current keys. Returns `None` if the user is gone, or if this node lacks the master key
+    /// version that wraps their key.
     fn rekeyed(&self, ring: &LoadedKeyring, id: UserId) -> Option<RekeyedUser> {
         let user = self.node.read(|rows| rows.get::<User>(id)).ok()??;
         let key = DataKey::of(&self.keys, Some(&user)).ok()??;

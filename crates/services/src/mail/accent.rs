@@ -10,8 +10,8 @@ impl Accent {
     /// The storefront's blue, which is used if the shop has no accent colour.
     pub(super) const DEFAULT: Self = Self([0x0b, 0x57, 0xd0]);
 
-    /// The background of a button and the colour of its label, as on the storefront. Their contrast is
-    /// at least 4.5, as WCAG 2 asks.
+    /// Returns the background and text colours for a button in a mail, matching those of the storefront.
+    /// Their contrast ratio is at least 4.5, as WCAG 2 requires.
     pub(super) fn button(self) -> (Self, &'static str) {
         if self.contrast_with_white() < 3.5 {
             return (self, "#000");

@@ -147,8 +147,8 @@ impl MailError {
         Self { is_overload: self.cause == Cause::Server, ..self }
     }
 
-    /// Adjusts an error that occurred after a mail's SMTP transaction began: an error that would be
-    /// blamed on the connection is instead scoped to delay only this mail.
+    /// Reclassifies a connection error that occurred after a mail's SMTP transaction began, so that it
+    /// delays only this mail. Other errors are returned unchanged.
     pub(super) fn in_transaction(self) -> Self {
         if self.scope == Scope::Connection {
             Self { scope: Scope::DelaysOne, ..self }

@@ -67,9 +67,9 @@ pub(super) struct Offer {
 }
 
 impl Writer<'_> {
-    /// Renders the subject and body of one recipient's mail: a bulk notice to buyers or people who
-    /// wait, or the notice that their waiting list entry has ended. Returns `None` if the mail is
-    /// out of date.
+    /// Renders the subject and body of one recipient's mail: either a bulk mail to buyers or people on a
+    /// waitlist, or the notice that the recipient's waitlist entry has ended. Returns `None` if the mail
+    /// is out of date.
     pub(super) fn write(&self, topic: Topic) -> Option<Written> {
         let ((subject, mut body), about) = match topic {
             Topic::Mailing(mail) => (self.of_mailing(&mail)?, mail.about),

@@ -1,11 +1,13 @@
 //! Classifies negative SMTP replies: does one concern a mail, the sender's account, or the server?
 //!
 //! The reply code alone does not tell. Amazon SES says 554 for an unverified sender as well as for a
-//! message that is too long, and Google says 550 for a used-up quota as well as for an unknown
-//! mailbox. So the step, the enhanced status code (RFC 3463) and the text count too.
+//! message that is too long, and Google says 550 for a used-up quota as well as for an unknown mailbox.
+//! So the step of the SMTP dialogue, the enhanced status code (RFC 3463) and the reply's text are
+//! considered too.
 //!
-//! That is only a first guess, which blames the account when in doubt: holding mail loses nothing.
-//! `smtp` and `poison` correct it by what happens to other recipients.
+//! The result is only a first guess. When in doubt it blames the sender's account, because mail is then
+//! held back and none is lost. The modules `smtp` and `poison` correct the guess from how the server
+//! treats other recipients.
 
 use super::error::MailError;
 

@@ -220,9 +220,8 @@ pub(crate) async fn get(url: &str, address: SocketAddr) -> Option<Response<Strin
     tokio::time::timeout(ANSWER_TIME, exchange(url, address)).await.ok()?.ok()
 }
 
-/// Sends a `GET` for `url` to `address` without verifying its TLS certificate, and returns the
-/// response. An unreadable or oversized body becomes empty. The error is `None` if the URL is
-/// invalid.
+/// Sends a `GET` for `url` to `address` without verifying its TLS certificate, and returns the response.
+/// An unreadable or oversized body becomes empty. Returns `Err(None)` if the URL is invalid.
 async fn exchange(
     url: &str,
     address: SocketAddr,

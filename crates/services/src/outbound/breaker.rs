@@ -1,4 +1,4 @@
-//! A circuit breaker: keeps mail and payments away from a service that does not work.
+//! A circuit breaker, which pauses calls to a mail server or payment provider that keeps failing.
 //!
 //! It opens when a few attempts in a row fail, lets one probe through after a pause, and closes
 //! when that succeeds. Pauses double from one failed probe to the next. [`Breaker`] is pure: time

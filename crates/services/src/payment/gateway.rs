@@ -382,8 +382,8 @@ impl fmt::Display for CallError {
     }
 }
 
-/// Returns what an order is called on the provider's pages and receipts: at most 100 characters,
-/// which is the limit of Toss.
+/// Returns the description of an order for the payment provider's pages and receipts. It has at most 100
+/// characters, which is the limit at Toss Payments.
 pub fn description(order: &Order) -> String {
     let name =
         order.lines.first().map_or_default(|line| full_name(&line.name, &line.extra.options));

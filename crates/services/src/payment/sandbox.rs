@@ -1,7 +1,8 @@
-//! The sandbox: a provider without money, whose tokens choose what happens.
+//! The sandbox: a payment provider for tests, which moves no real money. The payment token that the
+//! buyer submits selects the outcome.
 //!
-//! It keeps no state. Its answers depend only on the token, the payment and log time, so every node
-//! gives the same answer.
+//! It keeps no state. Its answers depend only on the token, the payment and the cluster's clock, so
+//! every node gives the same answer.
 //!
 //! | Token | What happens |
 //! |---|---|

@@ -13,8 +13,8 @@ use super::Providers;
 use super::gateway::{CallError, ChargeList, ChargeRecord};
 
 /// The most past days whose payments are compared with the provider's records after a restore. Without
-/// this cap, restoring the backup of an empty shop, whose log time is in 1970, would compare every day
-/// since then.
+/// this cap, restoring the backup of an empty shop, whose clock still reads 1970, would compare every
+/// day since then.
 pub(super) const RESTORED_DAYS_MAX: u32 = 366;
 /// The provider's clock may be this far behind the shop's.
 const CLOCK_SLACK_MS: i64 = 10 * 60_000;

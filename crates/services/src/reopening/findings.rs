@@ -106,16 +106,18 @@ pub struct Findings {
     recorded_refunds: Vec<String>,
     /// The changes that the backup bucket holds from after the restore point, as far as they are known.
     pub bucket: BucketState,
-    /// The obstacles from providers that could not be queried or are not reconciled yet, and from nodes
-    /// of the old cluster that still run.
+    /// The obstacles to reopening the shop that come from unfinished checks: a payment provider could
+    /// not be queried or is not reconciled yet, or the orders could not be read. Also has an obstacle if
+    /// a node of the old cluster is still running.
     pub(super) unchecked: Vec<Obstacle>,
     /// The warnings about payments.
     warnings: Vec<String>,
 }
 
 impl Findings {
-    /// Builds the findings that need only the stored rows, at the log time `now`. Returns `None` unless
-    /// the shop is on hold after a restore.
+    /// Starts the report on whether a restored shop can reopen, with the facts that need only the stored
+    /// rows. `now` is the time by the cluster's clock. Returns `None` unless the shop is on hold after a
+    /// restore.
     pub(super) fn of_rows(rows: &ReadView, now: Millis) -> Option<Self> {
         let restored_to = rows.get::<Restored>(())?.to;
         let unknown = RestorePoint {
@@ -149,8 +151,9 @@ impl Findings {
         Some(found)
     }
 
-    /// Adds to the findings those of the providers' `payments` that have no order. Skips any that staff
-    /// or an earlier attempt to reopen the shop have already dealt with.
+    /// Adds the `payments` that a provider has, but that have no order in the restored data, to this
+    /// report on reopening the shop. Skips any that staff or an earlier attempt to reopen the shop have
+    /// already dealt with.
     pub(super) fn add_unknown(&mut self, payments: &[UnknownPayment], orders: &ReenteredOrders) {
         let comparison = Comparison { payments, orders, restored_to: self.restored_to };
         // Report the payment references that staff have entered and that match no lost payment, but only

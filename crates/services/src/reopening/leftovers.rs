@@ -173,8 +173,8 @@ impl Reopener<'_> {
     }
 
     /// Searches the backup bucket for lost orders, after the shop was reopened without that search. The
-    /// shop has been selling since, so it stays open whatever the result. `restored_to` is the log time
-    /// of the restore point, if it is known.
+    /// shop has been selling since, so it stays open whatever the result. `restored_to` is the point in
+    /// time to which the shop was restored, if it is known.
     async fn compare_late(&self, restored_to: Option<Millis>) -> Result<Comparison, BackupError> {
         if armed(Bug::ComparisonForgotten) {
             return Ok(Comparison::NothingLost);

@@ -138,13 +138,14 @@ pub struct Reopener<'a> {
 }
 
 impl Reopener<'_> {
-    /// Returns what a reopening would find, and changes nothing. Waits up to `patience` for the leader's
-    /// reconciliation. Returns `None` if the shop is not on hold after a restore.
+    /// Runs the checks for reopening a restored shop as a dry run, and returns their findings. Waits up
+    /// to `patience` for the leader to reconcile the orders with the payment providers. Returns `None`
+    /// if the shop is not on hold after a restore.
     pub async fn plan(&self, patience: Duration) -> Result<Option<Findings>, Failure> {
         self.node.linearize().await?;
-        // If the findings show obstacles, the operator may immediately start another restore. So first
-        // wait until the leader has deleted any claim file, which names the backup bucket's owner, that
-        // an earlier attempt to reopen has left there.
+        // If the findings show obstacles, the operator may immediately start another restore. An earlier
+        // attempt to reopen may have left a claim file, which names the backup bucket's owner. So first
+        // wait until the leader has deleted that file.
         let deadline = Instant::now() + CLEANUP_TIME;
         while self.has_unfinished_attempt()? && Instant::now() < deadline {
             sleep(PERIOD).await;

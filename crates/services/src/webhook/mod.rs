@@ -1,8 +1,9 @@
-//! Sends events to a shop's own server, signed as <https://www.standardwebhooks.com> says.
+//! Sends events as webhooks to the seller's own server, signed as specified by
+//! <https://www.standardwebhooks.com>.
 //!
-//! `webhook-signature` is HMAC-SHA256 over `webhook-id`, `webhook-timestamp` and the body, once for
-//! each secret that is valid. What the server sends back does not matter, apart from the status.
-//! When and what is sent is up to [`worker`].
+//! `webhook-signature` is HMAC-SHA256 over `webhook-id`, `webhook-timestamp` and the body, once for each
+//! secret that is valid. Only the response's status and `Retry-After` header are used. [`worker`]
+//! decides which events are sent, and when.
 
 pub(crate) mod alarm;
 mod page;

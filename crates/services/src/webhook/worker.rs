@@ -238,8 +238,8 @@ impl WebhookWorker {
     }
 }
 
-/// Classifies a delivery attempt as successful, gone (410), or failed. A failure's wait grows with
-/// `failures`, and respects `Retry-After` up to a limit.
+/// Classifies a delivery attempt as successful, gone (410), or failed. After a failure, the wait before
+/// the retry grows with `failures`, and respects `Retry-After` up to a limit.
 fn end_of(attempt: &Attempt, failures: u32) -> RoundEnd {
     match attempt.code {
         None => RoundEnd::Fine,

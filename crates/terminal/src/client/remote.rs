@@ -131,8 +131,8 @@ impl Endpoint {
     }
 
     /// Returns the node URLs: from `--url`, or else from the last login, or else the default. In a
-    /// development node's directory, the last login is ignored. The first use of the last login's
-    /// URLs is noted to the user. Fails if a `--url` is invalid.
+    /// development node's directory, the last login is ignored. Prints a note the first time that the
+    /// last login's URLs are used. Fails if a `--url` is invalid.
     fn urls(&self) -> Result<Vec<String>, ExitError> {
         if self.url.is_empty() {
             static NAMED: Once = Once::new();

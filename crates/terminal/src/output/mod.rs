@@ -49,8 +49,8 @@ pub fn write(text: &str) {
     bytes(escape(text).as_bytes());
 }
 
-/// Prints a document that the user may edit and upload again. It is unescaped if stdout is a
-/// regular file, and otherwise escaped as [`line()`] does.
+/// Prints a document that the user may edit and upload again. It is written unchanged if stdout is a
+/// regular file. Otherwise its control characters are escaped, as in [`line()`].
 pub fn document(text: &str) {
     let kind = rustix::fs::fstat(io::stdout()).map(|it| FileType::from_raw_mode(it.st_mode));
     if kind == Ok(FileType::RegularFile) {
@@ -200,9 +200,9 @@ pub fn table(headers: &[&str], rows: &[Vec<String>]) -> String {
     table.trim_fmt() + "\n"
 }
 
-/// Formats the field of a JSON value at the dotted `path` as text, or as `-` if it is missing or
-/// null. The path cannot index a list. Money is written as on the command line. Read known fields
-/// of our API through their types instead.
+/// Formats the field of a JSON value at the dotted `path` as text, or as `-` if it is missing or null.
+/// The path cannot index a list. Money is written as on the command line. For a known field of our API,
+/// use the typed response instead of this function.
 pub fn field(value: &Value, path: &str) -> String {
     let found = path.split('.').try_fold(value, |at, name| at.get(name));
     match found {

@@ -23,8 +23,8 @@ const ORIGIN: &str = "https://shop.test";
 /// The loopback IP address of the first simulated browser. Lower addresses are reserved for the nodes
 /// and for staff clients.
 const FIRST_ADDRESS: Ipv4Addr = Ipv4Addr::new(127, 1, 0, 0);
-/// What Chrome on a phone sends with each request. A node decodes these, and keeps them for as long as
-/// the connection lasts.
+/// The HTTP headers that Chrome on a phone sends with each request. A node decodes them, and keeps them
+/// for as long as the connection lasts.
 const HEADERS: [(&str, &str); 12] = [
     ("sec-ch-ua-platform", "\"Android\""),
     (

@@ -9,8 +9,8 @@ use tokio_rustls::rustls::crypto::{CryptoProvider, aws_lc_rs};
 use tokio_rustls::rustls::pki_types::{CertificateDer, ServerName, UnixTime};
 use tokio_rustls::rustls::{ClientConfig, DigitallySignedStruct, Error, SignatureScheme, version};
 
-/// Returns settings that make a node do the same work as for Chrome or Firefox: TLS 1.3, AES-128, a
-/// post-quantum key exchange, and HTTP/2.
+/// Returns TLS client settings that cost a node as much work as a connection from Chrome or Firefox: TLS
+/// 1.3, AES-128, a post-quantum key exchange, and HTTP/2.
 pub(super) fn like_a_browser() -> Result<ClientConfig, Error> {
     let provider = CryptoProvider {
         cipher_suites: vec![aws_lc_rs::cipher_suite::TLS13_AES_128_GCM_SHA256],

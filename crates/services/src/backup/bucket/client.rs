@@ -15,8 +15,8 @@ use super::xml;
 use crate::backup::BucketError;
 use crate::outbound::{self, Connection, WebUrl};
 
-/// The size limit of an S3 response. It exceeds a page of a listing, a file of the log archive, and one
-/// downloaded range of a backup.
+/// The size limit of an S3 response. It is large enough for a page of a listing, a file of the log
+/// archive, or one downloaded range of a backup.
 const REPLY_BYTES_MAX: usize = 64 << 20;
 /// Each attempt gets extra time for sending its body, at about 1 Mbit/s.
 const SLOWEST_BYTES_PER_MS: u64 = 100;

@@ -282,10 +282,10 @@ fn confirm_unpaid(w: &mut Writer<'_>, facts: &OrderFacts, deadline: &str) -> Opt
     Some(())
 }
 
-/// Writes the prices of an unpaid order, and what its buyer has to do by when. Returns the message
-/// id for the link that ends the mail, or `None` if the order no longer waits for payment.
-/// `deadline` is the message id of the sentence with the payment deadline, which is used only if
-/// the buyer has committed and still owes money.
+/// Writes the prices of an unpaid order, and what its buyer has to do by when. Returns the message id
+/// for the link that ends the mail, or `None` if the order no longer waits for payment. `deadline` is
+/// the message id of the sentence with the payment deadline, which is used only if the order is binding
+/// and the buyer still owes money.
 fn say_next_step(w: &mut Writer<'_>, order: &Order, deadline: &str) -> Option<&'static str> {
     let pay_by = order.pay_by?;
     if order.status != Status::PaymentPending {

@@ -44,8 +44,8 @@ const HANDOVER_TIME: Duration = Duration::from_secs(3);
 /// The retry delay after a send attempt that is not counted as a failure of the mail.
 const REQUEUE_WAIT: Duration = Duration::from_millis(500);
 const REQUEUE_WAIT_MAX: Duration = Duration::from_secs(2);
-/// The retry delay of a mail that is held because the server or the account does not work. The mailer's
-/// circuit breaker decides when it is actually tried.
+/// The retry delay of a mail that is held back because the mail server or the shop's account there does
+/// not work. The mailer's circuit breaker decides when it is actually tried.
 const HELD_WAIT_MS: i64 = 1_000;
 /// The longest time for which the worker skips a failed mail while the circuit breaker blocks sending.
 /// It exceeds the breaker's pause, so that a different mail is used to test whether the server works
@@ -213,8 +213,8 @@ impl MailWorker {
         let others = if self.node.runs_effects() { &queues } else { &[][..] };
         let alarms = [(Alarm, false, all)];
         let held_alarms = [(Alarm, true, all)];
-        // When only one trial mail may be sent, try alarm mails that were already refused last, in case
-        // the server refuses only mail to an admin.
+        // If the circuit breaker allows only one trial mail, put previously refused alarm mails at the
+        // end. The server may be refusing only mail to an admin.
         let queues = match capacity {
             Capacity::Connections(_) => [&alarms, &held_alarms, others].concat(),
             _ => [&alarms, others, &held_alarms].concat(),

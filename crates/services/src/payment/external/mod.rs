@@ -35,8 +35,8 @@ use crate::outbound::WebUrl;
 use crate::webhook::WebhookSender;
 
 pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(20);
-/// The longest `Retry-After` that pauses all requests to the external shop. When a small shop asks for a
-/// pause, it needs relief from every request, not only from the one that it refused.
+/// The longest `Retry-After` that pauses all requests to the external shop. All requests wait, and not
+/// only the refused one, because a small shop that asks for a pause is overloaded as a whole.
 pub(super) const REST_MAX: Duration = Duration::from_mins(1);
 const NOT_SUPPORTED: CallError = CallError::refused("not_supported");
 

@@ -52,8 +52,8 @@ pub(super) const RESPONSE_TIMEOUT: Duration = Duration::from_secs(30);
 /// The largest amount in minor units: twelve digits, which is Stripe's limit for cards. Stripe itself
 /// enforces the lower limits of other payment methods.
 const AMOUNT_MAX: i64 = 999_999_999_999;
-/// How far back to look for refunds that have failed since. A Stripe refund can fail up to 30 days after
-/// it was made.
+/// When a period's payments are listed, refunds made up to this long before the period are checked for
+/// failures. A Stripe refund can fail up to 30 days after it was made.
 const REFUND_FAILS_MS: i64 = 31 * 24 * 60 * 60 * 1_000;
 /// The decline codes that are passed on to the buyer, because the buyer can act on them. Any other code
 /// is reported as `card_declined`. Stripe asks shops not to reveal that a card is lost or stolen

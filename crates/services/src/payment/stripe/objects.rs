@@ -107,7 +107,7 @@ impl Intent {
     }
 
     /// Converts this intent to an entry in the provider's list of charges, for the shop's `payment`.
-    /// `kept` is the amount that the provider has kept.
+    /// `kept` is the amount taken from the buyer minus refunds, if it is known.
     pub(super) fn listed(&self, payment: PaymentId, kept: Option<Money>) -> ListedCharge {
         let note = |name: &str| self.metadata.as_ref()?.get(name).cloned();
         ListedCharge {

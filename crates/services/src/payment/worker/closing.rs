@@ -29,8 +29,8 @@ const BACKLOG_MS: i64 = 5 * 60_000;
 /// The most queued calls that the backlog alarm examines.
 const COUNTED_MAX: usize = 1_000;
 
-/// Returns an alarm text if any payment link has been due to be closed for `BACKLOG_MS`, and we have not
-/// yet tried to close it.
+/// Returns an alarm text if a payment link (an order in the external shop) should have been closed at
+/// least `BACKLOG_MS` ago, and we have not yet tried to close it.
 pub(crate) fn backlog_alarm(rows: &ReadView, now: Millis) -> Option<String> {
     let waiting = unattempted(rows, now.plus(-BACKLOG_MS), COUNTED_MAX).len();
     if waiting == 0 {
@@ -64,8 +64,8 @@ pub(super) async fn record_blocked_attempts(node: &Node, providers: &Providers) 
     }
 }
 
-/// Returns the calls to close a payment link that have never been attempted, among the first `limit`
-/// that were due by `due_by`.
+/// Returns the queued calls that should close an order in the external shop, but have never been
+/// attempted. Looks only at the first `limit` such calls that were due by `due_by`.
 fn unattempted(rows: &ReadView, due_by: Millis, limit: usize) -> Vec<Arc<Effect>> {
     let queue = PaymentCall::queue(Some(Provider::External), CallKind::Void);
     let first = (queue, Millis::new(i64::MIN), EffectId::new(0));

@@ -144,8 +144,8 @@ impl ProviderCall<'_> {
         }
     }
 
-    /// Returns whether the recorded state of payment link `number` is still the same as in `before`, the
-    /// copy from when this call began.
+    /// Returns whether our record of the external shop's order (payment link `number`) still has the
+    /// state that it had when this call began. `before` is the record from that time.
     fn has_same_report(&self, number: u32, before: &PaymentLink) -> bool {
         let order = self.node.read(|rows| rows.get::<Order>(self.order.id)).ok().flatten();
         let external = order.as_ref().and_then(|it| it.payment.extra.external.as_ref());

@@ -18,8 +18,9 @@ impl Client {
         Self { retries_when_busy: true, ..self }
     }
 
-    /// Sends a request with failover. If the client retries when a node is busy, repeats a read
-    /// after each `Retry-After` that ends within the client's timeout. Returns the last response.
+    /// Sends a request with failover. If a busy node refuses a read and `retries_when_busy` is set,
+    /// waits as long as `Retry-After` says and tries again, provided that the wait ends within the
+    /// client's timeout. Returns the last response.
     pub(super) async fn send_with_busy_retries(
         &self,
         request: &Call,

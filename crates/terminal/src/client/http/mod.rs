@@ -249,11 +249,12 @@ impl Client {
     /// idempotency key, tries other nodes if one cannot be reached, and renews an expired login.
     /// Some requests fall back to the master key if the login cannot be renewed or checked.
     ///
-    /// If the request would intervene in a draw and the client is set to ask, resends it with the
-    /// intervention allowed. On a terminal and without `--json`, the user must confirm that first.
+    /// The node may refuse a request because it could change who wins a lottery draw. With
+    /// `Interventions::Ask`, the request is then sent again with that change allowed. On a terminal and
+    /// without `--json`, the user must confirm that first.
     ///
-    /// Without a response it fails: with exit code 1 if nothing was changed, with 2 if the request
-    /// may have been executed.
+    /// Fails if no response arrives. The exit code is 1 if nothing was changed, and 2 if the request may
+    /// have been executed.
     pub async fn send(&self, request: impl Into<Call>) -> anyhow::Result<Response> {
         let mut request = keyed(request);
         request.refuses_interventions =

@@ -125,9 +125,9 @@ impl WooCommerce {
         if inherits { of_goods } else { own }
     }
 
-    /// Builds the order's `line_items`, with net prices and the product ids that it looks up in the
-    /// shop. Records an incident and fails unless each SKU names exactly one product that can be
-    /// ordered.
+    /// Builds the `line_items` of a `WooCommerce` order, with net prices and the product ids that
+    /// `WooCommerce` has for the cart's SKUs. Records an incident and fails unless each SKU names
+    /// exactly one product that can be ordered.
     async fn line_items(&self, permit: &Permit<'_>, cart: &Cart) -> Result<Vec<Value>, CallError> {
         let mut items = Vec::new();
         for line in &cart.lines {

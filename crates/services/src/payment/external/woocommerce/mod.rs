@@ -57,9 +57,9 @@ impl WooCommerce {
         }
     }
 
-    /// Creates, reads, cancels, holds or releases the `WooCommerce` order of a payment link, as the
-    /// request says. Returns the order's resulting state, or `Answer::NONE` if there is no order.
-    /// A custom status that does not show whether the order is paid is recorded as an incident.
+    /// Creates, reads, cancels, holds or releases the `WooCommerce` order at which a buyer pays, as the
+    /// request says. Returns the order's resulting state, or `Answer::NONE` if there is no order. A
+    /// custom status that does not show whether the order is paid is recorded as an incident.
     pub(super) async fn ask(&self, request: &LinkRequest<'_>) -> Result<Answer, CallError> {
         let LinkRequest { permit, order, link, .. } = *request;
         let found = if request.is_first_request {

@@ -56,8 +56,9 @@ impl WooOrder {
         self
     }
 
-    /// Maps the order's `WooCommerce` status to a link state. `is_flagged` means that we have put
-    /// the order on hold, so `on-hold` does not count as paid even if it has a payment date.
+    /// Maps this order's `WooCommerce` status to the state that firstcome records for it, such as paid
+    /// or closed. `is_flagged` means that we have put the order on hold, so `on-hold` does not count as
+    /// paid even if it has a payment date.
     pub(super) fn state(&self, is_flagged: bool) -> LinkState {
         match self.status.as_str() {
             "processing" => LinkState::Paid,
