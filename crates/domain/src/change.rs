@@ -1,5 +1,5 @@
-//! Changes: row writes. Storage applies the changes of a decision together, and derives every
-//! index from the row before and the row after, so that no rule can forget one.
+//! The row writes that result from a command. Storage applies them together. It updates every index from
+//! each row's old and new value, so that no command handler can forget an index.
 
 use crate::kernel::key::Key;
 use crate::kernel::row::TableId;

@@ -93,8 +93,9 @@ fn emptied_or_filled_parent(draft: &mut Draft<'_>, id: SaleId) -> Option<(SaleId
     Some((id, available))
 }
 
-/// Panics unless applying this decision's stock movements to each written pool's old balances gives
-/// its new balances, with none going negative (invariants S1 and S2).
+/// Checks that this log entry's stock movements explain its changes to the stock counts. Replays them on
+/// the old counts of each written stock pool, and panics if a count goes negative or the result differs
+/// from the new counts (invariants S1 and S2).
 pub(crate) fn ledger_explains_accounts(draft: &Draft<'_>) {
     // Sorted by key, and therefore by pool id, for the binary search below.
     let mut rebuilt: Vec<(&Pool, Balances)> = draft

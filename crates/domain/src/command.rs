@@ -1,14 +1,14 @@
 //! Commands: requests to change the state, proposed through Raft. One log entry carries one command.
 //!
 //! Each command is one line in `commands!`: its tag, which is part of the stored format and never
-//! reused, and the type that holds its fields. That type's [`Rule`] defines who may send it, what
-//! it touches and what it does. The node that received the request generates ids, sealed values and
+//! reused, and the type that holds its fields. That type's [`Rule`] defines who may send it, what it
+//! touches and what it does. The node that received the request generates ids, encrypted values and
 //! hashes before proposing.
 //!
-//! A command gains fields in its `extra`, whose type follows the command's name in the list. While
-//! no optional field is set, the encoding is unchanged. Otherwise `extra` is appended, and the
-//! version goes up by the number of fields that a reader must know, so an earlier release can tell
-//! that a later one wrote the command.
+//! Fields that are added to a command later are optional, and go in its `extra` struct. In `commands!`,
+//! that struct's type follows the command's name. While no optional field is set, the encoding is
+//! unchanged. Otherwise `extra` is appended, and the version goes up by the number of fields that a
+//! reader must know, so an earlier release can tell that a later one wrote the command.
 
 pub use crate::access_code::command::{AccessCodesAdd, AccessCodesRevoke};
 pub use crate::acme::command::{AcmeReport, CertificateRenew};

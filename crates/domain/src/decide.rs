@@ -252,13 +252,13 @@ fn serve_waitlists(draft: &mut Draft<'_>, mut done: Done) -> Done {
     done
 }
 
-/// Returns a refusal based on a read alone, without a log entry, if the rules would certainly refuse the
-/// command too. This covers orders, and wishlist items or waitlist entries with an invalid target.
-/// `None` means that the command must be proposed. A command never succeeds here.
+/// Refuses a command without a log entry, if this node's local state shows that proposing it would
+/// certainly lead to a refusal. This covers orders, and wishlist items or waitlist entries with an
+/// invalid target. `None` means that the command must be proposed. A command never succeeds here.
 ///
-/// `log_time` is the view's log time; `clock` is the calling node's clock, if it can be trusted.
-/// `sale_closed` is judged by log time. `sold_out` and `sale_not_open` are judged by the later of
-/// the two, because the log entry that would decide is stamped later than the view.
+/// `log_time` is the time of the last log entry in `view`, and `clock` is the calling node's clock, if
+/// it can be trusted. `sale_closed` is judged by `log_time`. `sold_out` and `sale_not_open` are judged
+/// by the later of the two, because a new log entry would get a later timestamp than `view` has.
 ///
 /// The caller must ensure that the view is fresh, and marks the answer as early.
 /// [`Refusal::needs_current_rows`] says how fresh.

@@ -36,8 +36,8 @@ pub const AHEAD_ROWS_MAX: usize = 32;
 /// this is always enough.
 pub const SHORT_POOL_ORDERS_MAX: usize = 100;
 /// The most row changes that background work, such as timers, may make in one log entry. An entry can
-/// create at most 4,096 rows, because the ids that it generates have a 12-bit counter. The rest of those
-/// is left for the entry's command and its events.
+/// create at most 4,096 rows, because the ids that it generates have a 12-bit counter. The rest of the
+/// 4,096 is left for the entry's command and its events.
 pub const BACKGROUND_CHANGES_MAX: usize = 2_000;
 /// The most row changes that the general batch of due timers may make before a command other than
 /// `Tick`. The rest of `BACKGROUND_CHANGES_MAX` is reserved for the timers of the rows that the command

@@ -2,8 +2,8 @@
 
 use http::{HeaderMap, HeaderValue, header};
 
-/// Adds request headers, separated by commas, to a response's `Vary`. They all go on one line, because
-/// nginx before 1.23 obeys only the last.
+/// Adds the comma-separated header `names` to a response's `Vary` header. All names go on one line,
+/// because nginx before 1.23 obeys only the last `Vary` line.
 pub fn vary_by(headers: &mut HeaderMap, names: &'static str) {
     let value = match headers.get(header::VARY) {
         None => HeaderValue::from_static(names),

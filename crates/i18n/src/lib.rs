@@ -7,11 +7,11 @@
 //! units-left = { $count } left           text!(locale, "units-left", count = 3)
 //! ```
 //!
-//! A text is plain, and so are its arguments: pages and mails escape the result. A text that a
-//! language lacks is shown in English. The tests in `tests/catalogue.rs` find such gaps, and ids
-//! that the code uses but English lacks.
+//! Messages and their arguments are plain text, so pages and mails escape the result. A text that a
+//! language lacks is shown in English. The tests in `tests/catalogue.rs` find such gaps, and ids that
+//! the code uses but English lacks.
 //!
-//! A [`Locale`] also writes amounts, countries, and times in a [`Zone`].
+//! A [`Locale`] also formats amounts, country names, and times in a given [`Zone`].
 
 mod format;
 mod locale;

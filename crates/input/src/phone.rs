@@ -1,4 +1,4 @@
-//! Phone numbers as people and autofill write them.
+//! Parses phone numbers as people type them or as autofill enters them.
 //!
 //! A number is stored as its digits, with its `+` and its hyphens, and `x` before an extension. It is
 //! not checked against a country's numbering plan: plans change, and a carrier only has to dial it.

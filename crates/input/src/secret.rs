@@ -120,8 +120,9 @@ pub fn phrase(text: &str) -> Result<&str, SecretError> {
     if phrase.contains(is_invisible) { Err(SecretError::Invisible) } else { Ok(phrase) }
 }
 
-/// Extracts a password from a file's text: its only non-blank line, untrimmed, or else its only
-/// line of spaces. Fails if there is no such line, or more than one.
+/// Extracts a password from a file's text. The password is the only non-blank line, untrimmed. If all
+/// lines are blank, a line of spaces counts as the password. Fails if there is no such line, or more
+/// than one.
 pub fn password(text: &str) -> Result<&str, SecretError> {
     match only(text::lines(text).filter(|line| !blank::trim(line).is_empty())) {
         Err(SecretError::Empty) => only(text::lines(text).filter(|line| !line.is_empty())),

@@ -111,8 +111,8 @@ pub struct Lot {
     /// A salt that hides the entry's id in its Merkle leaf. Only the entry's owner sees it.
     pub salt: [u8; 32],
     /// The entry's position in the drawn order. In a draw with a report, it is set when the entry's turn
-    /// comes. Otherwise it is set only if the entry is skipped because it wants more units than are
-    /// available.
+    /// comes. Otherwise it is set only if the entry is skipped, for example because it wants more units
+    /// than are available.
     pub passed_at: Option<u32>,
 }
 

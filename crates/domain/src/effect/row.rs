@@ -62,8 +62,8 @@ pub struct PaymentCall {
 }
 
 impl PaymentCall {
-    /// Returns the index key prefix under which a provider's calls of one kind are queued. Calls of
-    /// feature level 1 name no provider.
+    /// Returns the index key prefix under which a provider's calls of one kind are queued. `provider` is
+    /// `None` for calls that were queued at feature level 1.
     pub fn queue(provider: Option<Provider>, kind: CallKind) -> (u8, u8) {
         (provider.map_or(u8::MAX, Provider::number), kind.number())
     }
@@ -365,7 +365,8 @@ impl Row for Effect {
     }
 }
 
-/// An order as it was when a mail about it was queued. It lives as long as that mail. From level 6 on.
+/// A copy of an order as it was when a mail about it was queued. The copy is kept as long as that mail.
+/// From feature level 6 on.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct MailedOrder {
     /// The mail.

@@ -66,8 +66,8 @@ pub(crate) fn notify_admins(draft: &mut Draft<'_>, what: AdminNotice, told: &[Us
 }
 
 /// Queues a mail about the order's new status, if its customer has an account. None is sent for
-/// `PaymentPending`, `ReturnRequested` or `Confirmed`, for shipping steps without a parcel, or
-/// after payment in the external shop.
+/// `PaymentPending`, `ReturnRequested` or `Confirmed`, for shipping steps without a parcel, or once the
+/// order was paid in the seller's external shop, which sends its own mails.
 pub(crate) fn notify_of_order(draft: &mut Draft<'_>, order: &Order) {
     let status = order.status;
     let is_notifiable = match status {

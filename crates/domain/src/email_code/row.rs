@@ -1,5 +1,5 @@
-//! The row that holds an e-mail address's counters of code requests, its proof of verification and,
-//! below feature level 4, its code.
+//! The row that tracks the verification of an e-mail address. It counts the requests for a code, and
+//! holds the proof that the address was verified. Below feature level 4, it also holds the code.
 
 use serde::{Deserialize, Serialize};
 

@@ -12,8 +12,8 @@ use crate::view::{RowSource, View as _};
 /// The MAC of the code that a user typed, and the keys of the rows that may hold a matching code.
 #[derive(Clone, Copy, Debug)]
 pub struct TypedCode {
-    /// The key of the [`EmailCode`] row that counts the requests. That row also holds any code that was
-    /// requested below feature level 4.
+    /// The key of the [`EmailCode`] row that counts the requests for a code, for rate limiting. That row
+    /// also holds any code that was requested below feature level 4.
     pub(super) counted: EmailCodeKey,
     /// The [`IssuedCodes`] of the address.
     issued: EmailCodeKey,

@@ -66,8 +66,9 @@ pub(crate) fn run(draft: &mut Draft<'_>, room: usize) -> bool {
 
 /// The cutoff times up to which the journal's idempotency receipts and events have expired.
 ///
-/// The cleanup of receipts also waits for a row without a receipt to reach the cutoff. Otherwise every
-/// such row would be due at once, and would need its own `Tick` command to move the cleanup past it.
+/// The cleanup of receipts goes through the journal in order, and moves past a row that has no receipt
+/// only once that row is as old as the cutoff. Otherwise each such row would be due at once, and would
+/// cause a `Tick` command of its own.
 struct Cutoffs {
     now: Millis,
     receipts_until: Millis,

@@ -46,12 +46,13 @@ features! {
     /// The test clock can be reset.
     TestClockReset,
     /// An order has a number, and records when it was paid and which units were refunded. Its timers can
-    /// be turned off, and staff can hand it over, correct its shipment, and extend it by up to 14 days.
+    /// be turned off. Staff can mark it as fulfilled without a parcel, correct its shipment, and extend
+    /// its payment deadline by up to 14 days.
     OrderDetails,
     /// Staff refund part of an order, within the refund limit. An erasure waits while money is owed.
     PartialRefunds,
-    /// A payment follows what its provider reports: each refund has a record of its own, and a slow
-    /// provider extends the order instead of failing the payment.
+    /// A payment follows what its provider reports: each refund has a record of its own, and if the
+    /// provider is slow, the order's deadline is extended instead of the payment failing.
     ProviderReports,
     /// Buyers are mailed about changes to an order. The time that a mail waits in the queue does not
     /// count towards the period in which it is retried.
@@ -74,8 +75,9 @@ features! {
     /// asks for more than the limit per customer gets units up to that limit. Buyers can lower an
     /// entry's quantity.
     KeptPlaces,
-    /// If a draw's available units are too few for any of its entrants, other buyers cannot take them
-    /// for as long as the sale's time to pay. The same units are not held back a second time.
+    /// If a draw's available units are too few for any of its entrants, they are held back from other
+    /// buyers for as long as the sale gives buyers to pay. The same units are not held back a second
+    /// time.
     WaitingUnits,
     /// A customer who enters a draw with an access code and then leaves keeps that use of the code
     /// reserved. Canceling an order frees the use that it took, and staff can revoke codes.
@@ -132,8 +134,8 @@ features! {
     /// A mailed code's lifetime starts when it is sent, and a new code does not invalidate earlier
     /// ones.
     LastingCodes,
-        /// Call-offs, messages, refunds and erasures use each line's fulfilment state instead of
-        /// the order's status, and a return is received line by line.
+        /// Canceling a sale, messaging buyers, refunding and erasing a customer use the fulfilment state
+        /// of each order line instead of the order's status. A return is received line by line.
         LinesApart,
         /// Buyers are reminded of an outstanding bank transfer, and staff can record one that is late or
         /// for another amount. Buyers are mailed about failed refunds, which can be retried for a whole
@@ -173,9 +175,9 @@ features! {
     Names,
     /// An invitation can be revoked.
     RevokedInvitations,
-    /// Every report from the seller's other shop is compared with the local order, and a mismatch opens
-    /// a staff review. An order that awaits a bank transfer there keeps its units, and a free order
-    /// needs no payment link.
+    /// Every report from the seller's external shop is compared with the local order, and a mismatch
+    /// opens a staff review. An order that awaits a bank transfer there keeps its units, and a free
+    /// order needs no payment link.
     ComparedStates,
     /// The bank transfers for an order are added up. Staff can reverse a transfer, or waive the amount
     /// that is still unpaid.
@@ -198,8 +200,8 @@ features! {
     CompleteEvents,
     /// A delivery can still be reported after a timer has marked the order as delivered.
     LateDeliveries,
-    /// An order can begin as a reservation, which binds its buyer only once they commit to it. The profile
-    /// has a delivery time.
+    /// An order can begin as a reservation, which binds its buyer only once they commit to it. The
+    /// shop's profile has a delivery time.
     Reservations,
     /// The response to a request can be stored under its idempotency key.
     StoredResponses,
@@ -244,8 +246,8 @@ features! {
     /// The shop's profile can require a phone number in addresses.
     RequiredPhone,
     /// A payment that is in progress at the deadline gets a grace period, and an order whose payment is
-    /// authorised in the other shop keeps its units. The time that a buyer waits for a payment link is
-    /// added to their deadline.
+    /// authorised in the seller's external shop keeps its units. The time that a buyer waits for a
+    /// payment link is added to their deadline.
     PaymentGrace,
     /// A recorded failure at a payment provider can include the provider's own explanation, and a
     /// webhook that does not arrive is recorded too. Stripe can offer payment methods other than cards.
@@ -295,8 +297,8 @@ features! {
     ReenteredPlaces,
     /// The lines of a bank statement can be recorded, each at most once.
     Statements,
-    /// An order has a private note for staff, counts its packing slips, and is flagged if it is postponed
-    /// while it is being packed.
+    /// An order has a private note for staff, counts its packing slips, and is flagged if its shipping
+    /// date is postponed while it is being packed.
     OrderDesk,
     /// A payment keeps all its disputes, and records which are only inquiries. A payment attempt that
     /// the buyer abandons before authorising it does not count towards the limit on attempts.

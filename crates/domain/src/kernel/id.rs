@@ -56,8 +56,9 @@ fn decode(text: &str) -> Option<u128> {
     Some(bits)
 }
 
-/// Builds the `UUIDv7` of a row that a decision itself creates: 48 bits of log time, 12 bits of
-/// `counter` (one sequence per prefix and decision), 62 bits of revision.
+/// Builds the `UUIDv7` of a row whose id is generated while a log entry is applied. It holds 48 bits of
+/// the entry's timestamp, 12 bits of `counter` (one sequence per id prefix and log entry), and 62 bits
+/// of the entry's index.
 pub fn derived(stamp: Stamp, counter: u16) -> u128 {
     let time = u128::from(stamp.now.get().unsigned_abs()) & ((1 << 48) - 1);
     let counter = u128::from(counter & 0x0fff);

@@ -46,9 +46,9 @@ pub trait Row: Versioned + Clone + PartialEq + Debug + Send + Sync + 'static {
     /// Adds the index rows derived from this row.
     fn index(&self, _: &mut IndexRows) {}
 
-    /// Returns the key from which startup reads another table to rebuild the in-memory indexes. That
-    /// table names this row's table in [`LiveRows::From`]. Rows of tables that are not named in this way
-    /// return `None`.
+    /// Lets this row tell a starting node how much of another table it can skip when it rebuilds the
+    /// in-memory indexes. Returns the first key to read in the table that names this row's table in
+    /// [`LiveRows::From`], or `None` if no table does.
     fn live_from(&self) -> Option<Key> {
         None
     }

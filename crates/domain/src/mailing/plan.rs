@@ -24,8 +24,9 @@ use crate::waitlist::row::{EntryEnd, WaitlistByCustomer, WaitlistEntry};
 
 /// The most notices about changes to one sale that a buyer with a reminder gets.
 const NOTICES_MAX: usize = 3;
-/// The most ended waitlist entries of one buyer that `was_closed_out` examines. It checks whether the
-/// buyer already gets a mail saying that the sale has closed, and so needs no second one.
+/// The limit on how many of a buyer's ended waitlist entries `was_closed_out` reads. That function
+/// checks whether the buyer already gets a mail saying that the sale has closed, and so needs no second
+/// one.
 const ENTRIES_MAX: usize = 100;
 
 /// Returns the sales whose announced details, such as the price or opening time, the current command has

@@ -120,8 +120,8 @@ fn create(draft: &mut Draft<'_>, customer: UserId, command: &OrderCreate) -> Res
     create_at(draft, customer, command, Source::Direct, None, Start::Binding)
 }
 
-/// Validates and places an order that holds units for the customer. `draw_place` is the place in
-/// the draw that won the order, if any.
+/// Validates and places an order that holds units for the customer. If the order was won in a draw,
+/// `draw_place` is the winner's position in the drawn order.
 pub(crate) fn create_at(
     draft: &mut Draft<'_>,
     customer: UserId,

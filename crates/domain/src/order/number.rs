@@ -1,10 +1,10 @@
 //! Order numbers: short names that people can read out, such as `K0F3QZ`.
 //!
-//! A number is a check letter and the order's ticket in Crockford base32. Further orders of the
-//! same log entry, which come from a waitlist, add `-2`, `-3` and so on. So numbers need no counter
-//! and no index, and none is used twice: a restore skips past all lost revisions. The letter
-//! catches most typing errors, and keeps spreadsheets from treating an order number as a numeric
-//! value.
+//! A number is a check letter followed by the index of the log entry that placed the order, in Crockford
+//! base32. Further orders of the same log entry, which come from a waitlist, add `-2`, `-3` and so on.
+//! So numbers need no counter and no index, and none is used twice: a restore skips past all lost log
+//! indexes. The letter catches most typing errors, and keeps spreadsheets from treating an order number
+//! as a numeric value.
 //!
 //! The one exception is an order that was entered again after a restore had lost it. It keeps its old
 //! number, and is found through a [`KeptNumber`].

@@ -7,10 +7,10 @@ use crate::outcome::Refusal;
 use crate::shop::row::Profile;
 
 impl ShippingFee {
-    /// Computes the shipping fee and its tax rate for goods worth `subtotal`. It is 0 if the shop
-    /// has no shipping rules. Otherwise refuses if the country is not served, the currency differs,
-    /// or `country` is `None`, as for an address from feature level 1 that the leader has not
-    /// completed yet.
+    /// Computes the shipping fee and its tax rate for goods worth `subtotal`. The fee is 0 if the shop
+    /// has no shipping rules. Otherwise refuses if the shop does not ship to `country`, the fee is in
+    /// another currency, or `country` is `None`. An address from feature level 1 has no country until
+    /// the leader fills it in.
     pub fn of(
         profile: &Profile,
         country: Option<CountryCode>,

@@ -96,7 +96,7 @@ impl Rule for OrderReenter {
         }
         let mut order = Arc::unwrap_or_clone(draft.quietly(|draft| place(draft, placement)));
         // Staff record the payment of a re-entered order in this shop, even if new orders are paid in
-        // the seller's other shop.
+        // the seller's external shop.
         order.payment.extra.external = None;
         order.extra.kept_number = self.number;
         if let Some(mut mistaken) = mistaken {

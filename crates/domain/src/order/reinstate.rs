@@ -122,7 +122,7 @@ pub(crate) fn place_with_money(
     let order = draft.quietly(|draft| place_again(draft, &ended, id, offers));
     let mut order = Arc::unwrap_or_clone(order);
     // This shop has received the money, so the order has no external checkout, even if new orders are
-    // now paid in the seller's other shop.
+    // now paid in the seller's external shop.
     order.payment.extra.external = None;
     if let Some(earlier) = earlier {
         deposit::credit_from(draft, &ended, &mut order, earlier);

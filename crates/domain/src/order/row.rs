@@ -77,8 +77,8 @@ impl Status {
         }
     }
 
-    /// Returns whether the order has ended. Only `Confirmed` can be left again: when staff accept a
-    /// withdrawal, or report a late delivery.
+    /// Returns whether the order has ended. Only a `Confirmed` order can be reopened, which happens when
+    /// staff accept the buyer's withdrawal from the purchase, or report the delivery afterwards.
     pub const fn is_terminal(self) -> bool {
         match self {
             Self::PaymentFailed
@@ -152,8 +152,8 @@ optional_fields! {
         pub parent_product: Option<ProductId>,
         /// For a variant in a parent sale: that sale.
         pub parent_sale: Option<SaleId>,
-        /// When the buyer loses the right to cancel the paid order. This and the later fields are
-        /// set from level 3 on.
+        /// When the buyer loses the right to cancel the paid order. This field and those declared after
+        /// it are set from feature level 3 on.
         pub cancel_until: Option<Millis>,
         /// The value of `ships_from` at the time of ordering, if it has changed since.
         pub ordered_ships_from: Option<Option<Date>>,
@@ -218,8 +218,8 @@ impl Line {
         self.returnable_units().saturating_sub(self.extra.kept_quantity)
     }
 
-    /// Returns how many of the line's units the buyer may return: all that were not refunded, or 0
-    /// for a final sale unless its return was granted.
+    /// Returns how many of the line's units the buyer may return: all that were not refunded, or 0 for a
+    /// non-returnable (final sale) item unless a return was granted as an exception.
     pub const fn returnable_units(&self) -> u32 {
         if self.extra.is_final_sale && !self.extra.is_return_granted {
             0
@@ -439,7 +439,7 @@ pub enum Concern {
     /// The order's parcel has changed since the address was exported for printing a shipping label.
     LabelOutdated,
     /// Staff canceled one of the order's sales, but the order stays valid, because it was already handed
-    /// over to the buyer or was paid in the seller's other shop.
+    /// over to the buyer or was paid in the seller's external shop.
     CalledOff,
     /// The payment provider is holding one of the order's refunds, because the shop's balance there is
     /// too low.

@@ -16,8 +16,8 @@ use crate::view::View as _;
 pub const LAST_START_MS: i64 = 25_000;
 /// The delay before the first poll, after a provider reports that something is pending.
 const FIRST_POLL_MS: i64 = 5_000;
-/// The delay before a new payment link is created in the seller's other shop, multiplied by the number
-/// of links that have failed.
+/// The backoff before a new payment link (a checkout page in the seller's external shop) is created. The
+/// delay is this long for each of the order's links that has failed.
 const NEW_LINK_MS: i64 = 10_000;
 
 /// Updates the outbox for each order that the current log entry wrote. Queues, replaces or removes the

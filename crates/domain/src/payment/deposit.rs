@@ -36,8 +36,8 @@ pub(super) enum Route {
 }
 
 impl Route {
-    /// Returns the route whose events are published for a request to the `settlements` route:
-    /// `Transfers` at feature level 5, and `Settlements` at later levels.
+    /// Chooses which events a request to the `settlements` API route publishes. At feature level 5, it
+    /// publishes those of the `transfers` route, and at later levels its own.
     pub(super) fn of_settlements(draft: &Draft<'_>) -> Self {
         if draft.has(Feature::CheckedTransfers) { Self::Settlements } else { Self::Transfers }
     }

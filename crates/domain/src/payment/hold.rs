@@ -27,7 +27,8 @@ pub fn answer_by(order: &Order) -> Option<Millis> {
 
 /// Briefly postpones the expiry of an unpaid order that has reached its deadline, and returns whether it
 /// did. This happens while a payment attempt awaits the provider's answer. It also happens once for a
-/// two-phase payment, to ask the provider for its status one last time.
+/// payment that was created at the provider before the buyer's confirmation (`two_phase`), to ask for
+/// its status one last time.
 pub(crate) fn extend(draft: &mut Draft<'_>, order: &Order) -> bool {
     let step = draft.now().plus(STEP_MS);
     if order.payment.status == PaymentStatus::Confirming {

@@ -15,10 +15,10 @@ use crate::order::refund::require_within_limit;
 use crate::order::row::{Order, Status};
 use crate::outcome::{Done, Refusal};
 
-/// Records a transfer: the whole amount becomes one capture,
-/// which either pays the order or is owed back. If it is owed back, queues a mail to the buyer.
-/// Refuses if the order has too many refunds, the bank reference is already recorded, or a
-/// shortfall exceeds the actor's refund limit.
+/// Records a bank transfer as one capture (money received). It pays for the order if that is unpaid.
+/// Otherwise it must be refunded, and the buyer is mailed. Refuses if the order has too many refunds,
+/// the bank reference is already recorded, or the amount falls short of an unpaid order's total by more
+/// than the actor's refund limit.
 pub(super) fn record(
     command: &TransferRecord,
     draft: &mut Draft<'_>,

@@ -1,5 +1,5 @@
-//! Payment links. Each one is an order in the seller's other shop, where the buyer pays for an
-//! order of this shop. From level 4 on.
+//! Payment links. Each one is an order in the seller's external shop, where the buyer pays for an order
+//! of this shop. From feature level 4 on.
 
 use std::collections::BTreeMap;
 
@@ -132,7 +132,7 @@ pub struct ExternalOrderState {
     pub reference: String,
     /// The order's number in the seller's other shop.
     pub number: Option<String>,
-    /// The order's total in the seller's other shop, in minor units. `None` if that total is in a
+    /// The order's total in the seller's external shop, in minor units. `None` if that total is in a
     /// different currency from ours.
     pub total: Option<i64>,
     /// The host name of the shop at which the buyer pays.

@@ -1,7 +1,8 @@
-//! Gives a buyer back the time that they waited for a payment link. From level 6 on.
+//! Gives a buyer back the time that they waited for a payment link (a checkout page in the seller's
+//! external shop). From feature level 6 on.
 //!
-//! The deadline moves by the length of the wait, so the buyer has as much time left as when they asked. All
-//! waits of an order together move it by at most `outage_grace_max_ms`.
+//! The deadline moves by the length of the wait, so the buyer has as much time left as when they
+//! requested the link. All waits of an order together move it by at most `outage_grace_max_ms`.
 
 use super::grace::hold_until;
 use crate::draft::Draft;

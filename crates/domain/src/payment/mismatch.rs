@@ -1,9 +1,9 @@
-//! Finds the differences between an order and its payment links in the seller's other shop. From feature
-//! level 5 on.
+//! Finds the differences between an order and its payment links (checkout pages in the seller's external
+//! shop). From feature level 5 on.
 //!
-//! A link must be paid in the other shop if and only if it pays for an order that is sold in this shop,
-//! for the same total. Whether staff must review an order depends only on the two current states, not on
-//! the steps by which either shop reached them.
+//! A link must be paid in the external shop if and only if it pays for an order that is sold in this
+//! shop, for the same total. Whether staff must review an order depends only on the two current states,
+//! not on the steps by which either shop reached them.
 
 use std::ops::RangeInclusive;
 

@@ -1,17 +1,18 @@
 //! Payments: checkout, capture, refunds and disputes.
 //!
-//! A buyer selects a payment method ([`checkout`]) and confirms. From then on the order waits for
-//! the provider, and the leader asks the provider to take the money. Every report from a provider
-//! (browser return, callback, lookup) or from staff ends in [`settle`], so there is one path and
-//! one winner. Money that arrives when no units can be sold for it is refunded, which the payment
+//! A buyer selects a payment method ([`checkout`]) and confirms. From then on the order waits for the
+//! provider, and the leader asks the provider to take the money. Every report from a provider (browser
+//! return, callback, lookup) or from staff is handled by [`settle`], and if two of them conflict, the
+//! first one wins. Money that arrives when no units can be sold for it is refunded, which the payment
 //! shows as `refund_pending`. Reports may come twice, late, or in any order; a duplicate changes
 //! nothing.
 //!
 //! From level 2 on, refunds and disputes are recorded individually ([`facts`], [`refunds`]). The
 //! leader fetches them from the provider ([`report`]), and staff decide what follows ([`review`]).
 //!
-//! The next call to a provider is derived from the payment's row ([`Payment::next_call`]), and each
-//! decision keeps an effect in step with it ([`calls`]), so no rule has to remember to queue one.
+//! The next call to a provider is derived from the payment's row ([`Payment::next_call`]), and the
+//! outbox is updated to match after each command ([`calls`]). So no command handler has to remember to
+//! queue a call.
 //!
 //! The files that are named for a feature level hold its frozen rules, which only older clusters run.
 

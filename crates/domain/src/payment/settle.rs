@@ -207,8 +207,9 @@ fn settle(draft: &mut Draft<'_>, command: &PaymentSettle) -> Result<Done, Refusa
     Ok(order::done(put_if_changed(draft, order)))
 }
 
-/// Writes the order only if it changed, so that a duplicate report writes nothing. Returns the
-/// stored order. A change only to its pending lookups may keep the order's version.
+/// Writes the order only if it changed, so that a duplicate report writes nothing. Returns the stored
+/// order. With `Feature::OrderVersions`, the order keeps its version if only its pending payment status
+/// lookups changed.
 pub(super) fn put_if_changed(draft: &mut Draft<'_>, order: Order) -> Arc<Order> {
     match draft.get::<Order>(order.id) {
         Some(known) if *known == order => known,

@@ -109,8 +109,8 @@ fn create(draft: &mut Draft<'_>, command: &ProductCreate) -> Result<Done, Refusa
     Ok(insert(draft, product, command.stock))
 }
 
-/// Validates and applies an edit of a product. Existing orders keep the values they were placed
-/// with. Changes carry over to its variants, and to unopened sales that follow its price.
+/// Validates and applies an edit of a product. Existing orders keep the values they were placed with.
+/// Changes carry over to the product's variants, and to unopened sales that follow the product's price.
 fn update(draft: &mut Draft<'_>, command: &ProductUpdate) -> Result<Done, Refusal> {
     let errors = command.check();
     let changes = &command.extra;

@@ -78,8 +78,8 @@ impl Service {
 }
 
 impl NextDropList {
-    /// Returns the list of next-sale notification requests of each product that has a newly public sale,
-    /// if the buyers on that list have yet to be told of it.
+    /// Finds the products with a newly public sale that interested buyers have yet to be told of, and
+    /// returns each product's list of notification requests.
     pub fn announced(view: &dyn RowSource) -> Vec<Arc<Self>> {
         let first = ProductId::new(0);
         let last = ProductId::new(u128::MAX);

@@ -4,8 +4,8 @@
 //! order in which they were booked. The leader decides when to begin, because only it knows how fast the
 //! mail relay is. The rules decide who gets a mail (`booking`).
 //!
-//! A buyer can also ask for a sale that does not exist yet (`request`, `asking`). That becomes a reminder once the sale is
-//! public (`announcement`).
+//! A buyer can also ask to be told of a product's next sale before it exists (`request`, `asking`). That
+//! request becomes a reminder once the sale is public (`announcement`).
 
 pub mod announcement;
 mod asking;

@@ -1,5 +1,5 @@
-//! Whether the shop may sell and run timers while it is on hold after a restore, or its data is out of
-//! date.
+//! Decides whether the shop may sell and run timers in two cases: while it is on hold after a restore,
+//! and while its data is out of date.
 
 use super::row::{Restored, StaleData};
 use crate::audit::AuditEntry;
@@ -62,7 +62,7 @@ impl ShopMode {
     }
 
     /// Returns whether timers run. After a restore, an order that looks unpaid may have been paid in the
-    /// lost period, so it must not expire.
+    /// period whose changes were lost, so it must not expire.
     pub const fn runs_timers(self) -> bool {
         match self {
             Self::Open => true,

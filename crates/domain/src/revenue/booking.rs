@@ -40,8 +40,8 @@ impl Booking {
         Self { transaction, taxed: taxed.collect() }
     }
 
-    /// Returns the booking's parts as (tax rate, gross amount, tax). They add up to the
-    /// transaction. Money without a rate is not for goods: it is a deposit, a surplus, a late or
+    /// Splits the transaction by tax rate, into parts of (tax rate, gross amount, tax) that add up to
+    /// it. Money without a rate is not for goods: it is a partial payment, an overpayment, a late or
     /// duplicate payment, or a chargeback. Parts whose amount and tax are both 0 are left out.
     pub fn parts(&self) -> impl Iterator<Item = (Option<u16>, i64, i64)> {
         let whole = (self.transaction.amount, self.transaction.tax);
@@ -184,8 +184,8 @@ fn correction(order: &Order, at: Millis, amount: i64) -> Transaction {
     }
 }
 
-/// Splits an amount of either sign in proportion to the weights that are above 0. Rates with any
-/// other weight are left out of the result.
+/// Splits a positive or negative amount across tax rates, in proportion to their `weights`. Rates whose
+/// weight is 0 or less are left out of the result.
 fn spread(amount: i64, mut weights: ByRate) -> ByRate {
     weights.retain(|_, weight| *weight > 0);
     let parts = split(amount.saturating_abs(), &weights).into_iter();

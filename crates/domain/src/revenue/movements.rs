@@ -131,8 +131,9 @@ impl Transaction {
         all
     }
 
-    /// Attributes up to `rest`, a change in outgoing money, to the refunds that were made directly at the
-    /// provider and were pending in `before`.
+    /// Builds the transactions for refunds that were made directly at the payment provider and were
+    /// still pending in `before`. `rest` is the change in outgoing money that is not booked yet, and
+    /// limits how much is booked here.
     ///
     /// The shop does not owe such a refund, so it is not booked when it is first reported. It counts as
     /// outgoing once it succeeds, or while the whole payment is being refunded.

@@ -99,8 +99,8 @@ optional_fields! {
         pub earlier_openings: Vec<Millis>,
         /// When staff canceled the sale.
         pub called_off_at: Option<Millis>,
-        /// The first day of shipping for its orders, which overrides the product's. This field and the
-        /// ones after it need at least feature level 6.
+        /// The first day of shipping for this sale's orders, which overrides the product's. This field
+        /// and the ones after it need at least feature level 6.
         pub ships_from: Option<Date>,
         /// Whether the sale is visible only to staff.
         pub is_draft: bool,

@@ -76,8 +76,8 @@ pub(crate) fn note_added(draft: &mut Draft<'_>, sale: &Sale, reason: Reason, uni
     draft.put_unstamped(sale);
 }
 
-/// Removes the new units of a draft that is being closed, so that they do not go to general stock. Does
-/// nothing for a sale that was published.
+/// Removes the units that were added for a draft sale that is being closed, so that they do not go to
+/// general stock. Does nothing for a sale that was published.
 pub(super) fn discard(draft: &mut Draft<'_>, sale: &Sale) {
     let pool = PoolId::Sale(sale.id);
     let units = sale.extra.units_added.min(pool_of(draft, pool).balances.available);

@@ -165,8 +165,9 @@ pub(crate) fn log_in(
     Ok(put(draft, user, Some(factor)))
 }
 
-/// Uses up a correct code, and returns the updated factor. A wrong code is counted. While the user
-/// is throttled, correct and wrong codes are refused alike.
+/// Uses up a correct second-factor code, and returns the updated `SecondFactor`. A wrong code is
+/// refused, and counts towards throttling. While the user is throttled, correct and wrong codes are
+/// refused alike.
 fn spend(
     draft: &mut Draft<'_>,
     user: &User,

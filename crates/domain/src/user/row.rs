@@ -86,8 +86,8 @@ optional_fields! {
         pub claim: Option<Digest>,
         /// Their recent logins that were opened with a sign-in code. From level 3 on.
         pub code_sessions: Vec<SessionId>,
-        /// The new e-mail addresses for which they recently requested a code, each with the MAC of that
-        /// code. This field and the ones after it are set from feature level 7 on.
+        /// The new e-mail addresses for which the user recently requested a verification code, each with
+        /// the MAC of that code. This field and the ones after it are set from feature level 7 on.
         pub address_requests: Vec<(EmailIndex, [u8; 32])>,
         /// The queued mails to the user's former e-mail addresses that may still be unsent.
         pub former_address_mails: Vec<EffectId>,

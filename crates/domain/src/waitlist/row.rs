@@ -134,9 +134,9 @@ impl WaitlistEntry {
     /// Returns the entry's sort key on its waitlist: the log index at which it joined or, for an entrant
     /// of a draw, its drawn position. Entrants whose turn has not come yet sort last.
     ///
-    /// Positions and log indexes can be compared, and put drawn entries before those that joined later.
-    /// Entering the draw took one log entry per entrant, so every drawn position is lower than any later
-    /// log index.
+    /// Mixing the two kinds of key is safe: each entrant took one log entry to enter the draw, so every
+    /// drawn position is lower than any later log index. Drawn entries thus sort before those that
+    /// joined later.
     pub fn rank(&self) -> Revision {
         let Some(lot) = self.lot else { return self.row.created.revision };
         lot.passed_at.map_or(REVISIONS.1, |place| Revision::new(place.into()))

@@ -272,8 +272,8 @@ fn is_part_of(draft: &mut Draft<'_>, entry: &WaitlistEntry, sale: &Sale) -> bool
     queue::sale_of(draft, entry).is_some_and(|own| own.whole() == sale.whole())
 }
 
-/// Refuses with `limit_reached` if another account of the same person has entered the draw or,
-/// after the opening, is still on the waitlist.
+/// Gives each person only one chance in a sale. Refuses with `limit_reached` if another of their
+/// accounts has entered the sale's draw or, once the sale has opened, is still on its waitlist.
 fn require_one_chance(
     draft: &mut Draft<'_>,
     sale: &Sale,

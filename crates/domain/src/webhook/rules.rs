@@ -26,8 +26,8 @@ use crate::view::View as _;
 const EVENTS_MAX: usize = 100;
 /// The most characters in an event name, and in a failure code.
 const WORD_CHARS_MAX: usize = 64;
-/// Without a success for this long, a webhook is disabled. Events are kept for a week by default, so
-/// staff have time to repair it before any is lost.
+/// A webhook is disabled after this long without a successful delivery. Events are kept for a week by
+/// default, so staff have time to repair the webhook before any event is lost.
 const FAILING_MS_MAX: i64 = 3 * DAY;
 /// The longest wait between two attempts.
 const WAIT_MAX_MS: i64 = DAY;

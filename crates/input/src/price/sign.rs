@@ -124,8 +124,9 @@ impl Sign {
         self.codes.len() == 1
     }
 
-    /// Returns the currency code that this symbol or code stands for: `given` if it can mean that,
-    /// and otherwise its default. Fails if a shared symbol such as `$` stays ambiguous.
+    /// Returns the currency code that this symbol or code stands for: `given` if that is one of its
+    /// currencies, and otherwise the first of them. Fails if a shared symbol such as `$` stays
+    /// ambiguous.
     pub(super) fn code(&self, given: Option<&str>) -> Result<&'static str, PriceError> {
         let usual = self.codes.iter().find(|code| Some(**code) == given);
         let code = usual.or_else(|| self.codes.first().filter(|_| !self.is_shared));

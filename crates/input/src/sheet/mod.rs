@@ -1,11 +1,14 @@
-//! Tables as spreadsheets and other shops save them: CSV in its dialects and encodings, and .xlsx.
+//! Reads and writes tabular files. It reads what spreadsheets and other shop systems export: CSV in its
+//! various dialects and encodings, and .xlsx.
 //!
-//! [`read`] tells the format from the content ([`mod@format`]) and splits the file into rows
-//! ([`delimited`], [`workbook`]). It finds the row that names the columns of a [`Layout`]
-//! ([`search`]), and keeps each line below it, unless its cells have moved ([`shift`]) or a
-//! spreadsheet has destroyed one ([`table`]). [`Writer`] writes files that it reads back exactly.
+//! [`read`] detects the format from the content ([`mod@format`]) and splits the file into rows
+//! ([`delimited`], [`workbook`]). It finds the row that names the columns of a [`Layout`] ([`search`]),
+//! and keeps each line below it, unless the line's cells have shifted to other columns ([`shift`]) or a
+//! spreadsheet has corrupted a cell ([`table`]). [`Writer`] writes files that [`read`] parses back
+//! exactly.
 //!
-//! Time and memory grow with the size of the file, up to the [`limits`]. Not here: what a cell means.
+//! Time and memory grow with the size of the file, up to the [`limits`]. Interpreting the cells is left
+//! to the caller.
 
 mod archive;
 mod delimited;

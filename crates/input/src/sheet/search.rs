@@ -83,9 +83,9 @@ pub(super) struct Fit {
 }
 
 impl Fit {
-    /// Checks whether this row is certainly the header: it has all required columns, all that staff have
-    /// mapped, and at least two recognised titles. A row with only one could be a heading above the
-    /// table.
+    /// Checks whether this row is certainly the header: it has all required columns, all columns that
+    /// staff have mapped, and at least two recognised titles. A row with only one such title could be a
+    /// heading above the table.
     pub(super) fn is_certain(&self) -> bool {
         self.missing.is_empty() && self.absent.is_empty() && self.known > 1
     }

@@ -135,9 +135,9 @@ fn is_shown(draft: &Draft<'_>, sale: SaleId) -> bool {
 /// to the sale, its product, the shipping rules or the settings. A kind may be repeated.
 ///
 /// Changing the terms, pausing and closing count only if entrants are still waiting (`is_waited_for`).
-/// Pausing the sale counts only once the entry list of `draw` is frozen. Closing the sale now counts
-/// only if unpaid orders still hold units and the sale is not called off. If the command closes the
-/// sale, a worse price, limit or time to pay is not counted as well.
+/// Pausing the sale counts only once the entry list of `draw` is frozen. Closing the sale with this
+/// command counts only if unpaid orders still hold units and the sale is not called off. If the command
+/// closes the sale, a worse price, limit or time to pay is not counted as well.
 fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -> Vec<ActKind> {
     let base = draft.base();
     let after = draft.after();

@@ -1,10 +1,10 @@
-//! The report of a draw: what became of its units ([`units`]), of each place that the draw has reached
+//! The report of a draw: what became of its units ([`units`]), of each entrant whose turn has come
 //! ([`places`]) and of its terms ([`terms`]), and all other staff interventions ([`acts`]).
 //!
 //! A report starts when the list of entrants is frozen. It is updated by the functions that every rule
 //! uses to move units, end a waitlist entry or end an order, so no rule can leave a gap. Its rows refer
-//! to no user, entry or order, so they outlast erasure and retention. `docs/reference/draws.md` defines
-//! each number.
+//! to no user, entry or order, so they remain when those are erased or expire. `docs/reference/draws.md`
+//! defines each number.
 
 mod access;
 pub mod act;

@@ -183,13 +183,13 @@ pub struct DrawPlace {
     pub quantity: u32,
     /// What became of the entrant at this position in the drawn order.
     pub fate: PlaceStatus,
-    /// Whether staff have blocked this place's entrant or order. If the place then ends without a
-    /// purchase, it counts as removed by the shop.
+    /// Whether staff have blocked this entrant of the draw, or their order. If the entrant then ends up
+    /// without a purchase, they count as removed by the shop.
     #[serde(rename = "is_hindered")] // The field's name in dumps.
     pub is_blocked_by_staff: bool,
 }
 
-/// What happened to an entrant before the draw reached their place. It is stored separately because the
+/// What happened to an entrant before their turn in the draw came. It is stored separately because the
 /// waitlist entry may be deleted by then.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EarlyStatus {
@@ -214,8 +214,9 @@ pub struct RemovedAhead {
     pub entries: BTreeMap<u32, u32>,
 }
 
-/// Counts the winners of a draw whose unpaid order was closed in the seller's other shop. Their places
-/// count as `RemovedByShop`, although the buyer may have closed the order. From feature level 5 on.
+/// Counts the winners of a draw whose unpaid order was closed in the seller's external shop. The draw's
+/// report shows them as `RemovedByShop`, although the buyer may have closed the order. From feature
+/// level 5 on.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClosedPlaces {
     /// The draw's sale.
