@@ -1,9 +1,9 @@
-//! HTTP in, HTTP out, on any node.
+//! The HTTP server and the REST API, which every node runs.
 //!
-//! A request becomes at most one [`firstcome_domain::Command`]. Its route checks the caller, the
-//! `Idempotency-Key` and the JSON body, generates ids, seals personal data, and proposes the
-//! command through [`firstcome_raft::Node`]. The response is built from the outcome alone, so a
-//! replay is equal byte for byte. Everything that goes wrong becomes a [`problem`] document.
+//! Most write requests become one [`firstcome_domain::Command`]. The route checks the caller, the
+//! `Idempotency-Key` and the JSON body, generates ids, encrypts personal data, and proposes the command
+//! through [`firstcome_raft::Node`]. The response is built from the command's result alone, so a retry
+//! gets the same bytes. Every error becomes a [`problem`] document.
 //!
 //! A module uses only those above it:
 //!

@@ -26,8 +26,8 @@ pub(crate) struct Current {
     verbatim: Option<Password>,
 }
 
-/// Reads a password to set: from `file` (`-` is standard input) or, without one, twice from the
-/// terminal if there is one, and from standard input otherwise.
+/// Reads a new password from `file`, where `-` is standard input. Without a file, prompts for the
+/// password twice on a terminal, or reads standard input if there is no terminal.
 pub(crate) fn read_new(file: Option<&Path>) -> anyhow::Result<Password> {
     if !is_typed(file) {
         return in_file(&read(file)?);

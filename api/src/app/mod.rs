@@ -65,9 +65,9 @@ pub(crate) struct App {
 }
 
 impl App {
-    /// Checks whether the node is overloaded: the load shedder sees its threads falling behind, or TLS
-    /// handshakes or submitted buy forms are queueing. A node that gets little CPU time is overloaded
-    /// long before its request rate counts as a flood.
+    /// Checks whether the node is overloaded: its threads are falling behind, as measured by the load
+    /// shedder, or TLS handshakes or submitted buy forms are queueing. The request rate would not show
+    /// this, because a node that gets little CPU time is overloaded even at a low rate.
     pub(crate) fn is_overloaded(&self) -> bool {
         self.options.shedder.load() > 0
             || self.options.connections.handshakes.is_busy()

@@ -1,5 +1,5 @@
-//! The options of a variant in one cell: `Colour: Red, Size: 42`. A backslash makes the punctuation
-//! mark after it part of a name or a value.
+//! Reads and writes a product variant's options as one spreadsheet cell, such as
+//! `Colour: Red, Size: 42`. A backslash escapes a separator inside a name or a value.
 
 use firstcome_domain::product::Options;
 

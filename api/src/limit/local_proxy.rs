@@ -1,8 +1,8 @@
 //! Detects bare proxies: proxies on this machine that do not forward their clients' addresses, such
 //! as nginx with a bare `proxy_pass`.
 //!
-//! Programs on this machine are trusted, and such a proxy makes every stranger look like one. It is
-//! recognised by what its clients cannot change:
+//! Programs on this machine are trusted, and such a proxy makes every remote client look like a local
+//! program. The proxy is recognised by signs that its clients cannot change:
 //!
 //! | proxy | sign |
 //! |---|---|

@@ -224,10 +224,12 @@ struct BucketMap {
 }
 
 impl BucketMap {
-    /// Evicts one client's rate-limit bucket from the full map, normally the oldest. Eviction resets the
-    /// client's limit, so a flood of new addresses could otherwise reset that of a heavy client. To
-    /// prevent this, first moves up to `SPARED_MAX` heavily used buckets to the back of the queue: those
-    /// that will be full again later than `full_at`, the time for a new client's bucket.
+    /// Makes room in the map by evicting one client's rate-limit bucket, normally the oldest.
+    ///
+    /// Eviction resets a client's limit, and a flood of new addresses must not do that for a heavy
+    /// client. So up to `SPARED_MAX` heavily used buckets are first moved to the back of the queue. A
+    /// bucket counts as heavily used if it refills later than a new client's bucket, which refills at
+    /// `full_at`.
     fn forget_one(&mut self, full_at: Nanos) {
         for _ in 0..SPARED_MAX {
             let oldest = self.order.front().and_then(|oldest| self.full_at.get(oldest));

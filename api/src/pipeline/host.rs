@@ -204,8 +204,9 @@ impl Host for NodeHost {
     fn defaults(&self) -> ShopDefaults {
         let options = &self.app.options;
         let PaymentOptions { toss, stripe, external, .. } = options.payments.options();
-        // The last number in each row is how many of one payment's requests count against that rate
-        // limit: one at Toss, one per endpoint and two in total at Stripe, and two at an external shop.
+        // Each row is a rate limit on calls to a payment provider, and ends with the number of calls
+        // that one payment counts against it: one at Toss, one per endpoint and two in total at Stripe,
+        // and two at an external shop.
         let rates = [
             (Provider::Toss, "Toss Payments", "payments.toss.rate", toss.limits.rate, 1),
             (Provider::Stripe, "Stripe", "payments.stripe.rate", stripe.limits.rate, 1),

@@ -56,8 +56,8 @@ pub(crate) fn scope(principal: &[u8], route: &Spec, key: &[u8]) -> ReceiptScope 
 }
 
 /// Returns the MAC of a request's route, path id and body, which detects an idempotency key that is
-/// reused for another request. `mac` has the cluster's fingerprint key, and `Null` stands for no
-/// body.
+/// reused for another request. `mac` must be keyed with the cluster's key for request fingerprints. For
+/// a request without a body, pass `Json::Null`.
 pub(crate) fn fingerprint(mut mac: Mac, route: &Spec, path_id: &str, body: &Json<'_>) -> [u8; 32] {
     for part in [route.operation.name, path_id] {
         feed(&mut mac, part.as_bytes());

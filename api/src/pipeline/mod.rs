@@ -1,7 +1,9 @@
-//! What every request passes through, in one function and in this order: rate limits, token and
-//! permission, load shedding, query, `Idempotency-Key`, `Min-Revision`, budget, body, feature
-//! level, handler; then headers, counters and one log line. So an unauthorised client cannot make a
-//! node wait for a body or buffer one.
+//! The request pipeline: one function that takes every API request through the same steps.
+//!
+//! The steps are, in order: rate limits, token and permission, load shedding, query, `Idempotency-Key`,
+//! `Min-Revision`, concurrency limit, body, feature level and handler. The response headers, metrics
+//! and one log line follow. The body is read late, so that an unauthorised client cannot make a node
+//! wait for one or buffer it.
 //!
 //! There are no tower layers: a purchase is the hot path, and each boxed layer costs an allocation.
 //! Identity comes from the token and from no other header. The log line has ids, codes and

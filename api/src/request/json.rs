@@ -35,8 +35,8 @@ pub(crate) enum Json<'de> {
 }
 
 impl Json<'_> {
-    /// Feeds the value to a MAC so that white space and the order of members make no difference,
-    /// and everything else does.
+    /// Feeds this JSON value to a MAC. White space and the order of object members do not affect the
+    /// result, but any other difference does.
     pub(crate) fn hash(&self, mac: &mut Mac) {
         match self {
             Self::Null => mac.update(b"n"),

@@ -107,8 +107,8 @@ impl Position for LedgerKey {
 pub(crate) struct ListName(String);
 
 impl ListName {
-    /// Creates the name that a list's cursors are signed for. Add every filter, so that a cursor is
-    /// valid only for the same query.
+    /// Creates a list's name, which the signature of its pagination cursors covers. Append every filter
+    /// to the name, so that a cursor is valid only for the same query.
     pub(crate) fn new(list: &str) -> Self {
         Self(list.to_owned())
     }

@@ -1,5 +1,5 @@
-//! The text of a search for orders, compared the way people and banks write things: in any case, with or
-//! without accents, and with spaces and punctuation anywhere.
+//! Matches the text of an order search against order data. The comparison ignores case, accents, spaces
+//! and punctuation, because people and banks write the same thing in different ways.
 
 use firstcome_domain::order::OrderNumber;
 use firstcome_domain::{OrderId, PaymentId};
@@ -83,8 +83,8 @@ impl SearchText {
             && email.strip_suffix(domain).is_some_and(|rest| rest.ends_with(['@', '.']))
     }
 
-    /// Returns whether the text is a run of whole words of this address line, however they are spaced or
-    /// abbreviated. So `Hauptstr. 5` matches `Haupt-Straße 5`, but not `Hauptstraße 50`.
+    /// Returns whether the search text equals consecutive whole words of this address line, ignoring
+    /// spacing and abbreviations. So `Hauptstr. 5` matches `Haupt-Straße 5`, but not `Hauptstraße 50`.
     pub(crate) fn matches_street(&self, line: &str) -> bool {
         let abbreviated = |words: &[String]| {
             STREET_WORDS
@@ -137,7 +137,7 @@ impl SearchText {
         found(runs.filter(|run| !is_inside_digits(run)).collect())
     }
 
-    /// Returns whether the text equals this reference, or one contains the other and the shorter
+    /// Returns whether the search text equals this reference, or one contains the other and the shorter
     /// has at least `PART_CHARS_MIN` characters. Ignores case, accents, spaces and punctuation. An
     /// empty text matches nothing.
     pub(crate) fn matches_reference(&self, reference: &str) -> bool {
@@ -151,8 +151,8 @@ impl SearchText {
             || is_in(&reference, text)
     }
 
-    /// Returns whether each word of the text occurs in this name, or the text contains two words of
-    /// the name. A single character is too short to match as part of a name. Ignores case and
+    /// Returns whether each word of the search text occurs in this name, or the text contains two words
+    /// of the name. A single character is too short to match as part of a name. Ignores case and
     /// accents.
     pub(crate) fn matches_name(&self, name: &str) -> bool {
         let words = words_of(name);
@@ -169,8 +169,8 @@ impl SearchText {
         self.words.windows(words.len().max(1)).any(|it| it == words)
     }
 
-    /// Returns whether this phone number ends with the digits in the text, of which there must be
-    /// at least `PART_CHARS_MIN`. Only the last `PHONE_DIGITS` are compared, so that a country code
+    /// Returns whether this phone number ends with the digits in the search text, of which there must
+    /// be at least `PART_CHARS_MIN`. Only the last `PHONE_DIGITS` are compared, so that a country code
     /// makes no difference.
     pub(crate) fn matches_phone(&self, phone: &str) -> bool {
         let digits = |text: &str| text.chars().filter(char::is_ascii_digit).collect::<String>();

@@ -1,5 +1,5 @@
-//! Entry points for fuzz targets: the idempotency header, the identity of a request, refresh tokens,
-//! API keys, tokens and key sets of issuers. Not part of the API.
+//! Entry points for fuzz targets: the `Idempotency-Key` header, the hashes that identify a retry,
+//! refresh tokens, API keys, and the tokens and key sets of external issuers. Not part of the API.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::URL_SAFE_NO_PAD;

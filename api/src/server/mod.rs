@@ -105,10 +105,9 @@ async fn accept_all(
     let (stop, stopping) = watch::channel(false);
     loop {
         let next = async {
-            // At the connection limit, leave new connections in the kernel's accept queue in two cases.
-            // Either the node is overloaded, which is brief, so that there will soon be room again. Or
-            // the port uses TLS, and all the spare slots that serve to send a client a "node is full"
-            // error are taken.
+            // At the connection limit, leave new connections in the kernel's accept queue while the
+            // node is overloaded: that is brief, so there will soon be room again. On a TLS port, also
+            // leave them there while no spare slot is free for sending a "node is full" error.
             let should_wait = || gate.is_overloaded() || (!slots.has_spare() && tls().is_some());
             slots.wait_for_room(should_wait).await;
             listener.accept().await

@@ -1,7 +1,7 @@
 //! The locations of a host's files: either the standard system directories, or a single directory.
 //!
-//! Each file is replaced atomically, and `cluster.toml` is written last. A host that has this file is
-//! therefore fully installed, and on any other host the setup command can be run again.
+//! Each file is replaced atomically, and `cluster.toml` is written last. So if `cluster.toml` exists,
+//! the host is fully installed. If it does not, the setup command can be run again.
 
 use std::fs::{self, DirBuilder, File, Permissions};
 use std::os::unix::fs::{DirBuilderExt as _, PermissionsExt as _, chown};

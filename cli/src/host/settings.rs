@@ -23,7 +23,7 @@ pub(crate) const PEER_PORT: u16 = 7410;
 
 pub(crate) const KEY_FILE: &str = "master.key";
 /// `SYSTEM_BACKUPS` is the default backup directory of a system-wide installation. An installation with
-/// `--dir` uses the subdirectory `BACKUP_DIR` of that directory instead.
+/// `--dir` uses `BACKUP_DIR` inside its own directory instead.
 pub(crate) const SYSTEM_BACKUPS: &str = "/var/backups/firstcome";
 pub(crate) const BACKUP_DIR: &str = "backups";
 /// How long a host keeps its backups.

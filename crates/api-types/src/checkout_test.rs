@@ -59,8 +59,8 @@ pub struct CheckoutFinding {
     #[serde(default)]
     #[schema(required = true, example = "The other shop has no product with this SKU.")]
     pub detail: String,
-    /// For `order_refused`, the error code from the bridge, the seller's program that connects the
-    /// external shop. For `test_order_left`, the number of the test order.
+    /// For the finding `order_refused`: the error code from the bridge (the seller's program that
+    /// connects this shop to their external shop). For `test_order_left`: the number of the test order.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "unknown_sku")]
     pub value: Option<String>,

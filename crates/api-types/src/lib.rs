@@ -5,11 +5,13 @@
 //! that deserialize the same types, as the web pages do, fail to compile when a field is renamed.
 //! Responses are built from rows alone, by a function named `of`.
 //!
-//! A field that takes one of a few [`words`] is an enum with the variant `Other`, so that a client can
-//! read a word that a later release adds. So is an error's [`code`].
+//! A string field with a fixed set of values is an enum in [`words`], and error codes are in [`code`].
+//! Each of these enums has the variant `Other`, so that a client can read a value that a later release
+//! adds.
 //!
-//! Clients also read older and newer nodes. A response field added after 0.1.0 is an `Option`, or has
-//! `#[serde(default)]` with `#[schema(required = true)]`, which keeps it required in OpenAPI.
+//! A client may talk to a node of an older or a newer release. A response field added after 0.1.0 is an
+//! `Option`, or has `#[serde(default)]` with `#[schema(required = true)]`, which keeps it required in
+//! OpenAPI.
 //!
 //! Not here: sockets, Raft, keys, or checks of what a request contains.
 

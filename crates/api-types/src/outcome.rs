@@ -218,8 +218,8 @@ pub struct UnitsBody {
     pub to_others: u64,
     /// The remaining units, including those that were unsold when the sale closed.
     pub free: u64,
-    /// Units that an entrant of the draw could have had, but that were withdrawn, given to other buyers,
-    /// or left unsold when the sale closed.
+    /// Units that an entrant of the draw could have had, but that staff took out of the sale or wrote
+    /// off, or that were given to other buyers or left unsold when the sale closed.
     pub past_entrants: u64,
 }
 

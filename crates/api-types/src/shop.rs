@@ -285,9 +285,9 @@ impl ShopBody {
         naming(country).or_else(|| naming(REST_OF_WORLD))
     }
 
-    /// Returns the shipping fee to `country` for an order with this subtotal, which is 0 if the
-    /// shop has no shipping rules. Returns `None` if the shop does not deliver there, or charges a
-    /// fee in another currency.
+    /// Returns the shipping fee to `country` for an order with this subtotal. The fee is 0 if the shop
+    /// has no shipping rules. Returns `None` if the shop does not deliver there, or charges a fee in
+    /// another currency.
     pub fn shipping_fee(&self, country: &str, subtotal: &MoneyBody) -> Option<MoneyBody> {
         let free = MoneyBody { amount: 0, ..subtotal.clone() };
         if self.shipping.is_empty() {

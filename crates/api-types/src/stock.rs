@@ -72,8 +72,8 @@ impl StockBody {
         Self::sale(pool, Disclosure::Exact, None)
     }
 
-    /// Builds the API representation of a pool's stock. Depending on `disclosure`, it has exact
-    /// numbers, a coarse level, or neither. `phase` is the sale's state to include, if any.
+    /// Builds the API representation of a product's or a sale's stock. Depending on `disclosure`, it
+    /// has exact numbers, a coarse level, or neither. `phase` is the sale's state to include, if any.
     pub fn sale(pool: &Pool, disclosure: Disclosure, phase: Option<Phase>) -> Self {
         let (product_id, sale_id) = match pool.id {
             PoolId::Product(id) => (Some(id.to_string()), None),

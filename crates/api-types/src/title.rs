@@ -27,7 +27,8 @@ pub struct Title {
     #[schema(example = "ord_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub id: String,
     /// The number of an order, the name of a product or of a member of staff, or the title of a sale.
-    /// For any other account, callers with `users:manage` get the first letters of its e-mail address.
+    /// For any other user, it is the first letters of their e-mail address, shown only to callers with
+    /// `users:manage`.
     #[schema(example = "K0F3QZ")]
     pub title: Option<String>,
     /// For a user: their role.

@@ -40,8 +40,9 @@ pub(super) struct Reader<'a> {
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
     pub(super) origin: Origin,
-    /// The variant option texts that were too long, grouped by their shortened form. Each has a number
-    /// that distinguishes it within its group.
+    /// Keeps variant option texts distinct when they have to be shortened. Maps each shortened text to
+    /// the full texts that produced it, and numbers those. The number is appended from the second one
+    /// on.
     pub(super) long_options: BTreeMap<String, BTreeMap<String, usize>>,
     /// The numbers of the file's lines whose status cell could not be read. Their products count as
     /// unpublished drafts.

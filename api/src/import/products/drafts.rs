@@ -13,21 +13,23 @@ pub(super) struct Publish {
     /// Whether staff have said which column holds which field, or have omitted columns. Either may have
     /// resolved the warnings of an earlier import.
     pub(super) has_mapping: bool,
-    /// Whether staff have omitted a column from the import. If an earlier import made products drafts
-    /// because of that column, this publishes them, unless they have been edited since.
+    /// Whether staff have omitted a column from the import. If that column caused an earlier import to
+    /// leave products unpublished, this import publishes them, unless they have been edited since.
     pub(super) omits_columns: bool,
 }
 
-/// Decides whether an imported product is a draft, and updates the `draft` flag in `family`. A new
-/// product with import warnings becomes a draft, unless staff asked to publish it. A product that
-/// the file itself marks as a draft is never published.
+/// Decides whether an imported product (`family`) is an unpublished draft, and updates its `draft`
+/// flag. Returns `true` if `publish` overrides the draft status. A product that the file itself marks
+/// as a draft is never published.
 ///
-/// Returns `true` if the options in `publish` make public a product that would otherwise be a
-/// draft. `is_repeat` means that an earlier import of the same lines created the product. For a new
-/// draft, moves the warnings from `family` to `report`. Warnings never turn an existing product
-/// into a draft. An existing draft stays hidden despite `publish` if no import warning can explain
-/// it, because then staff hid it. With a column mapping, any draft counts as explained. Leaving out
-/// the column that caused the warnings is enough to publish an unedited draft of the same lines.
+/// A new product with import warnings becomes a draft unless staff asked to publish it, and its
+/// warnings then move to `report`. Warnings never turn an existing product into a draft.
+///
+/// An existing draft is published on request only if an import warning may have caused it; otherwise
+/// staff hid it on purpose. If staff have mapped columns, any draft may stem from a warning.
+///
+/// `is_repeat` means that an earlier import of the same lines created the product. If such a draft is
+/// unedited, omitting the column that caused the warnings is enough to publish it.
 pub(super) fn decide(
     family: &mut Family,
     target: &Target,

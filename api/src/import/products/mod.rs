@@ -95,9 +95,9 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
                     .map_err(refusal)?;
                 let mut families = own::read(&table, &mut reader);
                 let is_export = table.header.has("product_id") && table.unknown.is_empty();
-                // Look for warnings that would make a product an unpublished draft. Skip this at feature
-                // level 1, which does not support drafts, and for this shop's own export, which is
-                // unambiguous.
+                // Look for signs that the file was misread, which make a new product an unpublished
+                // draft. Skip this at feature level 1, which does not support drafts, and for this
+                // shop's own export, which is unambiguous.
                 if rows.level().has(Feature::ProductDetails) && !is_export {
                     doubts::mark(&table, has_our_titles, &mut families, &mut reader);
                 }

@@ -151,8 +151,9 @@ impl<'r> Planner<'r> {
         for credit in credits {
             let words = format!("{} {}", credit.payer, credit.text);
             let words: String = words.chars().take(2 * TEXT_CHARS_MAX).collect();
-            // The `from:` prefix ensures that a transfer's two hashes, `gist` and `line`, always differ,
-            // because the text hashed for `line` never contains a colon.
+            // A transfer gets two hashes. Besides the date and amount, `line` covers its payer and text,
+            // and `gist` covers the order that it names, or else its payer. The `from:` prefix ensures
+            // that the two differ, because the text hashed for `line` never contains a colon.
             let named = numbers::named(self.rows, &words).pop_first();
             let source = named.map_or_else(|| letters_of(&credit.payer), |order| order.to_string());
             let gist = if source.is_empty() {

@@ -37,10 +37,9 @@ const ROOM_PAUSE: Duration = Duration::from_millis(2);
 /// How long a node counts as full after a connection found no slot. The current count alone is
 /// unreliable, because slots are freed and taken all the time.
 const FULL_TIME: Duration = Duration::from_secs(1);
-/// When connections are scarce, polling clients must disconnect, and their reconnections are spread out.
-/// Within this period, as many may reconnect as the node has connection slots. A TLS handshake costs as
-/// much as twelve polls, so at this rate the reconnecting clients cost about as much as clients that
-/// stay connected.
+/// Sets the rate at which polling clients may reconnect after they were disconnected for lack of
+/// connection slots: one client per slot in this period. A TLS handshake costs as much as twelve polls,
+/// so at this rate the reconnecting clients cost about as much as clients that stay connected.
 const RECONNECT_PERIOD: Duration = Duration::from_mins(5);
 /// The longest poll interval for a client that does not keep its connection open.
 const RECONNECT_WAIT_MAX: Duration = Duration::from_mins(10);

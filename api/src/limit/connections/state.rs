@@ -13,8 +13,8 @@ use crate::limit::key::Client;
 /// How long a connection must be idle before it may be evicted. A client that has just received a
 /// response is likely to be sending its next request.
 pub(super) const IDLE_MIN: Duration = Duration::from_millis(250);
-/// The number of connections from which a client network is assumed to be more than one browser. The
-/// connections of such networks are evicted first.
+/// A client network with at least this many connections is assumed to be more than one browser. Its
+/// connections are evicted first.
 pub(super) const LARGE: usize = 16;
 /// How many of the clients with the most connections are searched for a connection to evict.
 const SEARCHED_MAX: usize = 8;

@@ -26,7 +26,7 @@ pub(crate) struct Customer {
 
 impl Customer {
     /// Returns the authenticated caller as a customer. For a first-time user from an external token
-    /// issuer, also takes the name that the issuer knows them by from their token.
+    /// issuer, the result includes their name at that issuer, which is read from the token.
     pub(crate) fn caller(call: &Call) -> Result<Self, Problem> {
         let caller = call.caller()?;
         let token = || bearer::sent(&call.headers).ok().flatten();
@@ -78,8 +78,8 @@ impl Call {
         self.app.node.read(|rows| rows.shop().profile.phone_required).unwrap_or(false)
     }
 
-    /// Records an error in `fields` if the shop requires a phone number, and the address that the request
-    /// has at the pointer `at` lacks one.
+    /// Records an error in `fields` if the shop requires a phone number and `address` lacks one. `at`
+    /// is the JSON pointer to the address in the request.
     pub(crate) fn check_phone(&self, address: &DeliveryAddress, at: &str, fields: &mut Fields) {
         if address.phone.trim().is_empty() && self.requires_phone() {
             fields.wrong(format!("{at}/phone"), "required", "is required");

@@ -1,8 +1,8 @@
-//! Sign-up, login, renewal and logout, and the codes that come by mail.
+//! Routes for sign-up, login, session renewal, logout, and one-time codes that are sent by mail.
 //!
-//! Everything that is slow or secret happens here, before proposing: passwords are hashed and
-//! compared, codes and tokens are generated, personal data is sealed. The log holds no secret and
-//! no personal data in plain text.
+//! Everything that is slow or secret happens here, before a command is proposed: passwords are hashed
+//! and compared, codes and tokens are generated, and personal data is encrypted. The Raft log holds no
+//! secret and no personal data in plain text.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::auth::{

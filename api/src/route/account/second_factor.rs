@@ -59,7 +59,7 @@ routes! {
 }
 
 /// Checks a second-factor code. Without a `factor`, every code is wrong. Uses this machine's clock,
-/// because authenticator apps follow real time and log time may not.
+/// because authenticator apps follow real time, and the cluster's clock may not.
 pub(super) fn checked(
     key: &DataKey,
     factor: Option<&SecondFactor>,

@@ -292,8 +292,8 @@ async fn order_file(
     };
     let until = marks.as_ref().map_or(until, |marks| marks.until);
     if marks.is_some() {
-        // From here on, the file lists the orders in `marks`. Marking them as exported has also flagged
-        // them as being packed, so the `is_packed` filter could now exclude them. Drop it.
+        // The file must list the orders that were just marked as exported. That has also flagged them
+        // as being packed, so drop the `is_packed` filter, which could now exclude them.
         search.filter.is_packed = None;
     }
     let is_production = call.app.options.production;

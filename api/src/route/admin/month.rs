@@ -144,8 +144,8 @@ fn period(zone: &TimeZone, first: Date) -> Option<Range<Millis>> {
 /// Adds to `sums` the payments and refunds in `period` that the stored tax sums lack, because they were
 /// recorded before the cluster reached feature level 5. A shop that began at that level has none.
 ///
-/// Reads the stored transactions up to log index `until`, and reconstructs those from before
-/// transactions were stored from their orders. Tax rates come from the orders.
+/// Reads the transaction records up to log index `until`. Older payments and refunds have no such
+/// record, and are reconstructed from their orders. Tax rates come from the orders.
 async fn add_before_level_5(
     call: &Call,
     period: &Range<Millis>,

@@ -70,9 +70,9 @@ fn revenue(
             [paid, refunded, paid.saturating_sub(refunded)].map(|it| MoneyBody::of(it, currency));
         DayBody { date: date.to_string(), orders, paid, refunded, net }
     });
-    // Revenue is recorded only from feature level 3 on. Orders have stored a return window since the
-    // same level, so an order without one predates the recording. If the oldest order has none, the
-    // totals may be incomplete, and the response says when recording began.
+    // Revenue is recorded only from feature level 3 on. If the shop has older orders, the totals may be
+    // incomplete, so the response says when recording began. Such an order is recognised by its missing
+    // return window, a field that was added at the same level.
     let oldest = view.orders(OrderFilter::default(), Direction::Ascending, None, 1).items.pop();
     let counted_from = oldest.filter(|it| it.extra.return_window_ms.is_none()).map(|_| {
         rfc3339::format(view.rows::<Revenue>(Millis::new(0), 1).pop().map_or(now, |row| row.from))

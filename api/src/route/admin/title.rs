@@ -58,9 +58,9 @@ fn of_object(rows: &ReadView, id: &str) -> Option<String> {
     Some(full_name(&sale.title, &rows.get::<Product>(sale.product)?.extra.options))
 }
 
-/// Returns a user's title: the name of a member of staff, or else the masked e-mail address if the
-/// caller may manage users. Customers' names are never returned, because revealing one needs an entry in
-/// the audit log.
+/// Returns the text to display for a user: the name of a member of staff, or else the masked e-mail
+/// address if the caller may manage users. Customers' names are never returned, because revealing one
+/// needs an entry in the audit log.
 fn of_user(call: &Call, user: &User) -> Result<Option<String>, Problem> {
     if user.role != Role::Customer
         && let Some(name) = user_body(&call.app.keys, user)?.name

@@ -25,8 +25,8 @@ routes! {
     /// traffic it may be up to a second old, unless the request sets `consistency` or `Min-Revision`.
     get_draw_outcome { codes: &[VariantRequired, NotDisclosed] } => outcome;
 
-    /// Lists the result of each entry in a draw that has had its turn, in the drawn order. The list
-    /// contains no personal data.
+    /// Lists the results of a draw's entries in the drawn order, up to the last entry processed so far.
+    /// The list contains no personal data.
     list_draw_places {
         query: &[
             LIMIT,

@@ -33,8 +33,9 @@ routes! {
     cancel_reminder => cancel;
 
     /// Asks to be notified of a product's next public sale. Drafts and sales with access codes do not
-    /// count as public. The request then becomes a reminder of that sale, or a single mail if the sale
-    /// opens within an hour. If the id is that of a variant, the mail shows that variant.
+    /// count as public. Once there is such a sale, the request becomes a reminder of its opening, or a
+    /// single mail if it opens within an hour. If the id is that of a variant, the mail shows that
+    /// variant.
     ask_for_next_drop { codes: &[ProductDiscontinued] } => ask;
 
     /// Returns the caller's request to hear of a product's next sale.

@@ -1,11 +1,11 @@
-//! One connection: HTTP/1.1, with a time limit for each of its phases.
+//! Serves one HTTP/1.1 connection, with a time limit for each of its phases.
 //!
 //! | phase | limit |
 //! |---|---|
 //! | request head, from its first byte | 5 s |
 //! | request body | 10 s ([`crate::request::body`]) |
 //! | handler | 15 s for most routes ([`crate::openapi::spec`]) |
-//! | a response that the client does not read | 30 s, or 2 s if the node is full and the client holds the most |
+//! | a response that the client does not read | 30 s, or 2 s if the node is full and the client holds the most connections or memory |
 //! | between two requests | `admission.idle_timeout`, or until another connection needs the slot ([`crate::limit::connections`]) |
 //! | the connection | 1 hour, then it closes after a response; streams go on |
 //! | a body that nobody reads, after the response | 5 s; 16 MiB, or its `Content-Length` up to 256 MiB |
@@ -170,8 +170,8 @@ enum Event {
 }
 
 /// The current state of a connection, such as receiving a request head or waiting for the client to
-/// read. Each `_since` field holds the time at which its state began, in milliseconds after `born` plus
-/// 1, or 0 if the connection is not in that state.
+/// read. Each `_since` field is 0 if the connection is not in that state. Otherwise it holds the time
+/// at which the state began, as 1 plus the milliseconds since `born`.
 struct Phase {
     born: Instant,
     /// When the client started to send the current request head.

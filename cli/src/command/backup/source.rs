@@ -166,9 +166,9 @@ impl Source {
         Ok(self.key_file.compare(&self.head.cluster_uuid, &needed))
     }
 
-    /// Returns the time of the newest archived log entry from after the cluster was restored or
-    /// recovered, if that happened after this backup. Each restore or recovery starts a separate log in
-    /// the archive. Returns `None` if the archive has no such log.
+    /// Detects whether the cluster was restored or recovered after this backup was taken. Each restore
+    /// or recovery starts a separate log in the archive. Returns the time of the newest entry in those
+    /// later logs, or `None` if the archive has none.
     pub(super) fn other_history(&self) -> Option<Millis> {
         self.archive.as_ref()?.successors().iter().filter_map(Archive::newest).max()
     }

@@ -1,13 +1,13 @@
 //! `firstcome init`: writes everything that a real shop needs to start.
 //!
-//! With `--address`, `first_host` sets this host up, or `restore` does from a backup. Otherwise all
-//! files go into one directory, for a shop behind a proxy. They are written to a temporary directory,
-//! checked as a node would check them, and only then moved into place.
+//! With `--address`, `first_host` sets up this host for a new shop, or `restore` sets it up from a
+//! backup. Otherwise all files go into one directory, for a shop behind a proxy. They are written to a
+//! temporary directory, checked as a node would check them, and only then moved into place.
 //!
 //! - `questions`: fills in the arguments on a terminal; `plan`: checks them, and places the nodes
 //! - `proxy`: the proxies to choose from
-//! - `settings`, `service`, `proxy_config`: the texts; the last two edit those of `deploy/`
-//! - `draft`: all files or none; `steps`: the commands to run next
+//! - `settings`, `service`, `proxy_config`: the files' contents; the last two adapt files in `deploy/`
+//! - `draft`: writes all files or none; `steps`: the commands to run next
 
 mod draft;
 mod first_host;

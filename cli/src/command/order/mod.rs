@@ -202,8 +202,8 @@ enum Verb {
         #[arg(long, conflicts_with = "reject")]
         shipped: bool,
     },
-    /// Staff: confirm that you have seen up to 100 orders that are flagged for an outdated shipping
-    /// label or a called-off sale.
+    /// Staff: confirm that you have seen orders that are flagged for an outdated shipping label or a
+    /// called-off sale. Takes up to 100 orders.
     Acknowledge {
         /// Order ids (ord_...).
         #[arg(required = true, value_parser = parse::id)]

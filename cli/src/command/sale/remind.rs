@@ -1,5 +1,5 @@
-//! `firstcome sale remind`: books, shows or cancels a buyer's reminder of an opening, or their request to
-//! hear of a product's next sale.
+//! `firstcome sale remind`: books, shows or cancels a buyer's reminder mail for a sale's opening, or
+//! their request to be notified of a product's next sale.
 
 use firstcome_api_types::op;
 use firstcome_terminal::client::{Client, show};

@@ -1,6 +1,7 @@
 //! `firstcome upgrade ...`: the steps of a rolling upgrade, from installing a release to finalizing it.
 //!
-//! - `install`: replaces the program of this host; `spare`: whether the shop can do without its node
+//! - `install`: replaces the program of this host
+//! - `spare`: checks whether the shop can keep selling while this host's node restarts
 
 mod install;
 mod spare;

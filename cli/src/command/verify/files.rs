@@ -86,8 +86,9 @@ pub(super) fn receipt(file: &Path) -> anyhow::Result<Receipt> {
     })
 }
 
-/// Loads the draw outcome and the places saved beside the file `document`. The draw's number of
-/// `entries` limits how much is read. The inner error says that no outcome was saved.
+/// Loads a draw's outcome and the results of its entries, which are saved beside the file `document`.
+/// The draw's number of `entries` limits how much is read. The inner error says that no outcome was
+/// saved.
 pub(super) fn outcome(document: &Path, entries: u32) -> anyhow::Result<Reported> {
     let [file, list] = [OUTCOME, PLACES].map(|name| document.with_file_name(name));
     if !file.exists() {
@@ -231,8 +232,8 @@ pub(super) fn save_outcomes(
     Ok(())
 }
 
-/// Saves an outcome and its places in `folder`. Outcomes change over time, so a different earlier one
-/// is kept under a numbered name.
+/// Saves a draw's outcome and the results of its entries in `folder`. Outcomes change over time, so a
+/// different earlier one is kept under a numbered name.
 fn save_outcome(folder: &Path, Outcome { json: new, places, .. }: &Outcome) -> anyhow::Result<()> {
     let file = folder.join(OUTCOME);
     if file.exists() && json(&file).ok().as_ref() != Some(new) {

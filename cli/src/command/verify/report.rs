@@ -86,8 +86,8 @@ impl Check {
     }
 }
 
-/// Sums the shop's interventions over all reports. Returns `None` if none are known but some draw
-/// has no outcome, so that zero is not certain.
+/// Sums the interventions (staff actions that could change who wins) over all checked draws. Returns
+/// `None` instead of 0 if a draw's outcome is missing, because that draw may have had some.
 fn interventions(reports: &[Report]) -> Option<u64> {
     let known = reports.iter().filter_map(|it| it.interventions).fold(0, u64::saturating_add);
     (known > 0 || reports.iter().all(|it| it.interventions.is_some())).then_some(known)

@@ -19,9 +19,9 @@ use super::files;
 use super::leaves::{LEAVES_MAX, Reader};
 use super::outcome::{Missing, Outcome, Reported};
 
-/// The pauses between downloads of a list of leaf hashes that is too short. A cache or a follower may
-/// still serve the list from before it was frozen, so a short list fails verification only after these
-/// retries.
+/// The pauses before a draw's list of entry hashes is downloaded again because it was too short. A
+/// cache or a follower may still serve the list from before it became final, so a short list fails
+/// verification only after these retries.
 const RETRY_PAUSES: [Duration; 2] = [Duration::from_secs(1), Duration::from_secs(2)];
 
 /// The maximum number of attempts to read a draw's outcome, if its revision changes during the read.

@@ -1,9 +1,9 @@
-//! Saved addresses: where a customer has orders sent.
+//! The delivery addresses that customers have saved.
 //!
-//! A row holds a sealed body, which only the node that receives a request decrypts, so rules see
-//! only the country of an address. An order copies the body ([`crate::order`]): changing or
-//! removing the address later does not change the order. Once a customer has addresses, exactly one
-//! of them is the default.
+//! An address is stored encrypted, and is decrypted only by the node that receives a request, so the
+//! business rules see only its country. An order gets its own copy ([`crate::order`]), so changing or
+//! removing the address later does not change the order. Once a customer has addresses, exactly one of
+//! them is the default.
 
 pub mod command;
 mod countries;

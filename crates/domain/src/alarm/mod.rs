@@ -1,8 +1,8 @@
 //! Mail to the admins about alarms.
 //!
-//! Alarms are computed outside the rules, from the reports of the members. The leader reports the ones
-//! that are worth a mail. The row here remembers what was mailed, so that neither a restart nor a new
-//! leader repeats a mail.
+//! Alarms are computed outside the state machine, from the reports of the cluster's members. The leader
+//! reports those that warrant a mail. A stored row records what was mailed, so that neither a restart
+//! nor a new leader repeats a mail.
 
 pub mod command;
 pub mod row;

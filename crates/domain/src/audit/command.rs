@@ -129,7 +129,7 @@ pub enum AutomaticChange {
 }
 
 /// Records a cluster operation in the audit log before it is carried out. Membership and leadership
-/// are not rows, so no other command records it.
+/// changes bypass the state machine, so no other command records them.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct ClusterChange {
     /// The operation.

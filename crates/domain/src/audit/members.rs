@@ -7,8 +7,9 @@ use super::command::{AutomaticChange, ClusterRequest};
 use super::row::{AuditEntry, AuditHead};
 use crate::view::{RowSource, View as _};
 
-/// How far before the cluster's automatic removal of a member to search the audit log. A staff request
-/// to remove the same member within this time may still be the one that took effect.
+/// How far back to search the audit log, counted from the cluster's automatic removal of a damaged
+/// member. If staff asked to remove the same member within this time, their request may be the one that
+/// took effect.
 const OVERLAP_MS: i64 = 60_000;
 
 impl ClusterRequest {

@@ -314,9 +314,9 @@ impl Exchange {
         Self { shared: Arc::clone(shared), place, is_answered: false }
     }
 
-    /// Frees the connection's slot in the node's connection limit for the next request, if this event
-    /// stream occupies it and no other stream of the connection has done so. The page that listens to
-    /// the stream can then still send a purchase, even if the node has no other slot left.
+    /// Stops counting this event stream against the node's connection limit, so that the page that
+    /// listens to it can still send a purchase when the node is full. Does nothing unless the stream
+    /// occupies the connection's own slot. Only one stream per connection is exempted in this way.
     fn step_aside(&mut self) {
         let mut state = self.shared.state.lock();
         if matches!(self.place, SlotUse::Own) && !state.has_free_stream {

@@ -254,10 +254,10 @@ impl Restore<'_> {
         Ok(config)
     }
 
-    /// Restores the backup into this host's data directory, under a new node id, and writes the
-    /// host's files. Returns the new configuration and a report. Fails if the host has a node's
-    /// data or a port is taken, and, without `--force` or `--connections drop`, if the old shop
-    /// still answers. Finalizes the upgrade after a restore from a bucket, or from below level 4.
+    /// Restores the backup into this host's data directory, under a new node id, and writes the host's
+    /// files. Returns the new configuration and a report. Fails if the host has a node's data or a port
+    /// is taken, and, without `--force` or `--connections drop`, if the old shop still answers. Raises
+    /// the cluster's feature level if the backup comes from a bucket or is below level 4.
     ///
     /// `lost` is the configuration of an earlier node on this host that has lost its data. Its
     /// systemd service is stopped. Its settings file is moved aside, unless this run repeats the

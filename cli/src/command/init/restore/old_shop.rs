@@ -113,8 +113,8 @@ impl OldShop {
         Ok((all, serves_browsers.then_some(BrowserPorts { https, http })))
     }
 
-    /// Returns the stored ACME certificate of the shop's primary name, or else the one in the
-    /// `Acme` row. Returns `None` if the backup has neither.
+    /// Returns the stored ACME certificate of the shop's primary domain name, or else the one in the
+    /// `Acme` row, where it was kept before feature level 5. Returns `None` if the backup has neither.
     fn certificate(&self) -> Option<&AcmeCertificate> {
         let listed = self.names.as_ref().and_then(|it| it.address()?.certificate.as_ref());
         listed.or(self.acme.certificate.as_ref())
