@@ -1,12 +1,12 @@
-//! The storage engine: a write-ahead log, and a state that is checkpointed behind it.
+//! The storage engine: a write-ahead log, and the state (the rows), which is saved by checkpoints.
 //!
-//! The log holds what Raft must not forget (entries, vote, marks) and syncs before it acknowledges
-//! anything. `state.redb` holds the rows and is brought up to date by checkpoints that never run
-//! ahead of the log. Nothing in this crate awaits, and nothing in it makes a business decision.
+//! The log holds what Raft must not forget (the entries, the vote, and the commit and purge positions)
+//! and syncs before it acknowledges anything. `state.redb` holds the rows and is brought up to date by
+//! checkpoints that never run ahead of the log. This crate has no async code and no business logic.
 //!
-//! A [`DataDir`] is opened and locked; a [`Log`] and a [`State`] are opened on it. Raft appends to
-//! the log, applies committed entries to the state, and reads through a [`query::ReadView`], which
-//! stays at one revision while apply goes on. A module uses only those below it in this table.
+//! A [`DataDir`] is opened and locked; a [`Log`] and a [`State`] are opened on it. Raft appends to the
+//! log, applies committed entries to the state, and reads through a [`query::ReadView`], which stays at
+//! one revision while later entries are applied. A module uses only those below it in this table.
 //!
 //! | Module | Job |
 //! |---|---|

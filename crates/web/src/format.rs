@@ -60,8 +60,8 @@ pub(super) fn ms_until(v: &Visit, time: &str) -> i64 {
     rfc3339::parse(time).unwrap_or_default().get() - v.host.now().get()
 }
 
-/// Returns whether a day such as `2027-03-01` has not begun yet, so that an item which ships from then is a
-/// pre-order. Days begin in UTC, as they do for the rules.
+/// Returns whether a day such as `2027-03-01` is still in the future. An item that starts shipping on
+/// such a day is a pre-order. A day begins at midnight UTC, as it does in the domain rules.
 pub(super) fn is_ahead(v: &Visit, day: &str) -> bool {
     ms_until(v, &format!("{day}T00:00:00Z")) > 0
 }

@@ -1,10 +1,10 @@
 //! The storefront and the console.
 //!
 //! A page is a client of the REST API: it calls its own node as the visitor. So the API's rules and
-//! limits apply, and no page can do what another client cannot, except to confirm a payment that
-//! returns to another browser. The little else that it needs from the node, such as the shop's public
-//! [`profile`], comes from its [`Host`]. Everything works with links and forms; scripts add countdowns
-//! and live stock.
+//! limits apply, and a page can do no more than any other client. The one exception is confirming a
+//! payment when the buyer returns from the payment provider in a different browser. The few other things
+//! that a page needs from the node, such as the shop's public [`profile`], come from its [`Host`].
+//! Everything works with links and forms; scripts add countdowns and live stock.
 //!
 //! Start with [`mod@serve`], [`visit`] (the request and the API client) and [`layout`]. The pages are in [`store`],
 //! [`console`] and, for both, [`auth`]. Their texts are in `crates/i18n/locales/`.

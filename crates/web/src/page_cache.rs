@@ -1,6 +1,6 @@
-//! Caches public pages for a second, so a crowd that waits for a sale costs as much as one visitor. If a
-//! page cannot be rendered, a stale copy is served. That is safe because a purchase form submits the
-//! price that it displayed, so an outdated price is detected.
+//! Caches public pages for a second, so that a page is rendered only once for a whole crowd that is
+//! waiting for a sale. If a page cannot be rendered, a stale copy is served. That is safe because a
+//! purchase form submits the price that it displayed, so an outdated price is detected.
 
 use std::collections::HashMap;
 use std::time::Duration;

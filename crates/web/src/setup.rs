@@ -1,7 +1,7 @@
-//! The page behind the link that creates the first admin.
+//! The setup page, which creates the shop's first admin. It is opened through a link with a setup token.
 //!
-//! The token is in the query, which no node logs, and then in the form's body. Browsers are told to
-//! leave it out of `Referer`.
+//! The token is sent first in the URL's query string, which no node logs, and then in the form's body.
+//! Browsers are told to leave it out of the `Referer` header.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;

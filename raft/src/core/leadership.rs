@@ -235,8 +235,8 @@ impl Leadership {
 
     /// Returns the leader, if this node has recently heard from it.
     ///
-    /// openraft keeps naming the last leader until a new one is elected, even on a node that is
-    /// cut off. After two election timeouts of silence nobody leads as far as this node can tell.
+    /// openraft keeps naming the last leader until a new one is elected, even on a node that is cut off.
+    /// So this returns `None` once the leader has been silent for two election timeouts.
     pub(crate) fn leader(&self) -> Option<u64> {
         self.leader_within(self.silence_max)
     }
@@ -297,8 +297,8 @@ impl Leadership {
         self.metrics.borrow_watched().last_quorum_acked.map(|acked| acked.elapsed())
     }
 
-    /// Records that this node was in contact with a quorum this long `ago`. Ignores `None`, and a
-    /// time before the recorded one. The time is kept across changes of role, for
+    /// Records a contact with a quorum. `ago` is the time since that contact. Does nothing if `ago` is
+    /// `None`, or a later contact is already recorded. The time is kept across changes of role, for
     /// [`Self::had_quorum_within`].
     pub(crate) fn record_quorum_contact(&self, ago: Option<Duration>) {
         let mut seen = self.quorum_seen.lock();

@@ -1,5 +1,6 @@
-//! Progress: whether this node reaches a leader that commits, and has caught up since it started or
-//! was cut off. [`crate::monitor::progress`] keeps this up to date, and `mode.rs` derives modes from it.
+//! Tracks whether this node can reach a leader that is committing entries, and whether the node has
+//! caught up since it started or was cut off. [`crate::monitor::progress`] keeps this up to date, and
+//! `mode.rs` uses it to decide what the node may do.
 
 use std::time::Duration;
 

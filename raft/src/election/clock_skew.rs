@@ -119,9 +119,9 @@ fn note_log_time(core: &Core, max_ms: i64) {
     }
 }
 
-/// Asks the other voters for their time, and returns their offsets from this node's clock.
-/// Responses that are too slow to be accurate are only counted. Also records whether a majority is
-/// low on disk space, and stops this node if a voter says that it was removed.
+/// Asks the other voters for their time, and returns their offsets from this node's clock. A response
+/// that is too slow to be accurate gives no offset, and is counted in `slow`. Also records whether a
+/// majority is low on disk space, and stops this node if a voter says that it was removed.
 async fn read_clocks(core: &Arc<Core>) -> Readings {
     let membership = core.leadership.metrics().borrow_watched().membership_config.clone();
     let voters: Vec<u64> = membership.voter_ids().collect();

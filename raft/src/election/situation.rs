@@ -1,6 +1,7 @@
 //! What a leader knows about the voters, and whether one of them would lead better.
 //!
-//! This file only decides. [`super::give_way`] gathers the reports and acts.
+//! This file only makes the decision. [`super::give_way`] gathers the voters' health reports, and
+//! transfers leadership.
 
 use std::collections::{BTreeMap, BTreeSet};
 

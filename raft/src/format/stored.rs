@@ -1,8 +1,8 @@
 //! The stable forms of log ids, votes, the membership, and Raft's metadata row in the state.
 //!
-//! openraft's types may change with any release. These change only with a new version byte
-//! (`storage::codec`), so nothing of openraft's is stored. Entries: see [`crate::format::entry`]. Peers
-//! exchange the same types: see [`crate::network::protocol`].
+//! openraft's types may change with any release. So they are never stored, and the types here are stored
+//! instead. These change only with a new version byte (`storage::codec`). For log entries, see
+//! [`crate::format::entry`]. Peers exchange the same types: see [`crate::network::protocol`].
 
 use std::collections::{BTreeMap, BTreeSet};
 

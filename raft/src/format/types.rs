@@ -8,8 +8,8 @@ use std::fmt;
 
 use bytes::Bytes;
 
-/// A command on its way through the log: the leader's time, and the command as it was encoded by
-/// the node that took the request. Cheap to clone.
+/// A command that is proposed to Raft, with the leader's timestamp. The command stays as it was encoded
+/// by the node that received the request. Cheap to clone.
 #[derive(Clone, PartialEq, Eq)]
 pub(crate) struct Proposal {
     /// The leader's timestamp in ms. It is clamped when the entry is applied, so that log time never

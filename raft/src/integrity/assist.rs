@@ -82,9 +82,9 @@ async fn carry_out(
     }
 }
 
-/// Records the damage that member `id` reports, so that an alarm can show it. Also checks this node's
-/// own data against the state that it had earlier reported to that member. Returns `false` if this node
-/// is out of date, or has lost entries that the member has committed.
+/// Records the damage that member `id` reports, so that an alarm can show it. Also checks that this node
+/// still has the data that it once reported to that member. Returns `false` if this node is out of date,
+/// or has lost entries that the member has committed.
 fn hear_member(core: &Core, id: u64, request: &RepairRequest) -> bool {
     let reported = request.reported.get(&core.id()).copied().unwrap_or_default();
     let is_current = core.memory.compare(id, &PeerState { reported, ..PeerState::default() });

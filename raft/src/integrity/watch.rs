@@ -16,8 +16,8 @@ use crate::interface::status::DATA_DAMAGED;
 use crate::network::protocol::RepairStep;
 
 const PERIOD: Duration = Duration::from_secs(1);
-/// How long a node that lost its files waits before it asks its peers for a majority. It gives them time
-/// to notice if they have lost their files too.
+/// How long a node that lost its files waits before it asks whether its peers have a working majority.
+/// This gives them time to notice if they have lost their files too.
 const PEER_PAUSE: Duration = Duration::from_secs(2);
 
 /// Checks every second whether one of the node's open files was deleted, replaced or truncated. If so,

@@ -81,8 +81,8 @@ pub trait Application: Send + Sync + 'static {
         0
     }
 
-    /// Returns the log time that a restore or recovery rolled the data back to. Returns `None` if
-    /// there was none, or an operator has acknowledged it.
+    /// Returns the point in time, by the log's timestamps, to which a restore or recovery rolled the
+    /// data back. Returns `None` if there was no such rollback, or an operator has acknowledged it.
     fn restored_to(&self, _rows: &ReadView) -> Option<Millis> {
         None
     }
@@ -105,8 +105,8 @@ pub trait Application: Send + Sync + 'static {
         false
     }
 
-    /// Returns why the rows are known to be out of date, if they are. The node then refuses every
-    /// command but those of [`Application::is_for_repair`].
+    /// Returns the reason if the application knows that this node's data is out of date. The node then
+    /// refuses all commands except those for which [`Application::is_for_repair`] returns `true`.
     fn why_stale(&self, _rows: &ReadView) -> Option<String> {
         None
     }

@@ -1,5 +1,6 @@
-//! The safety check of a membership change: whether a quorum remains. A dry run and the leader run
-//! the same check, each on a status that it has just collected.
+//! Checks that the cluster would still have a quorum after a membership change. The same check is used
+//! for a dry run and by the leader that makes the change, each time on a freshly collected cluster
+//! status.
 
 use std::fmt;
 
@@ -51,8 +52,8 @@ impl MembershipChange {
 pub struct Quorum {
     /// The total number of voters.
     pub voters: usize,
-    /// The number of voters that answer, are ready, keep up and are not drained. A drained voter is
-    /// about to be stopped.
+    /// The number of voters that are reachable and ready, and are not lagging, damaged or drained. A
+    /// drained voter does not count because it is about to be stopped.
     pub available: usize,
 }
 

@@ -6,8 +6,8 @@ use std::time::Duration;
 use firstcome_domain::Millis;
 use serde::{Deserialize, Serialize};
 
-/// The progress and the links of one member. Part of the peer protocol, and small enough to pass a
-/// network that drops large packets.
+/// A member's health report: its progress in the Raft log, and the state of its network links. It is
+/// part of the peer protocol, and small enough to get through a network that drops large packets.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Vitals {
     /// Whether the member can reach a leader that is committing entries, and has caught up with that

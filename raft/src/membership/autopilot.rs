@@ -1,6 +1,7 @@
-//! Autopilot: the changes that need no operator. A leader that is drained or has a slow disk
-//! transfers leadership, an interrupted joint change is finished, and dead learners are removed.
-//! Dead voters never are. A node that has joined asks for its own [promotion](super::promotion).
+//! Autopilot: the membership and leadership changes that the cluster makes without an operator. A leader
+//! that is drained or has a slow disk transfers leadership, an interrupted change of voters (joint
+//! consensus) is completed, and dead learners are removed. Dead voters are never removed automatically.
+//! A node that has joined asks for its own [promotion](super::promotion).
 
 use std::collections::BTreeMap;
 use std::sync::Arc;

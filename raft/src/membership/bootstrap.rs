@@ -1,13 +1,13 @@
 //! Bootstrap and join: how a new cluster forms, and how an empty node becomes a member.
 //!
-//! Nothing is inferred from the state of a disk alone. With `--bootstrap` the first node of the
-//! list waits until *every* configured node answers that it is empty, gives each its id, takes its
-//! own last, and only then writes the first log entry. A crash anywhere in between leaves
-//! directories with an identity and an empty log; the next start continues from there.
+//! An empty disk alone is never a reason to form a cluster with peers. With `--bootstrap`, the first
+//! node in the peer list waits until *every* configured node answers that it is empty. It then gives
+//! each node its id, itself last, and only then writes the first log entry. A crash anywhere in between
+//! leaves directories with an identity and an empty log; the next start continues from there.
 //!
-//! That cannot protect a node whose settings name none of the members that were added later: once
-//! it has lost its disk, `--bootstrap` forms a second cluster. [`stop_if_formed_twice`] stops the
-//! second cluster.
+//! This procedure does not help if a node's settings name none of the members that were added later. If
+//! such a node loses its disk, `--bootstrap` forms a second cluster, which [`stop_if_formed_twice`] then
+//! stops.
 
 use std::collections::BTreeMap;
 use std::io;
@@ -440,8 +440,9 @@ async fn request_join(options: &Options) -> StartError {
     std::future::pending().await
 }
 
-/// Keeps probing the peers, and fails once one already runs a cluster or too many are incompatible.
-/// This stops a node that lost its disk from waiting for a bootstrap that is already over.
+/// Keeps probing the peers, and fails as soon as it finds that one is already in a running cluster, or
+/// that too many are incompatible with this node. This stops a node that lost its disk from waiting for
+/// a bootstrap that is already over.
 async fn refuse_if_running(options: &Options) -> Result<DataDir, StartError> {
     loop {
         let mut incompatible = Vec::new();

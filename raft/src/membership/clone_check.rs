@@ -1,13 +1,14 @@
 //! Clone detection: keeps the copy of a one-node cluster from selling the same stock again.
 //!
-//! A cloned machine has the data and the keys of the original, and as its cluster's only member it
-//! needs nobody's vote. So a lone member calls the peer address that the cluster has recorded for it,
-//! before it leads and every few seconds afterwards. Each call carries a new random nonce, by which a
-//! node recognises its own call. If another process answers as the same member, which takes the master
-//! key, this node is the copy. It then stops leading until it is restarted.
+//! A cloned machine has the data and the keys of the original, and as its cluster's only member it needs
+//! nobody's vote. So a lone member calls the peer address that the cluster has recorded for it, before
+//! it leads and every few seconds afterwards. Each call carries a new random nonce, by which a node
+//! recognises its own call. If another process answers as the same member, which it can do only with the
+//! master key, this node is the copy. It then stops leading until it is restarted.
 //!
-//! Silence or any other reply means nothing, because many hosts cannot reach their own public address.
-//! The application can look in other places too, such as the shop's public name and its bucket.
+//! Silence or any other reply proves nothing, because many hosts cannot reach their own public address.
+//! The application can also look for the original elsewhere, such as at the shop's domain name and in
+//! its backup bucket.
 
 use std::sync::Arc;
 use std::time::Duration;

@@ -11,8 +11,8 @@
 //!                     body of a response is replayed u8 | revision u64 | log time i64 | outcome
 //! ```
 //!
-//! Numbers are little endian. Entries and commands go out as the bytes they are and are sliced
-//! from the frame when they come in, so that neither end decodes a command.
+//! Numbers are little endian. Log entries and commands are sent in their existing encoding, and the
+//! receiver slices those bytes out of the frame. So neither end has to decode a command.
 
 use bytes::{Buf, BufMut, Bytes};
 use firstcome_domain::receipt::OutcomeBytes;

@@ -4,9 +4,9 @@
 //! oldest protocol u16 | newest protocol u16 | length u8 | release | encoded `Hello` or `Welcome`
 //! ```
 //!
-//! Numbers are little endian. The part in front of the encoded value never changes, so that two
-//! releases without a common protocol can still tell each other who they are. The value is read
-//! only if they have one.
+//! Numbers are little endian. The part in front of the encoded value never changes, so that two releases
+//! without a common protocol can still identify themselves. The value is decoded only if both sides
+//! share a protocol.
 
 use std::fmt;
 

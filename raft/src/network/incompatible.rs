@@ -90,8 +90,8 @@ impl IncompatiblePeers {
         })
     }
 
-    /// Returns whether a majority seems to have another master key. This is unauthenticated, so a
-    /// man in the middle could fake it.
+    /// Returns whether a majority of the voters seems to have a different master key than this node. The
+    /// evidence is unauthenticated, so a man in the middle could fake it.
     pub(crate) fn have_other_key(&self) -> bool {
         self.0.has_other_key.load(Ordering::Relaxed)
     }

@@ -17,8 +17,9 @@ use super::tls::PeerKeys;
 use crate::core::options::Options;
 use crate::interface::result::StartError;
 
-/// How many callers from one network may be in their handshake. A cluster needs a few for each
-/// node; more are refused, so that strangers cannot use up memory or file descriptors.
+/// The most concurrent handshakes from one IPv4 address or IPv6 /64 prefix. A cluster needs a few for
+/// each node. Connections beyond the limit are refused, so that strangers cannot use up memory or file
+/// descriptors.
 const HANDSHAKES_PER_NETWORK_MAX: usize = 64;
 
 /// The limit on concurrent handshakes, for callers from all networks together.

@@ -1,7 +1,7 @@
 //! The messages of the peer protocol: handshake, requests and responses, appends, snapshots.
 //!
-//! A change here needs a new [`PROTOCOL`]. Entries, log ids and votes travel as they are stored:
-//! see [`crate::format::stored`].
+//! A change here needs a new [`PROTOCOL`] version. Entries, log ids and votes are sent in the format in
+//! which they are stored: see [`crate::format::stored`].
 
 use std::collections::{BTreeMap, BTreeSet};
 

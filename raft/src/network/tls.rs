@@ -5,8 +5,8 @@
 //! the key version in the TLS server name, and tries its newest version first. So versions can be added
 //! to the key files, and removed from them, one node at a time.
 //!
-//! A node that has the master key may speak for any node: [`crate::network::protocol::Hello`] says for which.
-//! With a [`NodeCertificate`], it can speak only for itself. A [joining host](super::invited) puts `guest.` in
+//! A node that has the master key can claim any node id in its [`crate::network::protocol::Hello`]. With
+//! a [`NodeCertificate`], it can claim only its own. A [joining host](super::invited) puts `guest.` in
 //! front of the server name.
 
 use std::collections::BTreeMap;

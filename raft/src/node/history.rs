@@ -1,5 +1,5 @@
-//! The methods of `Node` with which the application keeps a copy of the log elsewhere, and compares the
-//! node with that copy.
+//! The methods of `Node` that let the application keep a copy of the Raft log outside the node, and
+//! compare the node's log with that copy.
 
 use std::io;
 use std::ops::RangeInclusive;

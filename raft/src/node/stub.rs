@@ -166,8 +166,8 @@ pub(crate) async fn acknowledge(
     writer.write_within(&AppendReply::Matches(stored::log_id(last.as_ref())), DEADLINE).await
 }
 
-/// Returns the stub peer's fixed response to a request. Only a peer whose name begins with `odd`
-/// reports a state hash, and a wrong one.
+/// Returns the stub peer's fixed response to a request. Only a peer whose name begins with `odd` reports
+/// a state hash, which is deliberately wrong.
 fn respond(name: &str, request: Request) -> Response {
     match request {
         Request::Vote(vote) => {

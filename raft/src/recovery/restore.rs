@@ -50,8 +50,9 @@ pub enum RestoreError {
          what follows, or else use a later backup, or add any folders of other nodes"
     )]
     Gap(u64, u64),
-    /// After replay, the state hash differs from the archived one. The first field is the revision at
-    /// which it differs, and the second is the revision from which the faulty file was read.
+    /// After a file of the log archive was replayed, the state hash differs from the one in that file.
+    /// The first field is the revision at which the hashes differ, and the second is the revision at
+    /// which the replay of that file began.
     #[error(
         "the state hash at revision {0} is not the archived one: try the release that the cluster \
          ran, and leave out the backups and the archive folder of any node that was damaged"

@@ -1,8 +1,8 @@
 //! openraft's log storage on top of [`firstcome_storage::Log`].
 //!
-//! openraft asks for three things: entries are readable when `append` returns, the callback runs
-//! only after they are durable, and a vote is durable before it is answered. The log thread gives
-//! all three; this file only translates.
+//! openraft asks for three things: entries are readable when `append` returns, the callback runs only
+//! after they are durable, and a vote is durable before it is answered. The log's writer thread
+//! guarantees all three, so this file only converts between the two interfaces.
 
 use std::fmt::Debug;
 use std::io;

@@ -293,8 +293,8 @@ async fn append(
     append_now(core, command, answer).await;
 }
 
-/// Stamps a command and hands it to this node's log; `answer` is called with the result. Returns
-/// as soon as it is queued. If openraft stops, `answer` is dropped and the result is unknown.
+/// Timestamps a command and queues it for this node's log, without waiting for it to commit. `answer` is
+/// called with the result. If openraft stops, `answer` is dropped and the result is unknown.
 async fn append_now(
     core: &Arc<Core>,
     command: Bytes,

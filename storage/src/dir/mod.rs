@@ -5,8 +5,8 @@
 //! reserve          room for the next start; `crate::dir::reserve`
 //! quorum           when the node last knew of a majority; `crate::dir::quorum`
 //! LOCK             flock, held by the kernel; a leftover file means nothing
-//! CREATING         there while a directory is being made: it holds no node yet
-//! live-indexes     the indexes in memory, and `.new` beside it; `crate::state::index_file`
+//! CREATING         exists while the directory is being created, and so holds no node's data yet
+//! live-indexes     the saved in-memory indexes (`.new` during a rewrite); `crate::state::index_file`
 //! log.00000001     Raft's log, vote and marks, from this number up; names cluster, node and format
 //! state.redb       the rows; names cluster and format
 //! blobs.redb       the bytes of pictures, once there are any; `crate::db::blobs`

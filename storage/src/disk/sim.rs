@@ -1,12 +1,12 @@
 //! A simulated disk for crash tests: it is in memory, and loses what was not synced.
 //!
 //! Every call that changes something is written to a journal. [`SimDisk::crash_points`] replays the
-//! journal call by call; at each point, [`CrashPoint::crash`] gives the disk that a machine could
-//! find after losing power there, under a [`Policy`] that says which unsynced calls survived. So
-//! one run of a script is enough to crash it at every point.
+//! journal call by call; at each point, [`CrashPoint::crash`] gives the disk that a machine could find
+//! after losing power there, under a [`Policy`] that says which unsynced calls survived. So a test needs
+//! to run its operations only once to try a crash at every point.
 //!
-//! A long run needs no journal of everything: [`SimDisk::running`] forgets what became durable, and
-//! [`SimDisk::crash_now`] loses power here and now.
+//! A long simulation need not keep the whole journal. A disk from [`SimDisk::running`] forgets calls
+//! once they are durable, and [`SimDisk::crash_now`] simulates a power loss at the current point.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ffi::OsString;

@@ -4,8 +4,8 @@
 //! it was written. So products, sales and stock pools are not decoded again for every command or read. A
 //! reader at a revision earlier than the cached row's reads the memtables and the state file instead.
 //!
-//! Anybody can ask for ids that do not exist, as many as they like. So the absence of a row
-//! is kept only for tables with a single row, such as the settings.
+//! The absence of a row is cached only for tables with a single row, such as the settings. Otherwise
+//! anybody could fill the cache by requesting ids that do not exist.
 //!
 //! The rows of signed-in buyers are cached separately, so that a crowd of buyers cannot evict a sale's
 //! rows: see [`BuyerCache`].

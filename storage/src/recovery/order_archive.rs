@@ -1,4 +1,5 @@
-//! The files of the order archive, in a node's data directory. Not the [log archive](crate::recovery::log_archive).
+//! The order archive: the files in a node's data directory that hold old orders. It is separate from the
+//! [log archive](crate::recovery::log_archive).
 //!
 //! ```text
 //! order-archive/NUMBER-CHECKSUM.zst
@@ -6,8 +7,9 @@
 //! row       as the state stores it
 //! ```
 //!
-//! The checksum is that of the content, so it does not depend on the version of zstd. A file is
-//! checked whenever it is written or read. An error here does not stop the node: others have copies.
+//! The checksum is that of the content, so it does not depend on the version of zstd. A file is checked
+//! whenever it is written or read. An error here does not stop the node, because other nodes have
+//! copies.
 
 use std::path::{Path, PathBuf};
 use std::sync::Arc;

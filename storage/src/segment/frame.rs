@@ -17,10 +17,10 @@
 //! kind 8   earlier     first index (u64), how many (u32): entries in the segments before this one
 //! ```
 //!
-//! Numbers are little endian. A header never crosses the border of a sector, and disks write
-//! sectors whole: so a header is either as it was written or not there at all. The last byte of a
-//! payload is never zero, so a sector of it that the disk did not write yet can be told from one
-//! that it did.
+//! Numbers are little endian. A header never crosses the border of a sector, and disks write sectors
+//! whole: so a header is either as it was written or not there at all. The last byte of a payload is
+//! never zero, so that its last sector can be distinguished from an unwritten one, which holds only
+//! zeros.
 
 use bytes::BufMut;
 use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};

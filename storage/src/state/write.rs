@@ -40,8 +40,8 @@ const HASHES_MAX: usize = 100_000;
 /// next checkpoint frees them all at once.
 const ARENA_BYTES: usize = 32 << 10;
 
-/// The state that applying log entries works on: the memtables and indexes that it writes to, their
-/// applied position, and its caches and bookkeeping.
+/// The working data of the code that applies log entries: the memtables and indexes that it writes to,
+/// their applied position, and its caches and bookkeeping.
 pub(crate) struct Applier {
     pub(crate) layers: Layers,
     pub(crate) meta: StateMeta,

@@ -35,8 +35,8 @@ pub(super) async fn send_test_mail(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Renders the unfinished checklist items for the console's start page. Renders nothing if all are done,
-/// or the visitor may not see them.
+/// Renders the unfinished items of the shop's setup checklist for the console's start page. Renders
+/// nothing if all are done, or the visitor may not see them.
 pub(super) async fn summary(v: &Visit) -> Markup {
     let checklist = v.send(op::get_checklist().local()).await.ok();
     let Some(ChecklistBody { items, .. }) = checklist.filter(|it| !it.done) else {

@@ -1,7 +1,7 @@
 //! An order's history, from its events.
 //!
-//! Events have no index by order. They are searched from the log entry that placed the order to the
-//! one that last changed it, a bounded range at a time.
+//! Events are not indexed by order id. So this searches all events from the log entry that placed the
+//! order to the one that last changed it, a bounded range at a time.
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::event::EventBody;
@@ -29,8 +29,9 @@ pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError
     Ok(card(&text!(v, "console-history-history"), &history.unwrap_or_default()))
 }
 
-/// Renders the order's events after `revision`. If they have expired, renders a notice and any
-/// events that remain of the latest change. Returns `None` if the visitor may not read events.
+/// Renders the order's events after the log index `revision`. If they have expired, renders a notice,
+/// followed by the events of the order's latest change if those still exist. Returns `None` if the
+/// visitor may not read events.
 pub(super) async fn since(
     v: &Visit,
     order: &OrderBody,

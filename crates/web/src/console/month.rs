@@ -45,8 +45,8 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "console-month-title", month = summary.month.as_str()), &body))
 }
 
-/// Renders a table of net, tax and gross per country and rate, for the amounts that `part` selects.
-/// Zero rows are omitted.
+/// Renders a table of net, tax and gross per country and tax rate, for the amounts that `part` selects.
+/// Omits rows whose amounts are zero.
 fn rows(v: &Visit, lines: &[MonthLine], part: fn(&MonthLine) -> &TaxedAmount) -> Markup {
     let rows = lines
         .iter()

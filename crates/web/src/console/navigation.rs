@@ -1,7 +1,8 @@
-//! The navigation of the console: the daily pages first, then the others, the shop's setup and the system.
+//! The console's navigation menu. It has four groups of pages: for daily use, for occasional use, for
+//! the shop's setup and for the system.
 //!
-//! A phone shows only the daily pages. The rest is a popover there, which needs no script. On a wide screen, the
-//! style sheet shows that popover in place.
+//! A phone shows only the first group, and has the others in a popover, which needs no script. On a wide
+//! screen, the style sheet shows that popover in place.
 
 use firstcome_api_types::op;
 use firstcome_i18n::text;

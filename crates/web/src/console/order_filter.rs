@@ -22,8 +22,8 @@ const PASSED_ON: [&str; 6] =
 pub(super) const BEING_PACKED: &str = "status=paid&parcel=true&packed=true";
 /// The most orders that the API returns at once.
 const PAGE_MAX: u32 = 100;
-/// The most pages that are requested to find matching orders. The API scans 1000 orders per page, and
-/// none of them may match the filter.
+/// The most pages of the API's order list that are requested to find a matching order. The API scans
+/// 1000 orders per page, so a page can be empty even though later orders match the filter.
 const SHORT_PAGES_MAX: usize = 10;
 /// The maximum number of search requests made to collect the orders for a batch action. Each request
 /// scans up to 5000 orders, and stops early after 100 matches.

@@ -6,8 +6,8 @@ use firstcome_api_types::code::Code;
 
 use crate::error::PageError;
 
-/// The pause between two requests of a series. Staff may make 20 requests per second by default, and the
-/// next page needs some of those.
+/// The pause between two API requests of a form that makes many. Staff may make 20 requests per second
+/// by default, and some must be left for loading the next page.
 const PACE: Duration = Duration::from_millis(50);
 
 /// Sleeps between two requests of a series, to stay within the rate limit.

@@ -1,6 +1,7 @@
 //! The live view of a sale, and its actions.
 //!
-//! The page has only the current figures. The script collects them, and draws the charts.
+//! The server renders only the current figures. `charts.js` collects them at each refresh, and draws the
+//! charts.
 
 use std::time::Duration;
 

@@ -1,5 +1,6 @@
-//! Finds what is implausible about an address in its country, so that the storefront can ask before a parcel
-//! comes back. These are only doubts: a buyer may keep any address.
+//! Checks whether a delivery address is plausible for its country, so that the storefront can ask the
+//! buyer to correct it before a parcel is returned as undeliverable. The results are only warnings: a
+//! buyer may keep any address.
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_input::blank;

@@ -111,8 +111,8 @@ pub(super) async fn embedded_sale(v: &Visit, id: &str) -> Result<Page, PageError
 }
 
 /// Renders an embeddable card for a product's current or next public sale. Without such a sale, shows
-/// the product's own card, unless the product cannot be bought outside sales and has a sold-out public
-/// sale: then shows the last of those.
+/// the product's own card. But if the product cannot be bought outside sales, shows its last sold-out
+/// public sale instead, if it has one.
 pub(super) async fn embedded_product(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = load::product(v, id).await?;
     let sale = successor::best_sale(v, &product, None).await?;

@@ -14,8 +14,8 @@ use crate::visit::Visit;
 use crate::{form, url};
 
 const PATH: &str = "/account/erasure";
-/// How long after a sign-in the account can be erased. The limit protects against somebody else using a
-/// browser that was left signed in.
+/// An account can be erased only within this time after its owner has signed in. The limit protects
+/// against somebody else using a browser that was left signed in.
 const RECENT_MS: i64 = 10 * 60 * 1000;
 
 /// Returns whether this browser's session was opened a short time ago.
@@ -75,8 +75,8 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
     Ok(Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) }))
 }
 
-/// Erases the visitor's account, and logs the browser out. If open orders or an old sign-in prevent
-/// that, shows the confirmation page again with the reason.
+/// Erases the visitor's account, and logs the browser out. If they have open orders, or signed in too
+/// long ago, instead shows the confirmation page again with the reason.
 pub(super) async fn erase(v: &Visit) -> Result<Page, PageError> {
     if !has_recent_sign_in(v).await? {
         return page(v, None).await;

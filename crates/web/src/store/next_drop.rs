@@ -90,8 +90,8 @@ pub(super) async fn cancel(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// Shows whether the buyer has asked to be notified of the next sale of product `id`. Once that sale is
-/// published, the shop replaces the request with a reminder of its opening or with an e-mail. This then
-/// redirects to the sale's reminder page.
+/// published, the shop replaces the request with a reminder of its opening or with an e-mail. From then
+/// on, this page redirects to the sale's reminder page.
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let product = load::product(v, id).await?;
     let request = match v.send(op::get_next_drop_request(id)).await {

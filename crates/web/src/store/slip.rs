@@ -10,8 +10,8 @@ use crate::order_lines::units_left;
 use crate::picture;
 use crate::visit::Visit;
 
-/// Renders the slip: the shop's logo, recipient, sender and items, without prices. Leaves out lines that need
-/// no shipping or have no units left.
+/// Renders an order's packing slip: the shop's logo, the recipient, the sender and the items, without
+/// prices. Leaves out order lines that need no shipping or have no units left.
 pub(crate) fn render(v: &Visit, Slip { order, customer, is_copy }: &Slip) -> Markup {
     // The "copy" mark is for the person who packs, so it is in the staff member's language, not the
     // buyer's.

@@ -166,7 +166,7 @@ pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
 
 /// Returns the sentence that tells a buyer on a waitlist how long they will have to confirm the order,
 /// and to pay, once it is their turn. `seconds` is the time to pay. An entrant in a draw (`is_entrant`)
-/// has no earlier deadline for confirming.
+/// has only the deadline for paying, and no separate one for confirming.
 pub(super) fn time_at_turn(v: &Visit, seconds: i64, is_entrant: bool) -> String {
     let hold = TURN_HOLD_MS / 1_000;
     let time = v.locale.span(seconds);

@@ -22,8 +22,8 @@ use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{form, url};
 
-/// The form field which says that joining leads to a waiting room. Its value is `draw` before the sale
-/// opens, and `line` afterwards.
+/// The name of the form field which says that joining this waitlist takes the buyer to a waiting room.
+/// Its value is `draw` before the sale opens, and `line` afterwards.
 pub(super) const ROOM_FIELD: &str = "room";
 
 /// Returns whether a sale has a waiting room, where buyers queue even while units are free. A draw

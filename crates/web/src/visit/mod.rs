@@ -52,8 +52,8 @@ pub(super) struct Visit {
     /// Whether the form was submitted before the visitor logged in, and is being replayed after the
     /// login.
     pub(super) is_resumed: bool,
-    /// Whether this node is known to have applied the latest log entry that the browser has seen the
-    /// effects of. If so, reads can use this node's local data.
+    /// Whether this node's data is known to be at least as recent as what the browser was last shown. If
+    /// so, reads can use this node's local data.
     is_caught_up: AtomicBool,
     pub(super) shop: Arc<Profile>,
     /// The visitor's role. It is only looked up for console pages.

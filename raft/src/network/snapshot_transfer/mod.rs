@@ -1,10 +1,10 @@
 //! Snapshot transfers in progress, which hold back log compaction until their receivers catch up.
 //!
-//! While a large snapshot is sent, a busy leader may write more than it retains. If it purged the
-//! log after the snapshot, the receiver would need another snapshot, and so on without end. So the
-//! leader keeps the log from the snapshot on until its receiver has caught up; etcd pauses its
-//! compaction for the same reason (its `server.go`: "a snapshot sending cycle"). openraft keeps
-//! what it is sending, but only until the next error of a link.
+//! While a large snapshot is sent, a busy leader may write more log entries than it normally retains. If
+//! it purged the entries that follow the snapshot, the receiver would need another snapshot, and might
+//! never catch up. So the leader keeps those entries until the receiver has caught up; etcd pauses its
+//! compaction for the same reason (its `server.go`: "a snapshot sending cycle"). openraft also keeps the
+//! entries that it is sending, but only until the next network error.
 //!
 //! The wait is bounded: a transfer without progress is cancelled, and a receiver that does not
 //! catch up is abandoned. Until then the log grows by what is written meanwhile.

@@ -1,14 +1,14 @@
 //! Verifies each page of a database at its first read after a start, before redb sees it. Later reads
 //! are verified by `disk::watched`.
 //!
-//! redb can only check a whole file that nobody uses, and trusts what it reads otherwise. So the
-//! backend below it keeps the *frontier*: the pages that are not verified yet, but whose parents
-//! are. redb reaches a page only through its parent, so any page that it reads is in the frontier,
-//! was verified, or was written since the start. [`PageCheck::step`] verifies the rest of the
-//! frontier in the background.
+//! redb can verify only a whole file, and only while the file is not in use. At other times it trusts
+//! what it reads. So the storage backend under redb tracks the *frontier*: the pages that are not
+//! verified yet, but whose parents are. redb reaches a page only through its parent, so any page that it
+//! reads is in the frontier, was verified, or was written since the start. [`PageCheck::step`] verifies
+//! the rest of the frontier in the background.
 //!
-//! The file may be written at any time. A page is verified before it is copied, so damage never gets
-//! a new checksum.
+//! The file may be written while it is being verified. A page is verified before redb copies it, so
+//! damaged data never gets a new, valid checksum.
 
 #[cfg(test)]
 mod tests;

@@ -1,8 +1,9 @@
 //! A disk that notices when something else changes the log or a database of a running node.
 //!
-//! There are two kinds of trouble. A file is *lost* if it was deleted, replaced or cut short: what
-//! the node writes to it would not survive a restart, although the open file may still be readable.
-//! A database is *damaged* if one of its blocks does not read as it did before.
+//! It detects two kinds of fault. A file is *lost* if it was deleted, replaced or cut short: what the
+//! node writes to it would not survive a restart, although the open file may still be readable. A
+//! database is *damaged* if reading one of its blocks returns bytes other than those last read or
+//! written.
 
 mod block_hashes;
 mod file;

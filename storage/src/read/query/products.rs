@@ -15,8 +15,8 @@ use super::page::{Cursor, Page, PageBuilder};
 use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
-/// The most matches for which the name index is used. With more, matches are so frequent that a scan in
-/// creation order finds them just as fast.
+/// A search for products by name uses the name index only if it has at most this many matches. With
+/// more, matches are so frequent that a scan in creation order finds them just as fast.
 const NAMES_MAX: usize = 1000;
 
 impl ReadView {

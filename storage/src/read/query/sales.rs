@@ -15,8 +15,8 @@ use crate::read::scan::{Direction, prefix_end};
 use crate::read::view::ReadView;
 
 impl ReadView {
-    /// Returns a page of the sales that `keep` accepts, ordered by creation. `closed` selects only
-    /// the closed ones or only the others.
+    /// Returns a page of the sales that `keep` accepts, ordered by creation. `closed` selects the closed
+    /// sales (`true`), the others (`false`), or all (`None`).
     pub fn sales(
         &self,
         closed: Option<bool>,

@@ -1,4 +1,5 @@
-//! A backup: everything at one revision, in one file.
+//! The backup format: one file with all of a node's rows as of one revision (log index), and its order
+//! archive.
 //!
 //! ```text
 //! "firstcome backup\n" | head length u32 | head, as JSON | its xxh3 u64 | body
@@ -7,8 +8,8 @@
 //! part    length u32 | bytes
 //! ```
 //!
-//! In an encrypted backup each part is sealed, the empty ones too, and the body is followed by
-//! `0 u32 | xxh3 of the sealed parts u64`, which can be checked without a key.
+//! In an encrypted backup each part is encrypted (sealed) separately, even an empty one, and the body is
+//! followed by `0 u32 | xxh3 of the sealed parts u64`, which can be checked without a key.
 //!
 //! Numbers are little endian. The head is JSON so that any release can say what the file is; the
 //! chunks carry checksums, row counts and the state hash: see [`crate::state::snapshot`].

@@ -4,9 +4,10 @@
 //! DIR/CLUSTER.INCARNATION.NODE/FIRST-LAST-TIME.log
 //! ```
 //!
-//! Each node writes a folder of its own, so nodes can share a directory without a lock. A reader
-//! uses all folders of an incarnation: one node's copy makes up for a gap or damage in another's.
-//! The leaders of a shop write the same files to one folder of its bucket, where they may overlap.
+//! Each node writes a folder of its own, so nodes can share a directory without a lock. A reader uses
+//! all folders of an incarnation: one node's copy makes up for a gap or damage in another's. A shop's
+//! successive leaders also upload such files to a single folder in its backup bucket, where the files
+//! may cover overlapping ranges of the log.
 
 mod file;
 #[cfg(test)]

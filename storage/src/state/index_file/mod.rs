@@ -10,8 +10,9 @@
 //! some of the changes that follow it. That does no harm, because a key's last change decides whether
 //! the key exists.
 //!
-//! The file only saves time. Without a batch for exactly these rows and this build, the indexes are
-//! rebuilt; and if it cannot be written, the node goes on. `docs/internals/disk-format.md` has its layout.
+//! The file only speeds up startup. The indexes are rebuilt if it has no batch for the state's
+//! checkpoint, or was written by another build. If the file cannot be written, the node keeps running.
+//! `docs/internals/disk-format.md` has its layout.
 
 mod batch;
 #[cfg(test)]

@@ -1,7 +1,7 @@
-//! Batches: one action for the orders that staff have selected.
+//! Batch actions, which apply one action to all the orders that staff have selected.
 //!
-//! The selection becomes a fixed list of ids and versions, which the forms carry from page to page. No node
-//! keeps anything, so any node can take the next step, and repeating a step is safe.
+//! The selection becomes a fixed list of ids and versions, which the forms carry from page to page. No
+//! node stores a batch's progress, so any node can handle the next step, and repeating a step is safe.
 
 mod list;
 mod parcels;

@@ -230,9 +230,9 @@ impl Edit {
         html! { @if !rows.is_empty() { (table(v, ["changed_meanwhile", "value_now"], rows)) } }
     }
 
-    /// Renders the edit form, filled with the submitted values or else the object's current ones.
-    /// The object's `version` and `shown`, the hashes of the values first displayed, go in hidden
-    /// inputs that detect concurrent edits.
+    /// Renders the edit form, filled with the submitted values or else the object's current ones. Two
+    /// hidden inputs detect concurrent edits. `version` is the object's version, and `shown` has the
+    /// hashes of the values that the form first displayed.
     fn form(&self, v: &Visit, version: &str, shown: &str) -> Markup {
         let input = |field: &Field| {
             let text = field.typed_or(v, &self.current);

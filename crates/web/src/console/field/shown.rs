@@ -1,7 +1,8 @@
-//! Tells the fields that staff have changed from those that they left alone.
+//! Detects which fields of a form staff have edited.
 //!
-//! An object may change while its form is open. A field that staff did not touch then differs from the stored
-//! value, and must not count as their change. So a form carries a fingerprint of each value that it showed.
+//! An object may change while its form is open. A field that staff did not touch then differs from the
+//! stored value, and must not count as their change. So a form carries a hash (fingerprint) of each
+//! value that it showed.
 
 use serde_json::Value;
 use xxhash_rust::xxh3::xxh3_64;

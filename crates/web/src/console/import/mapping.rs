@@ -19,8 +19,8 @@ pub(super) struct Mapping {
 }
 
 impl Mapping {
-    /// Reads the chosen sheet and column assignments from the submitted import form. The bool is
-    /// true if the preceding dry run used the same ones. Choosing another sheet discards the column
+    /// Reads the chosen sheet and column assignments from the submitted import form. Also returns
+    /// whether the preceding dry run used the same choices. Choosing another sheet discards the column
     /// assignments.
     pub(super) fn sent(parts: &[Part]) -> (Self, bool) {
         let texts = |name: &'static str| {

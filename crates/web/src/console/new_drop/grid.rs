@@ -1,4 +1,5 @@
-//! The grid of new variants: a row for each size, a column for each colour, and units in the cells.
+//! The grid in which staff enter a product's new variants. It has a row for each size, a column for each
+//! colour, and a number of units in each cell. These are its form fields, for row `R` and column `C`:
 //!
 //! ```text
 //! option, colour_option   the names of the two options

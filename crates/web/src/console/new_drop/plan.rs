@@ -228,7 +228,8 @@ fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, 
 /// Reads the sale's units for an existing product from the submitted form. A submitted grid
 /// describes new variants. Invalid fields go to `errors`.
 ///
-/// Available stock is left to the API to check, because a resubmitted form would find its units gone.
+/// Only the API checks that enough stock is available. A check here would refuse a resubmitted form
+/// whose first submission has already taken the units.
 fn existing_units(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Units {
     let plain = v.form_value("units");
     if grid::is_sent(v) {

@@ -1,9 +1,9 @@
 //! The form field for pictures.
 //!
-//! To a page handler it is one text field. In the browser it is a row of inputs for each picture,
-//! and a file input. [`receive`] uploads the files and turns the rows back into that text before
-//! the page runs. With scripts, `assets/pictures.js` scales each file down and uploads it as soon
-//! as it is chosen.
+//! A page handler sees it as one text field. The browser shows a row of inputs for each picture, and a
+//! file input. Before the handler runs, [`receive`] uploads the files and converts the rows to that text
+//! field. With scripts, `assets/pictures.js` scales each file down and uploads it as soon as it is
+//! chosen.
 //!
 //! ```text
 //! NAME.kind                             list or single

@@ -1,7 +1,7 @@
-//! The shop's profile, on four pages: look, payment, delivery and legal.
+//! The forms that edit the shop's profile, on four pages: "look", "payment", "delivery" and "legal".
 //!
-//! Only what staff have changed is sent, with the version that the form was rendered
-//! from.
+//! Only the fields that staff have changed are sent to the API, with the version of the profile that the
+//! form showed.
 
 mod languages;
 mod shipping;

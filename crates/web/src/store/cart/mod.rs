@@ -133,8 +133,8 @@ fn units_in(sale: &SaleBody, items: &[WishBody], sales: &[Option<Arc<SaleBody>>]
     own.map(|(wish, _)| wish.quantity).sum()
 }
 
-/// Renders the note that says why an item of the cart cannot be ordered, or nothing if it can.
-/// `sale` is the item's sale, with the number of units that the cart has of all its variants.
+/// Renders the note that says why an item of the cart cannot be ordered, or nothing if it can. `sale`
+/// holds the item's sale, and the number of that sale's units in the cart, summed over its variants.
 fn obstacle(
     v: &Visit,
     wish: &WishBody,

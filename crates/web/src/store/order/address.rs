@@ -171,8 +171,8 @@ async fn send(v: &Visit, id: &str) -> Result<(), PageError> {
     v.submit(seen.into_iter().fold(op::set_order_address(id, &body), Request::if_match)).await?;
     if let Some(address) = body.address {
         address_form::fill_account(v, &address).await;
-        // Only log a failure to also save the address to the buyer's account. The order already has the
-        // address, and the buyer has limited time to finish the checkout.
+        // If saving the address to the buyer's account fails, just log the failure. The order already
+        // has the address, and the buyer has limited time to finish the checkout.
         if saves == Some(true) && v.submit(op::add_address(&address)).await.is_err() {
             tracing::debug!("the address of an order was not saved to its account");
         }

@@ -129,8 +129,8 @@ async fn statement<'v>(
 /// Renders a notice of the units that the buyer has already withdrawn from or is returning. It explains
 /// that the quantities in a new withdrawal include those units, instead of adding to them.
 ///
-/// `all` has the remaining units of each order line. The notice appears only if, for some line, part of
-/// them but not all are already withdrawn from or being returned.
+/// `all` has the remaining units of each order line. The notice appears only if there is a line in which
+/// some of those units, but not all, are already withdrawn from or being returned.
 fn stated_so_far(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
     let stated = |it: &LineBody| it.withdrawn_quantity.unwrap_or(0).max(it.returning_quantity);
     let has_more = order.lines.iter().zip(all).any(|(line, all)| (1..*all).contains(&stated(line)));
@@ -189,8 +189,9 @@ pub(super) fn section(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-/// Renders one withdrawal: when it was received, its items and the name that the buyer gave. The
-/// decision of staff follows, or a note that it is still to come. A withdrawal that needed no decision has neither.
+/// Renders a buyer's withdrawal from the contract: when it was received, its items and the name that the
+/// buyer gave. If the withdrawal needs a decision by staff, adds that decision or a note that it is
+/// pending.
 fn row(v: &Visit, order: &OrderBody, statement: &WithdrawalBody) -> Markup {
     let is_open = order.attention.contains(&OrderConcern::Withdrawal);
     html! {

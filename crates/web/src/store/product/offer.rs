@@ -163,8 +163,8 @@ impl<'a> Offer<'a> {
         self.chosen().map(|it| it.id).or_else(|| self.colour_of(self.variants.get(self.colour?)?))
     }
 
-    /// Checks whether every variant has several options, so that buyers choose in two steps, such
-    /// as colour and then size. This is also true without variants.
+    /// Checks whether every variant has several options, so that buyers choose in two steps, such as
+    /// colour and then size. Also returns `true` if there are no variants.
     pub(super) fn has_colours(&self) -> bool {
         self.variants.iter().all(|it| it.options.len() > 1)
     }

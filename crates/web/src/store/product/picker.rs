@@ -100,7 +100,8 @@ fn size(
                 @if variant.is_gone { (gone_text) } @else { (stock_text(v, variant.stock)) }
             }
             // Without JavaScript, each size is a link that puts the choice in the URL. Otherwise the
-            // reloads before the opening would lose it, and the size's own pictures could not be shown.
+            // choice would be lost when the page reloads before the sale opens, and the size's own
+            // pictures could not be shown.
             @if !is_futile && (offer.is_early() || offer.has_other_pictures(variant)) {
                 noscript { a href=(offer.url(v, Some(variant.id))) aria-label=(variant.label()) {} }
             }

@@ -1,7 +1,7 @@
 //! Keeps old links useful: the URL and the card of a sale that has ended lead to its product's next
 //! sale.
 //!
-//! Sales are read without a token, so those of a draft product are never found.
+//! Sales are read without an access token, so the sales of an unpublished product are never found.
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;

@@ -44,8 +44,8 @@ pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<
     } })
 }
 
-/// Returns the page title and body for a waitlist entry that has become the order `id`, with a
-/// button to pay or view it. Also updates the browser's record of unfinished orders.
+/// Returns the page title and body for a waitlist entry that has become the order `id`, with a button to
+/// pay or view it. Also updates the cookie that reminds the buyer of an unpaid order.
 async fn turn(v: &Visit, entry: &Entry, id: &str) -> Result<(String, Markup), PageError> {
     let order = v.read_own(op::get_order(id)).await?;
     crate::store::unfinished::note(v, &order);

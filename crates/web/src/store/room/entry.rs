@@ -83,8 +83,8 @@ pub(in crate::store) fn receipt_of(entry: &WaitlistEntryBody) -> Option<String> 
 }
 
 /// Returns the id of the buyer's waitlist entry in a sale or any of its variants, preferring a waiting
-/// entry to an ended one. If `after` is given, returns `None` unless that entry's `revision` (log index)
-/// is greater than `after` and the buyer has not left the waitlist with it.
+/// entry to an ended one. If the log index `after` is given, the entry must have a greater `revision`,
+/// and its status must not be `Left`. Otherwise returns `None`.
 pub(super) async fn own_in(
     v: &Visit,
     sale: &SaleBody,
