@@ -5,6 +5,7 @@ mod client;
 mod init;
 mod proxy;
 mod retries;
+mod slow;
 
 use std::thread::scope;
 use std::time::{Duration, Instant};
