@@ -100,7 +100,7 @@ mod tests {
         let long = specs.iter().filter(|spec| spec.time_max > Spec::GET.time_max);
         let mut long: Vec<&str> = long.map(|spec| spec.operation.name).collect();
         long.sort_unstable();
-        // deploy/nginx.conf and deploy/Caddyfile list their paths.
+        // deploy/nginx.conf and deploy/Caddyfile list the paths of those that may outlast their usual timeouts.
         assert_eq!(
             long,
             [
@@ -121,6 +121,7 @@ mod tests {
                 "set_connection",
                 "test_checkout",
                 "test_connection",
+                "test_webhook",
                 "upload_image",
             ]
         );

@@ -446,6 +446,16 @@ async fn webhook_delivery_refuses_private_ip_addresses_and_does_not_follow_redir
     assert_eq!((&answer["code"], &answer["status"]), (&json!("status"), &json!(302)));
 }
 
+/// Story: the request itself timed out first, so the caller got `outcome_unknown`.
+#[tokio::test]
+async fn a_test_delivery_to_an_endpoint_that_never_responds_reports_a_timeout() {
+    let site = Site::start_with(options()).await;
+    let hanging = Receiver::start("").await;
+    let hook = create(&site, &hanging.url(), &["order.created"]).await;
+    let ask = site.post(&format!("{}/tests", path(&hook))).token(&site.operator());
+    assert_eq!(ask.send().await.is(200)["code"], "timeout");
+}
+
 #[tokio::test]
 async fn a_webhook_with_an_invalid_url_or_event_name_gets_a_422_that_points_to_the_field() {
     let site = Site::start().await;

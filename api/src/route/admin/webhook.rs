@@ -1,5 +1,7 @@
 //! Staff: webhooks, which send events to a shop's own server.
 
+use std::time::Duration;
+
 use firstcome_api_types::event::{EventBody, POSITION_FORMAT, event_position};
 use firstcome_api_types::event_data::WebhookTestData;
 use firstcome_api_types::op;
@@ -18,7 +20,7 @@ use firstcome_domain::{Action, Done, Outcome, View as _, WebhookId};
 use firstcome_raft::Reply;
 use firstcome_secrets::keys::random_key;
 use firstcome_secrets::seal::{open_webhook_secret, seal_webhook_secret};
-use firstcome_services::webhook::{Endpoint, Message, delivery, secret_text};
+use firstcome_services::webhook::{Endpoint, Message, TIME_MAX, delivery, secret_text};
 use serde_json::json;
 use uuid::Uuid;
 
@@ -34,6 +36,10 @@ const TAG: &str = "staff: webhooks";
 
 /// By default, a webhook's old secret still signs deliveries for a day after it is rotated.
 const OVERLAP_SECONDS: i64 = 24 * 60 * 60;
+
+/// The time limit of a webhook test. It exceeds the endpoint's own, so that a slow endpoint is reported as
+/// a `timeout`.
+const TEST_TIME_MAX: Duration = TIME_MAX.saturating_add(Duration::from_secs(10));
 
 routes! {
     with { tag: TAG, permission: WebhooksWrite, budget: Admin }
@@ -62,7 +68,7 @@ routes! {
     rotate_webhook_secret { key: KeyRule::Lenient, body_optional: true } => rotate;
 
     /// Sends a `webhook.test` event and returns the result. This also works for a disabled webhook.
-    test_webhook { key: KeyRule::Stored, status: 200 } => test;
+    test_webhook { key: KeyRule::Stored, status: 200, time_max: TEST_TIME_MAX } => test;
 
     /// Lists the last attempts to deliver events, 20 that succeeded and 20 that failed, newest
     /// first. They appear about a second late.
