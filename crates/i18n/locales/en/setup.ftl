@@ -29,11 +29,11 @@ checklist-legal-pages = Legal pages
 checklist-timers = Timers
 checklist-second-factor = Second factor for admins
 
-checklist-no-provider = Buyers cannot pay. Set up Stripe or Toss Payments, or write in the shop’s profile how to pay by transfer.
+checklist-no-provider = Buyers cannot pay with real money. Set up Stripe or Toss Payments, or write in the shop’s profile how to pay by transfer.
 checklist-sandbox = The sandbox is on, so anyone can buy without paying. Turn payments.sandbox off in cluster.toml.
 checklist-no-client-key = A provider has no key for the browser, so its payment form cannot open.
 checklist-test-keys = A provider has test keys, so no money is taken.
-checklist-no-relay = No mail is sent, so buyers cannot sign up.
+checklist-no-relay = No mail leaves this server, so real buyers cannot sign up.
 checklist-no-sender = Mail has no sender address of your own.
 checklist-no-mail-cap = One message to buyers can use up the relay’s quota, and then no sign-in code leaves. Set a cap below the quota with “firstcome connection set smtp --notices-per-day COUNT”, or with mail.notices_per_day.
 checklist-mail-held = The relay does not take the shop’s mail. A test mail shows why.

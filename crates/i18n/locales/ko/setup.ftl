@@ -29,11 +29,11 @@ checklist-legal-pages = 약관과 정책
 checklist-timers = 자동 처리
 checklist-second-factor = 관리자 2단계 인증
 
-checklist-no-provider = 구매자가 결제할 수 없습니다. Stripe나 토스페이먼츠를 설정하거나, 쇼핑몰 정보에 계좌 이체 안내를 적어 주세요.
+checklist-no-provider = 구매자가 실제 결제를 할 수 없습니다. Stripe나 토스페이먼츠를 설정하거나, 쇼핑몰 정보에 계좌 이체 안내를 적어 주세요.
 checklist-sandbox = 샌드박스가 켜져 있어 누구나 돈을 내지 않고 구매할 수 있습니다. cluster.toml에서 payments.sandbox를 끄세요.
 checklist-no-client-key = 결제 대행사의 클라이언트 키가 없어 결제창을 열 수 없습니다.
 checklist-test-keys = 결제 대행사의 테스트 키를 쓰고 있어 실제 결제가 이루어지지 않습니다.
-checklist-no-relay = 메일이 발송되지 않아 구매자가 회원 가입을 할 수 없습니다.
+checklist-no-relay = 메일이 서버 밖으로 발송되지 않아 실제 구매자가 회원 가입을 할 수 없습니다.
 checklist-no-sender = 보내는 사람 주소가 설정되지 않았습니다.
 checklist-no-mail-cap = 구매자에게 보내는 메시지 한 번으로 메일 서버의 발송 한도를 모두 써서 로그인 코드가 나가지 못할 수 있습니다. “firstcome connection set smtp --notices-per-day COUNT” 또는 mail.notices_per_day로 한도보다 낮은 상한을 정하세요.
 checklist-mail-held = 메일 서버가 쇼핑몰의 메일을 받지 않습니다. 테스트 메일을 보내 원인을 확인하세요.
