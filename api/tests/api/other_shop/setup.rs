@@ -68,7 +68,7 @@ async fn a_checkout_test_reports_problems_that_would_prevent_payment() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn connecting_a_misconfigured_woocommerce_fails_with_the_remedy() {
+async fn connecting_a_misconfigured_woocommerce_fails_with_an_error_that_says_how_to_fix_it() {
     let pair = Pair::start().await;
     let cases: [(Change, &str); 7] = [
         (|it| it.drops_authorization = true, "drops the Authorization header"),

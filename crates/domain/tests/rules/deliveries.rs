@@ -102,7 +102,7 @@ fn a_late_delivery_reopens_an_order_that_a_timer_has_confirmed() {
 }
 
 #[test]
-fn a_late_delivery_keeps_a_requested_return_open_and_counts_once_the_request_is_withdrawn() {
+fn an_order_that_arrives_during_a_return_request_becomes_delivered_when_the_request_is_withdrawn() {
     let mut shop = left_to_timers(1);
     shop.done(customer(1), Action::OrderReturn(OrderReturn { id: oid(1) }));
     shop.now = DAY + HOUR;

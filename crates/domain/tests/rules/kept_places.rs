@@ -219,7 +219,7 @@ fn after_an_expired_hold() -> Shop {
 }
 
 #[test]
-fn a_unit_added_after_an_earlier_hold_has_ended_is_held_for_the_draws_entrants_too() {
+fn a_unit_added_after_a_draw_reaches_the_next_person_in_line_only_after_one_payment_period() {
     let mut shop = after_an_expired_hold();
     shop.pay(turn(&shop, 3).id.get());
     add_unit(&mut shop, SALE);
