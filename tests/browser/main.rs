@@ -73,7 +73,7 @@ fn a_batch_of_five_thousand_orders_shows_its_progress_and_finishes_after_the_lea
 }
 
 #[test]
-fn a_buyer_on_a_phone_orders_here_and_pays_at_the_checkout_of_an_external_shop() {
+fn a_buyer_on_a_phone_places_an_order_and_pays_at_the_checkout_of_an_external_shop() {
     run("other-shop");
 }
 

@@ -16,7 +16,7 @@ fn health(address: &str, more: &[&str]) -> (i32, String) {
 }
 
 #[test]
-fn health_says_whether_a_node_is_ready_and_what_it_waits_for() {
+fn the_health_command_reports_whether_a_node_is_ready_and_which_peers_it_is_waiting_for() {
     let mut cluster = Cluster::stopped([OWN; 3], &[]);
     let address = cluster.api(0).to_owned();
     assert_eq!(health(&address, &[]).0, 69);

@@ -36,7 +36,7 @@ fn tail(nodes: &[&StandIn], timeout: &str) -> Output {
 }
 
 #[test]
-fn tail_resumes_from_its_cursor_on_another_node_after_errors_and_exits_if_the_cursor_expired() {
+fn the_event_tail_command_resumes_on_another_node_after_errors_and_exits_if_its_cursor_expired() {
     let first = node(vec![page_with_event(7), BROKEN, problem(429, "rate_limited")]);
     let second =
         node(vec![problem(503, "no_quorum"), page_with_event(8), problem(410, "cursor_expired")]);
@@ -51,7 +51,7 @@ fn tail_resumes_from_its_cursor_on_another_node_after_errors_and_exits_if_the_cu
 }
 
 #[test]
-fn tail_ends_with_the_last_error_if_an_outage_outlasts_the_timeout() {
+fn the_event_tail_command_exits_with_the_last_error_if_an_outage_outlasts_the_timeout() {
     let only = node(vec![page_with_event(7), problem(503, "no_quorum")]);
     let output = tail(&[&only], "5s");
     assert_eq!(code(&output), 1);
@@ -60,7 +60,7 @@ fn tail_ends_with_the_last_error_if_an_outage_outlasts_the_timeout() {
 }
 
 #[test]
-fn tail_does_not_retry_its_first_request() {
+fn the_event_tail_command_exits_without_retrying_if_its_first_request_fails() {
     let only = node(vec![BROKEN]);
     assert_eq!(code(&tail(&[&only], "60s")), 1);
     assert_eq!(only.requests().iter().filter(|it| it.line.contains("/events")).count(), 1);

@@ -288,7 +288,7 @@ fn init_with_a_taken_port_or_a_wrong_setting_writes_nothing() {
 }
 
 #[test]
-fn a_restored_shop_contacts_external_services_only_if_restored_with_connections_keep() {
+fn a_restored_shop_contacts_external_services_only_if_the_restore_was_told_to_keep_connections() {
     let mut shop = Shop::start();
     let (relay, relay_calls) = server();
     let here = shop.here.path().to_owned();

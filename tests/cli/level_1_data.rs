@@ -437,7 +437,7 @@ fn old_orders_can_be_partly_refunded_and_keep_their_level_1_timers() {
 
 /// Such a shop has no row for them, like a new cluster before its bootstrap.
 #[test]
-fn a_shop_that_never_changed_its_settings_keeps_those_of_level_1() {
+fn a_shop_with_default_settings_keeps_the_feature_level_1_defaults_after_an_upgrade() {
     let mut shop = Shop::unpack(1);
     std::fs::remove_dir_all(shop.here.path().join("data")).expect("the directory");
     shop.run("backup restore empty.backup");

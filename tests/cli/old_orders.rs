@@ -68,32 +68,32 @@ fn goes_on(level: u64) {
 }
 
 #[test]
-fn orders_and_mails_from_level_1_still_work_in_this_release() {
+fn orders_and_mails_from_feature_level_1_still_work_in_this_release() {
     goes_on(1);
 }
 
 #[test]
-fn orders_and_mails_from_level_2_still_work_in_this_release() {
+fn orders_and_mails_from_feature_level_2_still_work_in_this_release() {
     goes_on(2);
 }
 
 #[test]
-fn orders_and_mails_from_level_3_still_work_in_this_release() {
+fn orders_and_mails_from_feature_level_3_still_work_in_this_release() {
     goes_on(3);
 }
 
 #[test]
-fn orders_and_mails_from_level_4_still_work_in_this_release() {
+fn orders_and_mails_from_feature_level_4_still_work_in_this_release() {
     goes_on(4);
 }
 
 #[test]
-fn orders_and_mails_from_level_5_still_work_in_this_release() {
+fn orders_and_mails_from_feature_level_5_still_work_in_this_release() {
     goes_on(5);
 }
 
 #[test]
-fn orders_and_mails_from_level_6_still_work_in_this_release() {
+fn orders_and_mails_from_feature_level_6_still_work_in_this_release() {
     goes_on(6);
 }
 

@@ -8,7 +8,7 @@ use crate::support::draw::example_file;
 use crate::support::process::{code, run, stderr};
 
 #[test]
-fn output_replaces_an_older_file_but_never_a_key_or_a_nodes_data() {
+fn a_commands_output_file_may_overwrite_an_older_file_but_never_a_key_file_or_node_data() {
     let mut cluster = Cluster::start(&[]);
     // The files of a stopped node can be compared, and `recover plan` needs one.
     cluster.kill(&[2]);

@@ -56,7 +56,7 @@ fn a_wrong_provider_key_fails_startup_and_is_not_printed() {
 }
 
 #[test]
-fn a_secret_key_in_client_key_is_not_printed_with_the_settings() {
+fn print_config_does_not_reveal_a_secret_key_mistakenly_set_as_the_client_key() {
     let here = tempfile::tempdir().expect("a directory");
     let mut command = serve(here.path(), "stripe", "sk_test_", "sk_test_");
     let output = command.arg("--print-config").output().expect("the program starts");

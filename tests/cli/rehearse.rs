@@ -119,7 +119,7 @@ fn a_draw_rehearsal_compares_the_share_won_by_bots_with_a_first_come_sale() {
 }
 
 #[test]
-fn a_rehearsal_through_the_pages_completes_every_stage() {
+fn a_sale_rehearsal_through_the_web_pages_completes_every_stage() {
     let here = tempfile::tempdir().expect("a directory");
     let flags = "--pages --watchers 5 --buyers 6 --units 4 --provider-delay 20ms --mail-delay 20ms \
                  --patience 1m --set raft.election_min=1500ms --set raft.election_max=2500ms --json";

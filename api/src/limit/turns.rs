@@ -99,7 +99,8 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_flood_from_one_network_does_not_delay_a_buyer() {
+    async fn a_request_flood_from_one_network_does_not_queue_ahead_of_a_buyer_from_another_network()
+    {
         let turns = Arc::new(Turns::default());
         let served = Arc::new(Mutex::new(Vec::new()));
         let in_network = |number| IpAddr::from(Ipv6Addr::new(0x2001, 0xdb8, 1, number, 0, 0, 0, 1));

@@ -81,7 +81,7 @@ mod tests {
     }
 
     #[test]
-    fn keys_have_1_to_255_visible_characters() {
+    fn an_idempotency_key_must_have_1_to_255_visible_ascii_characters() {
         let code = |value: &[u8]| header(&sent(value), KeyRule::Required).unwrap_err().code();
         assert_eq!(code(b""), Code::IdempotencyKeyInvalid);
         assert_eq!(code(b"a b"), Code::IdempotencyKeyInvalid);

@@ -53,7 +53,7 @@ mod tests {
     }
 
     #[test]
-    fn every_code_has_its_own_text_in_each_language() {
+    fn every_error_code_has_a_translated_title_and_detail() {
         let korean = Locale::from_tag("ko").unwrap();
         for &code in Code::ALL {
             let Text { title, detail } = Text::of(code, korean);

@@ -240,7 +240,7 @@ mod tests {
     }
 
     #[test]
-    fn a_cursor_is_valid_for_its_direction_only() {
+    fn a_cursor_is_valid_only_for_the_sort_direction_that_it_was_issued_for() {
         let keys = keys();
         let route = Spec { sortable: true, ..Spec::GET };
         let list = |text: &str| {

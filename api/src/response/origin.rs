@@ -162,7 +162,7 @@ mod tests {
     }
 
     #[test]
-    fn a_wildcard_stands_for_exactly_one_label() {
+    fn a_wildcard_in_an_origin_pattern_matches_exactly_one_dns_label() {
         let previews = pattern("https://*.shop.example");
         assert!(previews.matches("https://pr-12.shop.example"));
         for other in [

@@ -333,7 +333,7 @@ mod tests {
     }
 
     #[test]
-    fn every_tag_is_described() {
+    fn every_openapi_tag_has_a_description() {
         let (specs, document) = document();
         let tags = document["tags"].as_array().unwrap();
         let described = tags.iter().map(|tag| tag["name"].as_str().unwrap());

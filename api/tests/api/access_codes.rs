@@ -235,7 +235,7 @@ async fn each_user_still_gets_one_access_code_attempt_after_their_shared_ip_is_r
 }
 
 #[tokio::test]
-async fn access_codes_are_unavailable_at_level_1() {
+async fn access_codes_are_unavailable_at_feature_level_1() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let sale = site.sale(5, 1).await;
     for ask in [make(&site, &sale, 1, 1), order(&site, 1, &sale, WRONG)] {

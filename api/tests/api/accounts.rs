@@ -671,7 +671,7 @@ async fn personal_data_and_secrets_are_not_in_plain_text_in_the_log_state_file_o
 }
 
 #[tokio::test]
-async fn staff_see_personal_data_with_a_reason_that_the_audit_log_keeps() {
+async fn staff_reveal_personal_data_by_giving_a_reason_that_is_recorded_in_the_audit_log() {
     let site = Site::start().await;
     let root = admin(&site).await;
     let user = signed_up(&site, "a@example.com").await;

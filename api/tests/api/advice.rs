@@ -143,7 +143,7 @@ async fn a_test_mail_reports_the_smtp_servers_reply_even_at_feature_level_1() {
 }
 
 #[tokio::test]
-async fn the_checklist_asks_for_spf_dkim_and_dmarc() {
+async fn the_setup_checklist_asks_for_spf_dkim_and_dmarc_records() {
     let (site, _relay) = crate::mail::start_at(Level::KNOWN, |api| {
         api.mail.from = "shop@shop.example".parse().unwrap();
         api.mail.notices_per_day = 200;

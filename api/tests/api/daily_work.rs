@@ -99,7 +99,7 @@ async fn the_export_of_no_shipping_orders_names_the_buyer_and_the_parcel_export_
 }
 
 #[tokio::test]
-async fn revenue_counts_money_on_the_day_it_moves_in_the_time_zone_of_the_shop() {
+async fn daily_revenue_counts_payments_and_refunds_on_their_own_date_in_the_shops_time_zone() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

@@ -153,7 +153,8 @@ async fn an_email_change_code_is_bound_to_the_account_its_current_address_and_it
 }
 
 #[tokio::test]
-async fn a_code_expires_after_ten_minutes_five_wrong_tries_or_a_sign_up_with_the_new_address() {
+async fn an_email_change_code_expires_after_ten_minutes_five_wrong_tries_or_a_sign_up_with_the_new_address()
+ {
     let site = start().await;
     let tokens = user(&site, OLD).await;
     let guessed = requested(&site, &tokens, NEW).await;
@@ -214,7 +215,7 @@ async fn an_email_change_completes_during_a_key_rotation() {
 }
 
 #[tokio::test]
-async fn changing_the_email_address_is_unavailable_at_level_1() {
+async fn changing_the_email_address_is_unavailable_at_feature_level_1() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let tokens = user(&site, OLD).await;
     request_with(&site, &tokens, NEW, PASSWORD).await.is_problem(409, "feature_unavailable");

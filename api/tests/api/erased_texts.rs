@@ -285,7 +285,7 @@ async fn write_orders(writer: &Writer<'_>, own: &str) {
 }
 
 #[tokio::test]
-async fn no_text_about_a_buyer_outlives_their_erasure() {
+async fn erasing_a_buyer_removes_all_free_text_about_them_from_every_api_response() {
     let shop = Shop::start().await;
     shop.set_profile(json!({ "withdrawal": true })).await;
     let writer = Writer::new(&shop).await;

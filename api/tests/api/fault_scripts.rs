@@ -222,7 +222,7 @@ async fn money_and_stock_stay_consistent_under_random_provider_faults() {
 }
 
 #[tokio::test]
-async fn money_and_stock_stay_consistent_under_random_provider_faults_at_level_1() {
+async fn money_and_stock_stay_consistent_under_random_provider_faults_at_feature_level_1() {
     settles(Level::FIRST, 96).await;
 }
 

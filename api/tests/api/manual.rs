@@ -5,7 +5,7 @@ use firstcome_manual::File;
 use crate::site::Site;
 
 #[tokio::test]
-async fn every_file_is_served_to_anyone_and_kept_out_of_search_indexes() {
+async fn every_file_of_the_manual_is_served_without_login_and_marked_noindex() {
     let site = Site::start().await;
     let first = String::from_utf8(site.get("/manual").send().await.body).unwrap();
     let (_, sidebar) = first.split_once("<nav").unwrap();

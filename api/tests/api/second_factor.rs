@@ -151,7 +151,7 @@ async fn a_sign_up_stores_the_submitted_terms_version_and_refuses_an_unknown_one
 }
 
 #[tokio::test]
-async fn second_factor_and_terms_version_are_unavailable_at_level_1() {
+async fn second_factor_and_terms_version_are_unavailable_at_feature_level_1() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let root = admin(&site).await;
     let mut sign_up = sign_up_body("kim@example.com", &verified(&site, "kim@example.com").await);

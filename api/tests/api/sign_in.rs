@@ -103,7 +103,8 @@ async fn a_sign_in_code_creates_one_account_and_opens_one_session() {
 }
 
 #[tokio::test]
-async fn a_code_is_bound_to_one_address_and_expires_after_ten_minutes_or_five_wrong_tries() {
+async fn a_sign_in_code_is_bound_to_one_email_address_and_expires_after_ten_minutes_or_five_wrong_tries()
+ {
     let site = Site::start_with(options()).await;
     is_refused(&site, ANN, "12345678").await;
     let first = code(&site, ANN).await;
@@ -277,7 +278,7 @@ async fn a_known_device_can_still_sign_in_after_a_stranger_exhausts_the_code_and
 }
 
 #[tokio::test]
-async fn a_known_device_gets_five_codes_an_hour_and_five_tries_for_each() {
+async fn a_known_device_gets_five_sign_in_codes_an_hour_and_five_tries_for_each() {
     let site = Site::start_with(options()).await;
     let device = signed_in(&site, ANN).await["device_token"].take();
     advance(&site, 3_600).await;

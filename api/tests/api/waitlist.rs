@@ -25,7 +25,7 @@ async fn own(site: &Site, user: u128, query: &str) -> Vec<Value> {
 }
 
 #[tokio::test]
-async fn an_entry_is_promoted_to_an_order_when_a_unit_is_released() {
+async fn a_waitlist_entry_becomes_an_order_when_a_unit_is_released() {
     let site = Site::start().await;
     let product = site.product("Cup", 5).await;
     let sale = site.sale_of(&product, json!({ "units": 1, "waitlist": true })).await;

@@ -187,7 +187,7 @@ async fn an_invalid_wishlist_request_gets_a_422_that_points_to_the_field() {
 }
 
 #[tokio::test]
-async fn every_route_needs_a_token_and_shows_only_the_callers_list() {
+async fn every_wishlist_route_needs_a_token_and_accesses_only_the_callers_wishlist() {
     let site = Site::start().await;
     let cup = site.product("Cup", 5).await;
     put(&site, 1, &cup, 2).send().await.is(200);

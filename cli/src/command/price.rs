@@ -108,7 +108,7 @@ mod tests {
     }
 
     #[test]
-    fn an_empty_tax_rate_is_none() {
+    fn an_empty_tax_rate_argument_parses_as_no_tax_rate() {
         assert_eq!("5,5 %".parse(), Ok(TaxRate(Some(550))));
         assert_eq!("".parse(), Ok(TaxRate(None)));
     }

@@ -157,7 +157,7 @@ mod tests {
 
     #[test]
     #[expect(unsafe_code, reason = "mimalloc has no other way to read an option")]
-    fn delay_purges_raises_mimallocs_purge_delay_from_one_second_to_ten() {
+    fn the_mimalloc_purge_delay_is_raised_from_one_second_to_ten() {
         // SAFETY: as above.
         let delay = || unsafe { libmimalloc_sys::mi_option_get(mi_option_purge_delay) };
         assert_eq!(delay(), 1_000);

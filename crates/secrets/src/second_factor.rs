@@ -171,7 +171,7 @@ mod tests {
     }
 
     #[test]
-    fn a_code_is_accepted_one_time_step_early_or_late() {
+    fn a_totp_code_is_accepted_one_time_step_early_or_late() {
         let key = data_key(1);
         let factor = factor(&key, Vec::new());
         let at = |typed, seconds| check(&key, &factor, typed, seconds).unwrap();

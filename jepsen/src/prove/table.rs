@@ -141,7 +141,8 @@ const FIRST_OUTCOME: &str =
 const ALL_INVARIANTS: &str = "properties::invariants_hold_after_every_command";
 const SELL_OUT: &str =
     "properties::after_any_command_sequence_every_available_unit_can_still_be_bought";
-const MONEY_MODEL: &str = "properties::money_and_units_agree_with_a_naive_model";
+const MONEY_MODEL: &str =
+    "properties::refunds_and_stock_under_random_order_corrections_agree_with_a_naive_model";
 const TIME: &str = "properties::log_time_never_goes_back";
 const CRASH: &str =
     "crash::a_crash_at_any_point_recovers_to_a_consistent_state_with_all_acknowledged_writes";

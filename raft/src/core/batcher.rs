@@ -125,7 +125,7 @@ mod tests {
     use super::*;
 
     #[tokio::test]
-    async fn a_batch_waits_only_while_every_thread_is_busy() {
+    async fn a_batch_waits_for_more_commands_only_while_every_thread_is_busy() {
         let idle = IdleThreads::default();
         let mut waiting = std::pin::pin!(idle.any());
         let was_waiting = (&mut waiting).now_or_never().is_none();

@@ -83,7 +83,7 @@ mod tests {
     }
 
     #[test]
-    fn only_a_majority_of_full_disks_stops_new_orders() {
+    fn new_orders_are_refused_only_if_a_majority_of_voters_is_low_on_disk_space() {
         let disk_space = DiskSpace::new(800);
         let is_low = |others, voters| {
             disk_space.record_peers(others, voters);

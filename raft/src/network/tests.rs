@@ -376,7 +376,7 @@ async fn nodes_with_different_master_keys_cannot_connect_and_the_error_says_why(
 
 /// Story: anyone who reached the peer port could vote, append and remove members.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_caller_without_the_master_key_gets_no_answer() {
+async fn a_peer_connection_without_the_master_key_is_closed_without_a_response() {
     let folder = tempfile::tempdir().unwrap();
     let address = stub::own_address();
     let node = Node::start(stub::options(&folder, &address), Idle).await.unwrap();

@@ -296,7 +296,7 @@ fn record(home: &Home, node: Node, name: &str) {
 
 /// For the plain build: a node that stopped at level 1, with the way to level 8 in its log.
 #[test]
-fn replaying_the_log_of_the_recorded_level_1_fixture_raises_its_feature_level_to_8() {
+fn a_feature_level_1_node_is_recorded_as_a_fixture_and_replaying_its_log_raises_it_to_level_8() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     let old = &further(node.applied())[..20];
@@ -336,7 +336,7 @@ fn replaying_the_log_of_the_recorded_level_1_fixture_raises_its_feature_level_to
 
 /// For the plain build: a node at level 8.
 #[test]
-fn a_new_node_can_be_raised_to_feature_level_8_and_saved_as_a_test_fixture() {
+fn a_new_node_raised_to_feature_level_8_is_recorded_as_a_test_fixture() {
     let home = Home::empty();
     let node = home.create();
     node.apply(&committed(1, 1_000, Some(raise(Level::SECOND)))).unwrap();

@@ -204,7 +204,7 @@ fn deleting_or_replacing_the_log_or_state_file_of_a_running_store_is_detected() 
 }
 
 #[test]
-fn a_store_whose_directory_was_deleted_still_gives_a_snapshot() {
+fn a_running_store_can_still_create_a_snapshot_after_its_directory_is_deleted() {
     let (home, store) = Store::filled();
     home.close().unwrap();
     (ORDERS + 1..2 * ORDERS).for_each(|index| store.order(index, 1));

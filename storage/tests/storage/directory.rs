@@ -381,7 +381,7 @@ fn a_bit_flip_while_the_node_is_stopped_is_either_detected_or_harmless() {
 }
 
 #[test]
-fn a_file_cut_short_is_refused() {
+fn a_truncated_log_or_state_file_is_refused_as_corrupt() {
     for name in ["log.00000001", "state.redb"] {
         for len in [1, 100, 319, 4096, 8192] {
             let disk = stopped();

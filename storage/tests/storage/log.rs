@@ -371,7 +371,7 @@ fn a_log_from_a_development_build_is_reported_as_such_and_not_as_damaged() {
 }
 
 #[test]
-fn a_missing_file_of_the_log_is_noticed() {
+fn a_missing_log_file_is_detected() {
     let whole = several_files();
     let count = files(&whole).len();
     for place in 0..count {
@@ -418,7 +418,7 @@ fn opening_a_partly_purged_log_fails_if_its_first_file_is_missing_and_still_need
 }
 
 #[test]
-fn a_file_of_the_log_that_was_cut_short_is_noticed() {
+fn a_truncated_log_file_is_detected() {
     let disk = several_files();
     let last = files(&disk).pop().unwrap();
     let len = disk.bytes_of(&last).unwrap().len();
@@ -431,7 +431,7 @@ fn a_file_of_the_log_that_was_cut_short_is_noticed() {
 
 /// Frames that end where the file ended at that time: what comes behind them makes it longer.
 #[test]
-fn a_file_of_the_log_that_was_cut_between_frames_is_noticed() {
+fn a_log_file_truncated_at_a_frame_boundary_is_detected() {
     const RESERVED: usize = 64 * 1024;
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();

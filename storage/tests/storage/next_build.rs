@@ -36,7 +36,8 @@ fn a_directory_at_a_newer_feature_level_is_refused_and_its_state_is_not_modified
 }
 
 #[test]
-fn a_level_1_directory_written_by_the_next_release_opens_and_applies_commands_as_recorded() {
+fn a_feature_level_1_directory_written_by_the_next_release_opens_and_applies_commands_as_recorded()
+{
     let home = Home::copy_of("next/level-1");
     let sound = || assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);
     sound();
@@ -99,7 +100,8 @@ fn fresh() -> (Home, Node) {
 }
 
 #[test]
-fn a_snapshot_from_the_next_release_installs_at_level_1_but_is_refused_at_unknown_level_8() {
+fn a_snapshot_from_the_next_release_installs_at_feature_level_1_but_is_refused_at_unknown_level_8()
+{
     let (home, node) = fresh();
     foreign(node.install(&unhex("next/level-8.hex")));
     assert_eq!(node.state.applied().revision, None);

@@ -63,7 +63,7 @@ fn reopening_is_aborted_if_the_old_host_takes_a_payment_meanwhile() {
 
 /// Story: the lost host booted again two days later, and refunded an order that had been shipped.
 #[test]
-fn an_old_host_restarted_after_its_replacement_opened_refunds_nothing_even_with_the_bucket_down() {
+fn a_replaced_host_that_restarts_issues_no_refunds_even_if_the_backup_bucket_is_unreachable() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let buyers = world.buyers(2);

@@ -91,7 +91,7 @@ fn a_draw_whose_result_was_lost_in_a_restore_is_not_rerun_until_the_operator_ask
 }
 
 #[test]
-fn reopening_is_refused_if_the_restore_missed_orders_in_the_bucket_unless_to_revision_was_used() {
+fn reopening_is_refused_if_the_bucket_has_unrestored_orders_unless_a_target_revision_was_chosen() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(5, "");
     let revision = old.json("backup save shop.backup")["revision"].clone();

@@ -113,7 +113,7 @@ async fn invalid_draw_fields_are_reported_by_pointer_and_no_sale_is_created() {
 }
 
 #[tokio::test]
-async fn draws_pacing_and_access_codes_are_unavailable_at_level_1_but_waitlists_work() {
+async fn draws_pacing_and_access_codes_are_unavailable_at_feature_level_1_but_waitlists_work() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
     let product = site.product("Sneaker", 1).await;
     let sale = site.sale_of(&product, json!({ "units": 0, "waitlist": true })).await;

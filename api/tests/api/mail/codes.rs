@@ -145,7 +145,7 @@ async fn sign_in_code_requests_for_aliases_of_an_email_neither_lock_out_nor_reve
 }
 
 #[tokio::test]
-async fn a_code_from_before_the_upgrade_works_after_it() {
+async fn a_sign_in_code_mailed_before_a_feature_level_upgrade_still_works_after_it() {
     let (site, relay) = start_at(Level::THIRD, |_| ()).await;
     crate::second_factor::patch(&site, "settings", &json!({ "code_login": true })).await;
     let voided = next_code(&site, &relay, ANN).await;

@@ -345,7 +345,7 @@ async fn staff_can_resend_a_failed_mail_until_it_expires() {
 }
 
 #[tokio::test]
-async fn resending_a_mail_is_unavailable_at_level_1() {
+async fn resending_a_mail_is_unavailable_at_feature_level_1() {
     let (site, relay) = start_at(Level::FIRST, |_| ()).await;
     relay.refuse(|step, _| (step == "RCPT").then_some("550 5.1.1 unknown"));
     ask_for_code(&site, "ann").await;

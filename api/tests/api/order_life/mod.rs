@@ -147,7 +147,7 @@ impl Lamps {
 }
 
 #[tokio::test]
-async fn level_2_order_features_are_unavailable_at_level_1() {
+async fn order_features_of_feature_level_2_are_unavailable_at_level_1() {
     let shop = Lamps::start_with(Level::FIRST, json!({})).await;
     let order = shop.order_in("paid", 2).await;
     assert_eq!(order["number"], Value::Null);

@@ -85,7 +85,7 @@ async fn orders_keep_their_units_and_an_alarm_is_raised_while_closing_payment_li
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn orders_still_expire_while_the_other_shop_is_down() {
+async fn orders_still_expire_while_the_external_shop_is_down() {
     let pair = Pair::start().await;
     let orders = expire_with(&pair, 8, Fault::Page(502)).await;
     eventually(async || {

@@ -122,7 +122,7 @@ async fn run(seed: u64) {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn every_order_paid_in_the_other_shop_is_eventually_sold_or_under_review() {
+async fn every_order_paid_in_the_external_shop_is_eventually_sold_or_under_review() {
     for seed in 1..=6 {
         run(seed).await;
     }

@@ -53,7 +53,7 @@ async fn a_woocommerce_order_reopened_after_its_cancellation_in_both_shops_is_pu
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_payment_for_an_edited_order_holds_the_unit_until_staff_decide() {
+async fn paying_an_order_whose_total_was_edited_in_woocommerce_holds_the_unit_until_staff_decide() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -96,7 +96,7 @@ async fn a_payment_for_an_edited_order_holds_the_unit_until_staff_decide() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_payment_link_is_closed_when_its_order_is_edited_in_the_other_shop() {
+async fn a_payment_link_is_closed_when_its_order_is_edited_in_the_external_shop() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;
@@ -109,7 +109,8 @@ async fn a_payment_link_is_closed_when_its_order_is_edited_in_the_other_shop() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_refunded_in_the_other_shop_is_flagged_for_review_again_until_staff_cancel_it() {
+async fn an_order_refunded_in_the_external_shop_is_flagged_for_review_again_until_staff_cancel_it()
+{
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -148,7 +149,7 @@ async fn choosing_cash_on_delivery_at_the_deadline_marks_the_order_paid_and_undo
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_canceled_in_the_other_shop_keeps_its_unit_during_the_grace_period() {
+async fn an_order_canceled_in_the_external_shop_keeps_its_unit_during_the_grace_period() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -179,7 +180,7 @@ async fn an_order_canceled_in_the_other_shop_keeps_its_unit_during_the_grace_per
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_unit_shipped_by_the_other_shop_after_its_order_expired_is_not_reshipped_or_resold() {
+async fn a_unit_shipped_by_the_external_shop_after_its_order_expired_is_not_reshipped_or_resold() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;

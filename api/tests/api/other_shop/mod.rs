@@ -150,7 +150,7 @@ impl Pair {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_other_shop_handles_payment_shipping_and_refunds() {
+async fn the_external_shop_handles_payment_shipping_and_refunds() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -298,7 +298,8 @@ async fn paying_through_a_link_with_an_outdated_address_marks_the_order_paid_and
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn if_the_other_shop_is_down_the_order_expires_15_minutes_late_and_its_link_closes_later() {
+async fn if_the_external_shop_is_down_the_order_expires_15_minutes_late_and_its_link_closes_later()
+{
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
@@ -356,7 +357,7 @@ async fn a_payment_link_with_a_wrong_total_is_withheld_from_the_buyer_and_the_un
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn cancellations_in_the_other_shop_are_counted_in_the_draw_report() {
+async fn cancellations_in_the_external_shop_are_counted_in_the_draw_report() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let mut people = Vec::new();
@@ -414,7 +415,7 @@ async fn cancellations_in_the_other_shop_are_counted_in_the_draw_report() {
 }
 
 #[tokio::test]
-async fn the_checkout_setting_needs_level_4_and_a_valid_value() {
+async fn the_checkout_setting_needs_feature_level_4_and_a_valid_value() {
     Shop::at(Level::THIRD)
         .await
         .set(json!({ "checkout": "external" }))

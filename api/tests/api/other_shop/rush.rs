@@ -46,7 +46,7 @@ async fn a_payment_link_is_created_in_one_request_and_payments_are_found_by_poll
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_order_keeps_its_unit_and_gets_more_time_to_pay_while_the_other_shop_is_overloaded() {
+async fn an_order_keeps_its_unit_and_gets_more_time_to_pay_while_the_external_shop_is_overloaded() {
     let all = [429, 503].map(async |status| {
         let pair = Pair::start().await;
         let shop = &pair.shop;
@@ -75,7 +75,7 @@ async fn an_order_keeps_its_unit_and_gets_more_time_to_pay_while_the_other_shop_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_shipping_address_that_the_other_shop_rejects_does_not_block_other_buyers() {
+async fn a_shipping_address_that_the_external_shop_rejects_does_not_block_other_buyers() {
     let pair = Pair::start().await;
     pair.woo.books().postcode_taxes.insert("27498", 0);
     pair.woo.books().blocked.push("Union Select");

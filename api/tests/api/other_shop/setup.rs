@@ -193,7 +193,7 @@ async fn tax_rounding_state_names_and_non_ascii_email_addresses_do_not_prevent_p
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_zero_price_order_is_paid_without_creating_an_order_in_the_other_shop() {
+async fn a_zero_price_order_is_paid_without_creating_an_order_in_the_external_shop() {
     let pair = Pair::start().await;
     let place = pair.shop.lamp(json!({ "price": euros(0), "no_shipping": true })).await;
     let ann = pair.shop.person("ann").await;
@@ -204,8 +204,8 @@ async fn a_zero_price_order_is_paid_without_creating_an_order_in_the_other_shop(
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_persistent_fault_raises_an_alarm_and_creates_at_most_two_external_orders_for_each_buyer()
-{
+async fn a_woocommerce_misconfiguration_raises_an_alarm_and_creates_at_most_two_orders_there_per_buyer()
+ {
     let cases: [(Change, &str, usize); 4] = [
         (|it| it.tax_basis_points = 700, "another total", 4),
         (|it| it.version = (9, 8, 5), "9.9 or later", 2),

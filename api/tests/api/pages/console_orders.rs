@@ -118,7 +118,7 @@ async fn a_refund_is_refused_if_the_order_changed_after_its_confirmation_page_wa
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn staff_must_say_whether_a_refunded_parcel_goes_back_on_sale() {
+async fn staff_refunding_a_shipped_order_must_choose_whether_to_restock_its_units() {
     let site = shop().await;
     let (order, sale, page) = paid_lamps(&site, 2).await;
     step(&site, &order, "shipments", json!({})).await;

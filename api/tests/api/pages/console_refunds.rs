@@ -146,7 +146,8 @@ async fn refunding_the_last_shippable_unit_refunds_shipping_but_other_items_keep
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_buyer_returns_some_units_and_staff_see_which() {
+async fn the_buyers_and_staff_order_pages_show_which_units_of_a_partial_return_are_being_returned()
+{
     let site = shop().await;
     let mut buyer = Browser::of_customer(&site, 1);
     let mut support = staff(&site, Role::Support);

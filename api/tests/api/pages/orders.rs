@@ -80,7 +80,7 @@ impl Browser<'_> {
 
 /// Story: the first buyer was sent to an address form, and came back to "Sold out".
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_first_buyer_reserves_the_unit_before_entering_an_address() {
+async fn clicking_buy_reserves_the_unit_before_the_buyer_enters_an_address() {
     let site = shop().await;
     let sale = site.sale_of(&lamp(&site).await, json!({ "waitlist": true })).await;
     let [mut first, mut second] = [1, 2].map(|user| Browser::of_customer(&site, user));
@@ -117,7 +117,7 @@ async fn the_first_buyer_reserves_the_unit_before_entering_an_address() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_level_1_the_address_is_required_before_ordering() {
+async fn at_feature_level_1_the_address_is_required_before_ordering() {
     let site = shop_at(Level::FIRST).await;
     let lamp = lamp(&site).await;
     let mut browser = Browser::of_customer(&site, 1);

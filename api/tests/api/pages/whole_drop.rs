@@ -195,7 +195,7 @@ async fn an_invalid_variant_grid_creates_nothing_and_the_form_keeps_its_values_a
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn only_staff_see_a_draft_and_they_see_it_as_buyers_will() {
+async fn only_staff_can_preview_a_draft_sale_and_the_preview_looks_like_the_public_page() {
     let site = shop().await;
     let mut admin = staff(&site, Role::Admin);
     let draft = [("draft", "true"), ("disclosure", "bucketed"), ("admit_per_second", "5")];
@@ -422,7 +422,7 @@ async fn one_field_changes_the_pictures_of_all_sizes_of_a_colour() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_level_4_the_variant_grid_has_no_pictures_and_accepts_colours_without_sizes() {
+async fn at_feature_level_4_the_variant_grid_has_no_pictures_and_accepts_colours_without_sizes() {
     let site = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
     let mut admin = staff(&site, Role::Admin);
     admin.open("/console/drops/new").await;

@@ -25,7 +25,8 @@ async fn at_the_bank(shop: &Shop) -> Buyer<'_> {
 }
 
 #[tokio::test]
-async fn a_buyer_who_approves_in_the_grace_period_keeps_the_unit_whether_or_not_they_return() {
+async fn a_payment_approved_in_the_grace_period_pays_the_order_even_if_the_buyer_never_returns_to_the_shop()
+ {
     let shop = Shop::start().await;
     for returns in [true, false] {
         let mut buyer = at_the_bank(&shop).await;
@@ -52,7 +53,7 @@ async fn an_order_still_unpaid_after_its_grace_period_expires_and_nothing_is_cap
 }
 
 #[tokio::test]
-async fn a_buyer_whose_bank_has_refused_gets_no_grace_period() {
+async fn an_order_whose_payment_the_bank_declined_expires_without_a_grace_period() {
     let shop = Shop::start().await;
     let mut buyer = shop.buyer().await;
     buyer.choose("stripe").await.is(201);

@@ -28,7 +28,7 @@ async fn stripe_requests_pin_the_api_version_regardless_of_the_accounts_default(
 }
 
 #[tokio::test]
-async fn providers_get_the_email_address_and_what_was_ordered() {
+async fn payment_providers_receive_the_buyers_email_address_and_the_product_name() {
     let shop = Shop::start().await;
     let account = signed_up(&shop.site, "kim@example.com").await;
     let user: UserId = account["id"].as_str().unwrap().parse().unwrap();
@@ -78,7 +78,8 @@ async fn an_amount_or_currency_that_stripe_cannot_accept_is_refused_with_a_speci
 }
 
 #[tokio::test]
-async fn a_provider_that_cannot_take_an_amount_is_not_offered() {
+async fn a_payment_provider_is_listed_as_unavailable_for_an_amount_or_currency_that_it_cannot_charge()
+ {
     let shop = Shop::start().await;
     for (query, provider, reason) in [
         ("amount=15000&currency=KRW", "stripe", None),

@@ -161,7 +161,7 @@ async fn stripe_always_gets_the_order_number_but_the_address_only_with_automatic
 }
 
 #[tokio::test]
-async fn the_payment_methods_setting_needs_a_known_value_the_stripe_provider_and_level_6() {
+async fn the_payment_methods_setting_needs_a_known_value_the_stripe_provider_and_feature_level_6() {
     let shop = without_stripe().await;
     for (name, methods) in [("stripe", "paypal"), ("toss", "automatic")] {
         let change = if name == "stripe" {

@@ -36,7 +36,8 @@ async fn are_told_their_places(others: &[Person<'_>]) {
 }
 
 #[tokio::test]
-async fn draw_losers_are_mailed_their_position_once_the_winner_commits_and_get_no_sold_out_mail() {
+async fn draw_losers_are_mailed_their_position_once_the_winner_confirms_the_order_and_get_no_sold_out_mail()
+ {
     let shop = Shop::start().await;
     let (_, (winner, order), others) = drawn(&shop).await;
     winner.mail().await.says(&["You won the draw"]);
@@ -50,7 +51,7 @@ async fn draw_losers_are_mailed_their_position_once_the_winner_commits_and_get_n
 }
 
 #[tokio::test]
-async fn mails_to_losing_entrants_wait_at_most_two_hours_for_the_winner_to_commit() {
+async fn mails_to_draw_losers_wait_at_most_two_hours_for_the_winner_to_confirm_the_order() {
     let shop = Shop::start().await;
     let (_, _, others) = drawn(&shop).await;
     others[0].has_no_mail().await;
@@ -61,7 +62,7 @@ async fn mails_to_losing_entrants_wait_at_most_two_hours_for_the_winner_to_commi
 }
 
 #[tokio::test]
-async fn draw_losers_get_no_mail_when_the_line_mails_setting_is_off() {
+async fn draw_losers_get_no_mail_when_waitlist_mails_are_turned_off() {
     let shop = Shop::start().await;
     shop.set(json!({ "line_mails": false })).await.is(200);
     let (_, (_, order), others) = drawn(&shop).await;

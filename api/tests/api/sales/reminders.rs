@@ -83,7 +83,7 @@ async fn a_sale_reminder_is_mailed_an_hour_before_the_opening_even_after_a_postp
 }
 
 #[tokio::test]
-async fn the_mail_about_a_draw_says_when_entries_close() {
+async fn the_reminder_mail_for_a_draw_says_when_entries_close() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let sale = sale_in(&shop, 2 * HOUR_MS, json!({ "opening": { "mode": "draw" } })).await;

@@ -254,7 +254,7 @@ async fn a_draft_is_visible_only_to_staff_and_sale_only_stock_cannot_be_bought_d
 }
 
 #[tokio::test]
-async fn variants_skus_drafts_and_sale_only_stock_are_unavailable_at_level_1() {
+async fn variants_skus_drafts_and_sale_only_stock_are_unavailable_at_feature_level_1() {
     let shop = Sneakers::start_at(Level::FIRST).await;
     let parent = shop.site.product("Runner", 0).await;
     let variant = json!({ "parent_id": parent["id"], "options": { "Size": "42" }, "stock": 1 });

@@ -47,7 +47,8 @@ async fn settle(shop: &Shop, order: &Value, amount: i64) -> Value {
 }
 
 #[tokio::test]
-async fn the_paid_events_amount_includes_an_overpayment_for_a_settlement_but_not_for_a_transfer() {
+async fn the_paid_event_includes_an_overpayment_recorded_via_the_settlements_route_but_not_via_transfers()
+ {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;

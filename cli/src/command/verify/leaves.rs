@@ -95,7 +95,7 @@ mod tests {
     }
 
     #[test]
-    fn a_leaf_list_parses_the_same_wherever_its_input_is_split() {
+    fn a_list_of_draw_entry_hashes_parses_the_same_wherever_its_input_is_split() {
         let text = format!("{}\r\n\n {}", "0a".repeat(32), "FF".repeat(32));
         for at in 0..text.len() {
             let parts: [&[u8]; 2] = text.as_bytes().split_at(at).into();

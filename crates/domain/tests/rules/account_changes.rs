@@ -65,7 +65,7 @@ fn is_valid(shop: &Shop, purpose: CodePurpose, number: u8, mac: u8) -> bool {
 }
 
 #[test]
-fn from_feature_level_7_a_new_password_ends_reset_links_and_withdrawal_codes() {
+fn from_feature_level_7_a_password_change_invalidates_reset_links_and_order_withdrawal_codes() {
     for (level, stays) in [(Level::SIXTH, true), (Level::NEWEST, false)] {
         for purpose in [CodePurpose::PasswordReset, CodePurpose::Withdrawal] {
             let mut shop = with_accounts(level);
@@ -78,7 +78,7 @@ fn from_feature_level_7_a_new_password_ends_reset_links_and_withdrawal_codes() {
 }
 
 #[test]
-fn blocking_a_buyer_ends_their_reset_link_but_not_their_withdrawal_code() {
+fn blocking_a_buyer_invalidates_their_password_reset_link_but_not_their_order_withdrawal_code() {
     let mut shop = with_accounts(Level::NEWEST);
     shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 1, 5));
     shop.done(Actor::Anyone, send_code(CodePurpose::Withdrawal, 1, 6));
@@ -90,7 +90,7 @@ fn blocking_a_buyer_ends_their_reset_link_but_not_their_withdrawal_code() {
 }
 
 #[test]
-fn a_new_password_ends_the_users_code_for_a_new_address_but_not_another_users() {
+fn a_password_change_invalidates_the_users_email_change_code_but_not_another_users() {
     let mut shop = with_accounts(Level::NEWEST);
     shop.done(customer(1), request_address(3, 5));
     report_sent(&mut shop, 5);
@@ -102,7 +102,7 @@ fn a_new_password_ends_the_users_code_for_a_new_address_but_not_another_users() 
 }
 
 #[test]
-fn a_users_seventeenth_request_for_a_new_address_ends_the_code_of_their_first() {
+fn a_users_seventeenth_email_change_request_invalidates_the_code_of_their_first_request() {
     let mut shop = with_accounts(Level::NEWEST);
     for number in 11..=26 {
         shop.done(customer(1), request_address(number, number));
@@ -114,7 +114,7 @@ fn a_users_seventeenth_request_for_a_new_address_ends_the_code_of_their_first() 
 }
 
 #[test]
-fn repeating_the_request_for_a_new_address_while_its_mail_is_queued_keeps_the_code_valid() {
+fn repeating_an_email_change_request_while_its_mail_is_queued_keeps_the_code_valid() {
     let mut shop = with_accounts(Level::NEWEST);
     for mac in 1..=20 {
         shop.done(customer(1), request_address(3, mac));

@@ -46,7 +46,7 @@ fn a_customer_has_a_bounded_number_of_addresses() {
 }
 
 #[test]
-fn an_address_may_not_exceed_the_size_limit_of_a_sealed_value() {
+fn an_address_may_not_exceed_the_size_limit_of_an_encrypted_value() {
     let mut shop = Shop::empty();
     let most = SEALED_BYTES_MAX;
     let more = SEALED_BYTES_MAX + 1;

@@ -48,7 +48,7 @@ fn expired() -> Shop {
 }
 
 #[test]
-fn a_statement_line_is_recorded_only_if_its_purpose_fits_the_status_of_the_order() {
+fn a_bank_statement_line_is_recorded_only_if_the_chosen_action_fits_the_order_status() {
     // The results for an unpaid, a paid and an expired order.
     for (purpose, expected) in [
         (Purpose::PayExactly, ["done", "paid", "ended"]),
@@ -77,7 +77,7 @@ fn a_statement_line_cannot_pay_an_overdue_order_even_behind_a_backlog_of_timers(
 }
 
 #[test]
-fn an_exact_payment_must_equal_what_is_still_due_after_part_payments() {
+fn a_bank_statement_line_recorded_as_an_exact_payment_must_equal_the_amount_still_due() {
     let mut shop = unpaid();
     assert_eq!(record(&mut shop, line(1, 400, Purpose::Pay)), "done");
     for amount in [599, 601, PRICE] {
@@ -88,7 +88,7 @@ fn an_exact_payment_must_equal_what_is_still_due_after_part_payments() {
 }
 
 #[test]
-fn an_order_without_an_address_accepts_a_part_payment_but_no_exact_payment() {
+fn a_bank_statement_line_for_an_order_without_an_address_cannot_be_recorded_as_an_exact_payment() {
     let mut shop = Shop::with_product();
     let Action::OrderCreate(order) = order_of(1, &[(P, 1)]) else { panic!("an order") };
     let order = OrderCreate { address: Some(ShipTo::Later), ..order };
@@ -116,7 +116,7 @@ fn a_statement_line_is_never_recorded_twice_even_after_its_transfer_is_reversed(
 }
 
 #[test]
-fn a_line_with_the_amount_of_a_recorded_transfer_needs_confirmation_by_staff() {
+fn a_bank_statement_line_with_the_same_amount_as_a_recorded_transfer_needs_staff_confirmation() {
     let mut shop = unpaid();
     add(&mut shop, transfer(400, None));
     let same = line(1, 400, Purpose::Pay);
@@ -126,14 +126,14 @@ fn a_line_with_the_amount_of_a_recorded_transfer_needs_confirmation_by_staff() {
 }
 
 #[test]
-fn a_line_with_the_amount_of_a_payment_from_level_4_needs_confirmation_by_staff() {
+fn a_bank_statement_line_with_the_same_amount_as_a_feature_level_4_payment_needs_confirmation() {
     let mut shop = paid_at_level_4("first");
     assert_eq!(record(&mut shop, line(1, PRICE, Purpose::PayBack)), "same_amount");
     assert_eq!(record(&mut shop, line(2, 400, Purpose::PayBack)), "done");
 }
 
 #[test]
-fn a_line_that_only_equals_the_sum_of_earlier_transfers_needs_no_confirmation() {
+fn a_bank_statement_line_that_only_equals_the_sum_of_earlier_transfers_needs_no_confirmation() {
     let mut shop = unpaid();
     add(&mut shop, transfer(400, None));
     add(&mut shop, transfer(600, None));
@@ -142,7 +142,7 @@ fn a_line_that_only_equals_the_sum_of_earlier_transfers_needs_no_confirmation() 
 }
 
 #[test]
-fn a_line_that_resembles_one_recorded_for_another_order_needs_confirmation_by_staff() {
+fn a_bank_statement_line_resembling_one_recorded_for_another_order_needs_staff_confirmation() {
     let mut shop = unpaid();
     shop.order(2, P, 1);
     let gist = Some([9; 16]);

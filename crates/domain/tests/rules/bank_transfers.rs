@@ -118,7 +118,7 @@ fn part_payments_move_to_a_reinstated_order_as_one_transfer_with_the_latest_date
 }
 
 #[test]
-fn a_transfer_that_asks_to_reinstate_an_order_that_is_still_open_pays_that_order() {
+fn a_bank_transfer_with_the_reinstate_option_pays_the_original_order_if_it_has_not_expired() {
     let mut shop = unpaid();
     let order = add(&mut shop, TransferAdd { reinstate_as: Some(oid(2)), ..transfer(PRICE, None) });
     assert_eq!((order.id, order.status), (oid(1), Status::Paid));
@@ -126,7 +126,7 @@ fn a_transfer_that_asks_to_reinstate_an_order_that_is_still_open_pays_that_order
 }
 
 #[test]
-fn an_order_that_staff_cancel_counts_as_canceled_after_a_reversal_only_if_there_was_one() {
+fn an_order_is_marked_canceled_after_reversal_by_a_transfer_reversal_but_not_by_a_staff_cancel() {
     let mut shop = unpaid();
     add(&mut shop, transfer(PRICE, None));
     assert!(reverse(&mut shop, 1).is_canceled_after_reversal());
@@ -151,7 +151,7 @@ fn a_bank_reference_can_be_used_again_only_after_its_transfer_is_reversed() {
 }
 
 #[test]
-fn a_bank_reference_from_level_4_cannot_be_recorded_again_at_level_5() {
+fn a_bank_reference_from_feature_level_4_cannot_be_recorded_again_at_level_5() {
     let mut shop = unpaid_at(Level::FOURTH);
     shop.done(ADMIN, Action::TransferRecord(settlement(PRICE, Some("first"))));
     shop.done(ADMIN, raise_to(5));
@@ -172,7 +172,7 @@ fn a_settlement_for_less_than_the_total_is_refused_unless_staff_accept_the_diffe
 }
 
 #[test]
-fn a_paid_order_accepts_a_further_settlement_of_exactly_the_waived_amount() {
+fn an_order_whose_shortfall_was_waived_accepts_a_later_payment_of_exactly_that_shortfall() {
     let mut shop = unpaid();
     add(&mut shop, transfer(900, None));
     shop.done(ADMIN, Action::TransferWaive(TransferWaive { order: oid(1) }));
@@ -184,7 +184,7 @@ fn a_paid_order_accepts_a_further_settlement_of_exactly_the_waived_amount() {
 }
 
 #[test]
-fn at_level_4_a_short_transfer_that_staff_accept_pays_the_order_as_of_its_arrival() {
+fn at_feature_level_4_a_short_transfer_that_staff_accept_pays_the_order_as_of_its_arrival() {
     let mut shop = unpaid_at(Level::FOURTH);
     shop.now = 10 * MINUTE;
     let short = TransferRecord {
@@ -199,7 +199,7 @@ fn at_level_4_a_short_transfer_that_staff_accept_pays_the_order_as_of_its_arriva
 }
 
 #[test]
-fn at_level_4_each_transfer_is_a_capture_with_a_name_of_its_own() {
+fn at_feature_level_4_each_bank_transfer_is_recorded_as_a_capture_with_a_unique_reference() {
     let mut shop = unpaid_at(Level::FOURTH);
     let record = |reference| {
         Action::TransferRecord(TransferRecord { late: true, ..settlement(PRICE, reference) })

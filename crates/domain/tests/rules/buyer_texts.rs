@@ -67,7 +67,8 @@ fn orders_that_name_the_buyer() -> [(&'static str, Order); 7] {
 }
 
 #[test]
-fn any_free_text_marks_an_order_as_having_texts_but_a_card_payment_does_not() {
+fn an_order_is_flagged_as_containing_free_text_if_any_text_field_is_set_but_not_by_a_card_payment()
+{
     for (place, order) in orders_that_name_the_buyer() {
         assert!(order.may_have_texts(), "{place}");
     }
@@ -75,7 +76,7 @@ fn any_free_text_marks_an_order_as_having_texts_but_a_card_payment_does_not() {
 }
 
 #[test]
-fn replacing_the_texts_of_an_order_reaches_every_place_that_staff_can_write_in() {
+fn replacing_an_orders_free_text_covers_every_field_that_staff_can_write_in() {
     for (place, mut order) in orders_that_name_the_buyer() {
         order.replace_texts(|text| Some(typed(text).to_uppercase().into()));
         assert!(mentions(&order, "MINA PARK"), "{place}");
@@ -106,7 +107,7 @@ fn erasing_a_buyer_removes_their_bank_references_and_gives_the_captures_default_
 }
 
 #[test]
-fn a_staff_text_belongs_to_the_customer_of_its_order_or_waitlist_entry() {
+fn a_staff_note_or_removal_reason_is_attributed_to_the_buyer_of_its_order_or_waitlist_entry() {
     let mut shop = Shop::with_product();
     let sale = SaleCreate { waitlist: true, ..sale_of(SALE, 1) };
     shop.done(STAFF, Action::SaleCreate(sale));

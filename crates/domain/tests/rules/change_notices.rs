@@ -91,7 +91,8 @@ fn the_waitlist_is_mailed_when_its_product_is_taken_off_sale() {
 }
 
 #[test]
-fn a_reminder_holder_hears_of_a_new_shipping_day_or_a_discontinued_product_but_not_a_new_limit() {
+fn a_buyer_with_a_reminder_is_mailed_about_a_new_ship_date_or_discontinuation_but_not_a_new_limit()
+{
     let mut shop = with_reminder();
     let details = |shop: &mut Shop| match &notices(shop)[..] {
         [Content::Plan { details, .. }] => details.iter().copied().collect::<Vec<_>>(),

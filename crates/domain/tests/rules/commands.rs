@@ -264,7 +264,7 @@ fn every_command_round_trips_through_encoding_and_decoding() {
 
 /// Release 0.6.0 could not read them.
 #[test]
-fn level_6_refuses_the_commands_and_values_of_level_7() {
+fn feature_level_6_refuses_the_commands_and_values_of_level_7() {
     for action in samples::level_7_actions() {
         let refusal = Refusal::FeatureUnavailable { level: 7 };
         assert_eq!(unavailable(&action, Level::SIXTH), Some(refusal), "{action:?}");
@@ -275,7 +275,7 @@ fn level_6_refuses_the_commands_and_values_of_level_7() {
 
 /// Release 0.5.0 could not read them.
 #[test]
-fn level_5_refuses_the_commands_and_values_of_level_6() {
+fn feature_level_5_refuses_the_commands_and_values_of_level_6() {
     for action in samples::level_6_actions() {
         let refusal = Refusal::FeatureUnavailable { level: 6 };
         assert_eq!(unavailable(&action, Level::FIFTH), Some(refusal), "{action:?}");
@@ -286,7 +286,7 @@ fn level_5_refuses_the_commands_and_values_of_level_6() {
 
 /// Release 0.4.0 could not read them.
 #[test]
-fn level_4_refuses_the_commands_and_values_of_level_5() {
+fn feature_level_4_refuses_the_commands_and_values_of_level_5() {
     for action in samples::level_5_actions() {
         let refusal = Refusal::FeatureUnavailable { level: 5 };
         assert_eq!(unavailable(&action, Level::FOURTH), Some(refusal), "{action:?}");
@@ -296,7 +296,7 @@ fn level_4_refuses_the_commands_and_values_of_level_5() {
 
 /// Release 0.2.0 could not read them.
 #[test]
-fn level_2_refuses_the_commands_and_values_of_level_3() {
+fn feature_level_2_refuses_the_commands_and_values_of_level_3() {
     let refusal = Refusal::FeatureUnavailable { level: 3 };
     let mut shop = Shop::at(Level::SECOND);
     for action in samples::level_3_actions() {
@@ -309,7 +309,7 @@ fn level_2_refuses_the_commands_and_values_of_level_3() {
 
 /// Release 0.1.0 could not read them, or would decide them differently.
 #[test]
-fn level_1_refuses_the_commands_and_values_of_level_2() {
+fn feature_level_1_refuses_the_commands_and_values_of_level_2() {
     let (new, old): (Vec<_>, Vec<_>) = of_each_kind().into_iter().partition(is_of_level_2);
     for action in old {
         assert_eq!(unavailable(&action, Level::FIRST), None, "{action:?}");

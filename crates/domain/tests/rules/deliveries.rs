@@ -48,7 +48,7 @@ fn the_times_of_a_reported_shipment_and_delivery_are_known_at_feature_level_5_an
 }
 
 #[test]
-fn an_order_that_timers_marked_as_shipped_and_delivered_has_no_time_for_either() {
+fn an_order_marked_shipped_and_delivered_automatically_has_no_shipping_or_delivery_timestamp() {
     let order = left_to_timers(2).row(1);
     assert_eq!(order.status, Status::Delivered);
     assert_eq!(order.shipped_at(), None);
@@ -77,7 +77,7 @@ fn the_return_window_of_a_backdated_delivery_counts_from_the_arrival() {
 }
 
 #[test]
-fn reporting_an_assumed_delivery_can_extend_the_return_window_but_never_shortens_it() {
+fn reporting_the_actual_delivery_time_can_extend_the_return_window_but_never_shortens_it() {
     // The timer assumed an arrival after two days, so the buyer was promised three.
     for (arrival, end) in [(2 * DAY - HOUR, 3 * DAY), (2 * DAY + HOUR, 3 * DAY + HOUR)] {
         let mut shop = left_to_timers(2);
@@ -91,7 +91,7 @@ fn reporting_an_assumed_delivery_can_extend_the_return_window_but_never_shortens
 }
 
 #[test]
-fn a_late_delivery_reopens_an_order_that_a_timer_has_confirmed() {
+fn reporting_a_late_delivery_reopens_the_return_window_of_an_automatically_finalized_order() {
     let mut shop = left_to_timers(3);
     assert_eq!(shop.row(1).status, Status::Confirmed);
     shop.now = 4 * DAY;

@@ -68,7 +68,7 @@ fn a_dispute_publishes_one_event_when_it_opens_and_one_when_it_is_decided() {
 }
 
 #[test]
-fn a_reviewed_inquiry_needs_another_review_only_when_it_becomes_a_chargeback() {
+fn a_reviewed_dispute_inquiry_needs_another_review_only_when_it_becomes_a_chargeback() {
     let mut shop = paid_at(Level::NEWEST);
     for case in [inquiry(), dispute("dp_1", Open, 300)] {
         let cases = [case];
@@ -81,7 +81,7 @@ fn a_reviewed_inquiry_needs_another_review_only_when_it_becomes_a_chargeback() {
 }
 
 #[test]
-fn an_inquiry_keeps_its_due_date_when_a_later_report_omits_the_details() {
+fn a_dispute_inquiry_keeps_its_due_date_when_a_later_provider_report_omits_the_details() {
     let mut shop = paid_at(Level::NEWEST);
     report_all(&mut shop, &[inquiry()]);
     report_latest(&mut shop, dispute("dp_1", Open, 300));
@@ -110,7 +110,7 @@ fn replacing_a_placeholder_with_the_real_dispute_publishes_no_second_event_and_o
 }
 
 #[test]
-fn a_placeholder_stands_for_only_one_of_the_real_disputes_that_replace_it() {
+fn a_second_real_dispute_is_announced_as_new_after_the_first_replaces_the_placeholder_dispute() {
     let mut shop = paid_at(Level::NEWEST);
     report_all(&mut shop, &[dispute("pi_1", Open, PRICE)]);
 

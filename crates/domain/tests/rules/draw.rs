@@ -165,7 +165,7 @@ fn a_draw_accepts_only_the_announced_randomness_and_runs_only_once() {
 }
 
 #[test]
-fn at_level_2_the_draw_mode_and_opening_time_are_locked_after_the_first_entry() {
+fn at_feature_level_2_the_draw_mode_and_opening_time_are_locked_after_the_first_entry() {
     let mut shop = with_draw(Shop::at(Level::SECOND), 1, fixture::local_draw());
     let put_off = |version, at| {
         Action::SaleUpdate(SaleUpdate {

@@ -418,7 +418,7 @@ fn every_staff_command_is_classified_by_whether_it_can_affect_a_draw() {
 }
 
 #[test]
-fn pausing_a_sale_before_its_draw_or_adding_units_only_after_it_is_recorded_in_the_draw_report() {
+fn the_draw_report_records_a_pause_before_the_draw_and_units_held_back_until_after_the_draw() {
     let mut drop = collecting();
     drop.shop.done(STAFF, pause(SALE));
     assert_eq!(drop.throw().shop.memory.get::<DrawActs>(SALE).unwrap().total(), 1);

@@ -54,7 +54,7 @@ fn a_new_code_is_mailed_if_the_previous_mail_has_failed_for_good() {
 }
 
 #[test]
-fn a_new_code_is_mailed_once_the_queued_one_has_only_a_minute_of_its_two_hours_left() {
+fn a_new_email_code_is_queued_only_when_the_unsent_previous_one_is_within_a_minute_of_expiring() {
     let mut shop = Shop::empty();
     request(&mut shop, 1);
     shop.now = 119 * MINUTE - 1;

@@ -14,7 +14,7 @@ fn overdue(level: Level) -> Shop {
 }
 
 #[test]
-fn from_level_2_an_expiry_during_another_buyers_order_is_attributed_to_the_node() {
+fn from_feature_level_2_an_expiry_during_another_buyers_order_is_attributed_to_the_node() {
     for (level, expired_by) in [(Level::FIRST, customer(2)), (Level::SECOND, Actor::Node)] {
         let step = overdue(level).ask(customer(2), order_of(2, &[(S, 1)]));
         let journal = entry(&step.changes).unwrap();

@@ -68,7 +68,7 @@ fn with_pool(change: impl FnOnce(&mut Pool)) -> Memory {
 }
 
 #[test]
-fn a_sound_state_has_no_violations() {
+fn a_consistent_state_has_no_invariant_violations() {
     assert_eq!(rules(&busy()), []);
 }
 
@@ -110,7 +110,7 @@ fn a_balance_that_differs_from_its_ledger_is_detected() {
 
 /// Rule S3.
 #[test]
-fn held_units_without_an_unpaid_order_are_found() {
+fn held_units_without_an_unpaid_order_are_detected() {
     let memory = with_pool(|pool| {
         pool.balances.available -= 1;
         pool.balances.held += 1;
@@ -120,7 +120,7 @@ fn held_units_without_an_unpaid_order_are_found() {
 
 /// Rule S4.
 #[test]
-fn sold_units_without_a_paid_order_are_found() {
+fn sold_units_without_a_paid_order_are_detected() {
     let memory = with_pool(|pool| {
         pool.balances.available -= 1;
         pool.balances.sold += 1;
@@ -157,7 +157,7 @@ fn ordered_units_without_a_usage_row_are_detected() {
 
 /// Rule S6.
 #[test]
-fn oversold_units_are_found() {
+fn oversold_units_are_detected() {
     let memory = with_pool(|pool| {
         pool.balances.available = 0;
         pool.balances.held = 9;
@@ -178,7 +178,7 @@ fn an_order_that_awaits_payment_after_its_units_were_released_is_detected() {
 
 /// Rule S9.
 #[test]
-fn units_released_twice_are_found() {
+fn units_released_twice_are_detected() {
     let mut memory = busy();
     let release = movements(&memory).find(|entry| entry.movement.reason == Reason::Release);
     enter(&mut memory, release.unwrap());
@@ -278,7 +278,7 @@ fn a_waitlist_left_on_a_closed_sale_is_detected() {
 
 /// Rule S13.
 #[test]
-fn refunds_beyond_their_capture_are_found() {
+fn refunds_that_exceed_the_captured_amount_are_detected() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     shop.pay(1);

@@ -232,7 +232,7 @@ fn a_unit_added_after_a_draw_reaches_the_next_person_in_line_only_after_one_paym
 }
 
 #[test]
-fn a_unit_is_not_held_for_a_draw_again_when_an_older_unrelated_order_expires_along_with_it() {
+fn a_freed_unit_is_held_for_a_draw_entrant_only_once_even_if_an_unrelated_order_also_expires() {
     let mut shop = after_an_expired_hold();
     shop.now += PAY_WITHIN;
     shop.tick();
@@ -241,7 +241,7 @@ fn a_unit_is_not_held_for_a_draw_again_when_an_older_unrelated_order_expires_alo
 }
 
 #[test]
-fn a_unit_is_not_held_for_a_draw_again_after_an_entrant_was_served_with_other_units() {
+fn a_unit_held_once_for_a_draw_entrant_is_not_held_again_after_that_entrant_gets_other_units() {
     let mut shop = after_an_expired_hold();
     let allotment = Allotment::UpFromGeneral;
     shop.done(STAFF, Action::SaleAllot(SaleAllot { id: SALE, allotment, quantity: 2, note: None }));

@@ -90,7 +90,7 @@ fn reinstate(shop: &mut Shop, ended: u128, id: u128) -> Order {
 }
 
 #[test]
-fn an_order_is_paid_and_then_confirmed_when_the_other_shop_reports_payment_and_shipment() {
+fn an_order_is_paid_and_then_confirmed_when_the_external_shop_reports_payment_and_shipment() {
     for level in [Level::FOURTH, Level::NEWEST] {
         let mut shop = offered(level);
         assert_eq!(answer(&mut shop, 1, Paid).status, Status::Paid, "{level:?}");
@@ -99,13 +99,13 @@ fn an_order_is_paid_and_then_confirmed_when_the_other_shop_reports_payment_and_s
 }
 
 #[test]
-fn an_unpaid_order_is_confirmed_at_once_if_the_other_shop_has_already_shipped_it() {
+fn an_unpaid_order_is_confirmed_at_once_if_the_external_shop_has_already_shipped_it() {
     let mut shop = offered(Level::NEWEST);
     assert_eq!(answer(&mut shop, 1, Fulfilled).status, Status::Confirmed);
 }
 
 #[test]
-fn a_notification_from_the_other_shop_causes_one_read_of_the_link_and_then_polling_resumes() {
+fn an_external_shop_notification_triggers_one_payment_status_check_and_then_polling_resumes() {
     for level in [Level::FOURTH, Level::NEWEST] {
         let mut shop = offered(level);
         shop.done(Actor::Node, Action::PaymentLook(PaymentLook { order: oid(1), reason: None }));
@@ -115,7 +115,7 @@ fn a_notification_from_the_other_shop_causes_one_read_of_the_link_and_then_polli
 }
 
 #[test]
-fn an_open_payment_link_is_closed_if_its_total_was_edited_in_the_other_shop() {
+fn an_open_payment_link_is_closed_if_its_total_was_edited_in_the_external_shop() {
     for (total, call) in [(PRICE, LinkCall::Poll), (PRICE / 2, LinkCall::Close)] {
         let mut shop = offered(Level::NEWEST);
         let mut report = response(&shop, 1, Open);
@@ -135,7 +135,7 @@ fn a_payment_link_that_was_offered_shortly_before_the_deadline_is_still_closed_o
 }
 
 #[test]
-fn an_expiring_order_gets_the_time_for_a_bank_transfer_if_its_buyer_has_chosen_one() {
+fn an_expiring_orders_deadline_is_extended_if_its_buyer_chose_bank_transfer_in_the_external_shop() {
     let mut shop = ordered(Level::NEWEST, Some(3 * DAY));
     offer_link(&mut shop);
     wait_until(&mut shop, PAY_WITHIN);
@@ -153,7 +153,7 @@ fn the_payment_link_of_a_canceled_order_is_closed_even_if_its_buyer_chose_a_bank
 }
 
 #[test]
-fn an_authorised_payment_in_the_other_shop_extends_the_deadline_to_seven_days_only_once() {
+fn an_authorised_payment_in_the_external_shop_extends_the_deadline_to_seven_days_only_once() {
     let mut shop = offered(Level::NEWEST);
     for now in [MINUTE, DAY] {
         wait_until(&mut shop, now);
@@ -166,7 +166,7 @@ fn an_authorised_payment_in_the_other_shop_extends_the_deadline_to_seven_days_on
 }
 
 #[test]
-fn a_payment_after_expiry_is_put_on_hold_and_its_review_reopens_until_it_is_refunded() {
+fn an_external_shop_payment_after_the_order_expired_is_flagged_for_review_until_it_is_refunded() {
     let mut shop = expired_then(Paid);
     assert_eq!(next_call(&shop.row(1)), Some(LinkCall::Flag));
     answer(&mut shop, 1, OnHold);
@@ -178,7 +178,7 @@ fn a_payment_after_expiry_is_put_on_hold_and_its_review_reopens_until_it_is_refu
 }
 
 #[test]
-fn a_second_payment_at_an_old_link_of_a_paid_order_is_put_on_hold_for_review() {
+fn a_second_payment_through_an_old_payment_link_of_a_paid_order_is_flagged_for_review() {
     let mut shop = offered(Level::NEWEST);
     // A new address closes the first link, and the buyer pays at a second one.
     let address = ShipTo::Sent(Sealed(vec![8; 40]));
@@ -198,7 +198,7 @@ fn a_second_payment_at_an_old_link_of_a_paid_order_is_put_on_hold_for_review() {
 }
 
 #[test]
-fn accepting_a_late_payment_that_the_other_shop_has_shipped_writes_off_the_unit() {
+fn accepting_a_late_payment_that_the_external_shop_has_shipped_writes_off_the_unit() {
     let mut shop = expired_then(Fulfilled);
     shop.done(ADMIN, review());
     assert_eq!(shop.units(S), [0, 0, 0]);
@@ -216,7 +216,7 @@ fn reinstating_an_order_that_was_paid_late_pays_the_new_order_and_lifts_the_ship
 }
 
 #[test]
-fn an_order_that_is_reinstated_twice_is_still_known_to_the_other_shop_by_its_first_id() {
+fn an_order_that_is_reinstated_twice_is_still_known_to_the_external_shop_by_its_first_id() {
     let mut shop = expired_then(Paid);
     reinstate(&mut shop, 1, 2);
     // The link shows as unpaid, so staff cancel the second order. Then it shows as paid again.

@@ -38,7 +38,7 @@ fn wait(shop: &mut Shop, minutes: i64) {
 }
 
 #[test]
-fn the_payment_deadline_is_extended_by_the_wait_for_a_link_up_to_a_limit() {
+fn the_payment_deadline_is_extended_by_the_time_spent_waiting_for_a_payment_link_up_to_a_limit() {
     // Each case is when the buyer asks, how long they wait, the limit, and how far the deadline moves.
     for (asks, waits, limit, moves) in
         [(0, 0, 120, 0), (0, 5, 120, 5), (10, 75, 120, 75), (0, 20, 8, 8), (0, 5, 0, 0)]

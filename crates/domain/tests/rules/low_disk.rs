@@ -7,7 +7,7 @@ use firstcome_domain::{Millis, adds_rows};
 use crate::shop::*;
 
 #[test]
-fn low_disk_space_can_refuse_a_payment_only_if_it_places_a_new_order() {
+fn low_disk_space_can_block_recording_a_bank_transfer_only_if_it_would_reinstate_an_order() {
     let transfer = |reinstate_as| {
         Action::TransferAdd(TransferAdd {
             order: oid(1),

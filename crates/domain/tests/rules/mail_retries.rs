@@ -43,7 +43,8 @@ fn a_mail_error_is_attributed_to_the_senders_account_the_server_or_that_mail_alo
 }
 
 #[test]
-fn a_notice_is_retried_for_a_day_from_its_first_attempt_or_at_level_1_from_being_queued() {
+fn a_notification_mail_is_retried_for_a_day_from_its_first_try_or_at_feature_level_1_from_queueing()
+{
     for (level, last_hour) in [(Level::NEWEST, 34), (Level::FIRST, 24)] {
         let (mut shop, id) = shop_with_notice(level);
         for hour in [10, last_hour - 1, last_hour] {
@@ -71,7 +72,7 @@ fn an_outage_of_the_mail_server_does_not_use_up_the_time_in_which_a_notice_is_re
 }
 
 #[test]
-fn a_failed_mail_with_a_code_keeps_its_text_until_the_code_expires_but_not_at_level_1() {
+fn from_feature_level_2_a_failed_verification_mail_keeps_its_body_until_its_code_expires() {
     for (level, ms_left, is_kept) in
         [(Level::NEWEST, 1, true), (Level::NEWEST, 0, false), (Level::FIRST, 1, false)]
     {

@@ -179,7 +179,7 @@ fn raising_a_fee_again_notifies_buyers_who_were_mailed_the_lower_fee() {
 }
 
 #[test]
-fn a_call_off_cancels_unshipped_orders_despite_a_full_outbox_and_mails_everyone_once() {
+fn canceling_a_sale_cancels_unshipped_orders_despite_a_full_outbox_and_mails_everyone_once() {
     let mut shop = crowd(200, 600);
     let id = Content::CalledOff(String::new()).notice_id(S);
     for number in 1..=150 {
@@ -231,7 +231,7 @@ fn stopping_a_staff_mailing_queues_no_further_mails() {
 }
 
 #[test]
-fn draw_entry_confirmations_are_mailed_in_the_background_until_the_freeze() {
+fn draw_entry_confirmations_are_mailed_in_the_background_until_entries_close() {
     let draw = SaleCreate {
         admission: fixture::local_draw(),
         opens_at: Millis::new(MINUTE),

@@ -79,7 +79,7 @@ fn a_blocked_buyer_is_not_mailed_about_the_next_sale() {
 }
 
 #[test]
-fn a_buyer_with_a_reminder_gets_the_next_sale_mail_only_if_they_booked_too_late_for_one() {
+fn a_buyer_gets_the_next_sale_announcement_only_if_their_reminder_was_set_too_late_to_be_sent() {
     let mut shop = with_requests(2);
     let sale = SaleCreate { opens_at: Millis::new(LEAD_MS), ..sale_of(NEXT, 1) };
     shop.done(STAFF, Action::SaleCreate(sale));
@@ -91,7 +91,7 @@ fn a_buyer_with_a_reminder_gets_the_next_sale_mail_only_if_they_booked_too_late_
 }
 
 #[test]
-fn a_request_becomes_a_reminder_of_the_size_chosen_last_if_the_sale_has_units_of_it() {
+fn a_next_sale_subscription_becomes_a_reminder_for_the_last_chosen_size_if_the_sale_stocks_it() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
     for size in [41, 42, 43, 44] {
@@ -115,7 +115,7 @@ fn a_request_becomes_a_reminder_of_the_size_chosen_last_if_the_sale_has_units_of
 }
 
 #[test]
-fn a_buyers_101st_request_replaces_their_oldest_and_leaves_other_buyers_requests_alone() {
+fn a_buyers_101st_next_sale_subscription_replaces_their_oldest_and_affects_no_other_buyer() {
     let mut shop = Shop::empty();
     for product in 1..=101 {
         let create = Action::ProductCreate(product_of(ProductId::new(product), 0));

@@ -158,7 +158,7 @@ fn an_export_does_not_mark_an_order_as_packed_while_its_cancellation_request_is_
 }
 
 #[test]
-fn an_export_leaves_out_unpaid_and_unknown_orders_and_those_that_wait_for_staff() {
+fn a_parcel_export_omits_unpaid_and_unknown_orders_and_those_with_an_open_cancellation_request() {
     let mut shop = with_paid_order(Shop::with_product());
     shop.order(2, P, 1);
     shop.order(3, P, 1);
@@ -191,7 +191,7 @@ fn a_second_packing_slip_is_refused_unless_staff_ask_for_a_copy() {
 }
 
 #[test]
-fn a_packing_slip_counts_as_a_copy_after_a_manual_packing_mark_but_not_after_an_export() {
+fn a_packing_slip_is_a_copy_if_staff_marked_the_order_as_packed_but_not_if_they_only_exported_it() {
     for (mark, slips) in [(pack(oid(1)), 2), (export_orders(&[1]), 1)] {
         let mut shop = with_paid_order(Shop::with_product());
         shop.done(ADMIN, mark);

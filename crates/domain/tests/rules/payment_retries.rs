@@ -31,7 +31,7 @@ fn retry_in_a_minute() -> Attempt {
 }
 
 #[test]
-fn news_from_the_provider_makes_a_waiting_lookup_due_at_once_but_not_a_waiting_confirmation() {
+fn a_provider_callback_skips_the_retry_delay_of_a_payment_lookup_but_not_of_a_confirmation() {
     for (is_lookup, due) in [(true, 1_000), (false, MINUTE)] {
         let mut shop = paying();
         if is_lookup {

@@ -158,7 +158,7 @@ fn lost_with_account(number: u8, mailbox: u8, quantity: u32) -> Action {
 }
 
 #[test]
-fn a_reentered_order_with_a_lost_account_must_fit_the_purchase_limit_of_its_mailbox() {
+fn an_order_reentered_with_its_account_after_a_restore_must_fit_the_per_mailbox_purchase_limit() {
     let mut shop = Shop::with_product();
     let admission = Admission { limit_by: BY_MAILBOX, ..Admission::default() };
     let sale = SaleCreate { admission, per_customer_limit: 3, ..sale_of(SALE, 10) };

@@ -169,7 +169,7 @@ fn collect(directory: &Path, found: &mut BTreeSet<(String, String)>) {
 }
 
 #[test]
-fn every_stored_text_field_is_sealed_or_listed_as_not_personal() {
+fn every_stored_text_field_is_encrypted_or_listed_as_not_personal() {
     let mut found = BTreeSet::new();
     collect(&Path::new(env!("CARGO_MANIFEST_DIR")).join("src"), &mut found);
     let known = PLAIN.iter().map(|(folder, field, _)| ((*folder).to_owned(), (*field).to_owned()));

@@ -359,7 +359,7 @@ fn compare_with_the_model(steps: impl Strategy<Value = Vec<Step>>) -> BTreeMap<&
 
 /// Rule P6.
 #[test]
-fn money_and_units_agree_with_a_naive_model() {
+fn refunds_and_stock_under_random_order_corrections_agree_with_a_naive_model() {
     enough(
         &compare_with_the_model(level_2_steps()),
         &[

@@ -126,7 +126,7 @@ fn reminders_are_sent_in_booking_order_up_to_the_daily_limit_and_the_rest_count_
 }
 
 #[test]
-fn entrants_of_a_draw_and_buyers_of_a_called_off_sale_get_no_reminder() {
+fn draw_entrants_and_buyers_of_a_canceled_sale_get_no_reminder() {
     let mut shop = shop_of(3, scheduled(fixture::local_draw()));
     for buyer in 1..=3 {
         book(&mut shop, buyer);
@@ -396,7 +396,7 @@ fn a_next_sale_alert_survives_a_sale_that_never_opened_but_is_deleted_when_its_b
 }
 
 #[test]
-fn reminders_that_were_mailed_stay_done_when_the_next_batch_of_requests_becomes_reminders() {
+fn sent_reminders_are_not_requeued_when_more_next_sale_subscriptions_become_reminders() {
     // One step serves 128 requests.
     let mut shop = with_requests(129);
     let next = SaleId::new(2);

@@ -104,7 +104,7 @@ fn a_refund_after_a_restore_is_recorded_once_and_the_buyer_is_mailed_only_if_it_
 }
 
 #[test]
-fn the_last_step_ends_an_aborted_or_unchecked_reopening_but_not_a_running_one() {
+fn finishing_clears_an_aborted_or_unchecked_shop_reopening_but_is_refused_for_one_in_progress() {
     let mut shop = on_hold(Level::NEWEST);
     assert!(takes(&mut shop, 1, Begin));
     assert!(!takes(&mut shop, 1, Finish));

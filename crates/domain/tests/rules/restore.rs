@@ -198,7 +198,7 @@ fn only_a_restore_may_erase_or_block_the_last_admin() {
 }
 
 #[test]
-fn the_leader_waits_for_the_next_payment_deadline_unless_the_shop_is_on_hold() {
+fn the_next_timer_is_the_payment_deadline_unless_the_shop_is_closed_after_a_restore() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     assert_eq!(next_timer(&shop.memory), Some(Millis::new(PAY_WITHIN)));
@@ -207,7 +207,7 @@ fn the_leader_waits_for_the_next_payment_deadline_unless_the_shop_is_on_hold() {
 }
 
 #[test]
-fn a_reader_finds_the_first_restore_after_the_revision_that_it_knows() {
+fn looking_up_restores_by_revision_returns_the_first_restore_after_that_revision() {
     let mut shop = Shop::with_product();
     let start = shop.memory.last();
     let [first, second] = [MINUTE, DAY].map(|now| {
@@ -246,7 +246,7 @@ fn the_backup_bucket_counts_as_removed_only_if_staff_disconnected_it_since_the_r
 }
 
 #[test]
-fn a_copy_that_was_restored_for_a_rehearsal_stays_one_after_it_reopens() {
+fn a_shop_restored_as_a_rehearsal_is_still_marked_as_a_rehearsal_after_it_reopens() {
     assert!(!is_rehearsal(&Shop::empty().memory));
     for expected in [true, false] {
         let mut shop = Shop::empty();

@@ -31,7 +31,7 @@ fn pre_order(id: SaleId, day: i64) -> SaleCreate {
 }
 
 #[test]
-fn a_new_sale_warns_if_it_has_no_units_or_leaves_some_for_anybody_to_buy() {
+fn creating_a_sale_warns_if_it_has_no_units_or_leaves_stock_that_can_be_bought_outside_the_sale() {
     for (units, expected) in
         [(10, vec![]), (9, vec!["general_stock"]), (0, vec!["general_stock", "no_units"])]
     {
@@ -40,7 +40,7 @@ fn a_new_sale_warns_if_it_has_no_units_or_leaves_some_for_anybody_to_buy() {
 }
 
 #[test]
-fn a_size_without_units_is_reported_on_the_whole_sale_until_that_closes() {
+fn a_sale_has_a_warning_about_a_size_without_units_until_the_sale_closes() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));
     shop.done(STAFF, variant_of(41, 2));
@@ -75,7 +75,7 @@ fn a_sale_warns_of_less_than_a_day_to_pay_only_if_buyers_can_pay_it_by_bank_tran
 }
 
 #[test]
-fn a_new_sale_without_a_shipping_date_warns_until_the_last_sales_pre_orders_begin_to_ship() {
+fn a_new_sale_without_a_ship_date_gets_a_warning_until_the_previous_sales_pre_order_ship_date() {
     for (now, next, expected) in [
         (30 * DAY - 1, sale_of(NEXT, 10), vec!["last_sale_pre_order"]),
         (30 * DAY - 1, pre_order(NEXT, 60), vec![]),

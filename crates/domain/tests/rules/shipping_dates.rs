@@ -57,7 +57,7 @@ fn listed_under(shop: &Shop, concern: Concern) -> Vec<u128> {
 }
 
 #[test]
-fn a_later_shipping_date_reaches_every_paid_order_but_flags_only_those_being_packed() {
+fn postponing_the_shipping_date_updates_every_paid_order_but_flags_only_those_being_packed() {
     let mut shop = shop_with_orders();
     move_orders_to(&mut shop, 5);
     assert_eq!([1, 2].map(|id| shop.row(id).ships_from()), [Some(date(5)); 2]);
@@ -77,7 +77,7 @@ fn moving_the_shipping_date_back_to_today_clears_the_flag_of_a_postponed_order()
 }
 
 #[test]
-fn acknowledging_an_order_clears_a_postponement_an_outdated_label_or_both_at_once() {
+fn acknowledging_an_order_clears_its_postponed_flag_its_outdated_label_flag_or_both() {
     for flags in [&["postponed"][..], &["label_outdated"], &["label_outdated", "postponed"]] {
         let mut shop = shop_with_orders();
         if flags.contains(&"label_outdated") {
@@ -96,7 +96,7 @@ fn acknowledging_an_order_clears_a_postponement_an_outdated_label_or_both_at_onc
 }
 
 #[test]
-fn acknowledging_a_called_off_order_that_was_once_postponed_takes_it_off_the_list() {
+fn acknowledging_a_once_postponed_order_of_a_canceled_sale_clears_all_its_attention_flags() {
     let mut shop = Shop::with_product();
     let ticket = ProductId::new(2);
     shop.done(

@@ -75,7 +75,7 @@ fn confirming_or_starting_to_pay_extends_a_short_reservation_to_the_full_payment
 }
 
 #[test]
-fn an_uncommitted_reservation_expires_and_its_reinstatement_gets_the_full_time_to_pay() {
+fn an_unconfirmed_reservation_expires_and_gets_the_full_time_to_pay_when_reinstated() {
     let mut shop =
         shop_with(SettingsExtra { commit_within_ms: Some(5 * MINUTE), ..SettingsExtra::default() });
     hold(&mut shop, 1);
@@ -94,7 +94,7 @@ fn an_uncommitted_reservation_expires_and_its_reinstatement_gets_the_full_time_t
 }
 
 #[test]
-fn a_short_hold_is_never_longer_than_the_time_to_pay() {
+fn the_deadline_to_confirm_a_reservation_is_never_later_than_the_payment_deadline() {
     let order = hold(&mut Shop::with_product(), 1);
     assert_eq!((pay_by(&order), order.extra.full_pay_by), (PAY_WITHIN, None));
 }
@@ -171,7 +171,7 @@ fn commit(id: u128) -> Action {
 }
 
 #[test]
-fn an_ordinary_order_is_binding_from_its_creation_and_a_reservation_from_its_commitment() {
+fn an_ordinary_order_is_binding_once_created_and_a_reservation_once_the_buyer_confirms_it() {
     let mut shop = shop_with(SettingsExtra::default());
     assert_eq!(hold(&mut shop, 1).bound(), None);
     shop.now = MINUTE;
@@ -183,7 +183,7 @@ fn an_ordinary_order_is_binding_from_its_creation_and_a_reservation_from_its_com
 }
 
 #[test]
-fn committing_announces_no_extension_if_staff_have_already_extended_past_the_full_deadline() {
+fn confirming_a_reservation_emits_no_extension_event_if_staff_already_set_a_later_deadline() {
     let mut shop = shop_with(SettingsExtra::default());
     shop.done(STAFF, Action::SaleCreate(sale_of(SALE, 1)));
     let Action::OrderCreate(order) = order_of(1, &[(S, 1)]) else { panic!("an order") };

@@ -57,7 +57,7 @@ fn partly_refunded_with_gift() -> Shop {
 }
 
 #[test]
-fn the_first_refund_of_exactly_the_surplus_adds_no_debt_but_a_second_one_does() {
+fn refunding_exactly_the_overpaid_amount_adds_to_the_amount_owed_only_the_second_time() {
     for level in [Level::FIFTH, Level::SIXTH, Level::SEVENTH] {
         let mut shop = overpaid(level);
         for next in level.0 + 1..=Level::SEVENTH.0 {
@@ -71,7 +71,7 @@ fn the_first_refund_of_exactly_the_surplus_adds_no_debt_but_a_second_one_does() 
 }
 
 #[test]
-fn refunding_a_unit_for_the_same_amount_as_the_surplus_is_a_separate_refund() {
+fn a_unit_refund_equal_to_an_overpayment_is_owed_in_addition_to_the_overpayment() {
     let mut shop = overpaid(Level::NEWEST);
     let order = order_in(shop.done(ADMIN, refund_unit(P, Some(300))));
     assert_eq!(order.payment.owed(), 600);
@@ -122,7 +122,7 @@ fn a_stripe_refund_in_dinars_must_be_a_multiple_of_ten_fils_unless_it_is_all_tha
 
 /// At this level, refunding all the remaining money would cancel the whole order.
 #[test]
-fn at_level_2_a_unit_refund_cannot_use_up_the_payment_while_a_failed_refund_is_owed() {
+fn at_feature_level_2_refunding_all_remaining_money_is_refused_while_a_failed_refund_is_owed() {
     let mut shop = Shop::at(Level::SECOND).and_product();
     shop.order(1, P, 2);
     shop.done(Actor::Node, paid_by_stripe(2 * PRICE));

@@ -79,7 +79,7 @@ fn booked(shop: &Shop) -> Vec<(CountryCode, i64)> {
 }
 
 #[test]
-fn an_order_is_taxed_at_its_destination_only_if_that_has_a_rate_or_the_shop_has_no_country() {
+fn the_destination_is_the_tax_country_only_if_it_has_a_tax_rate_or_the_shop_has_no_home_country() {
     for (home, destination, taxed) in
         [(Some("DE"), "FR", "DE"), (Some("DE"), "DK", "DK"), (None, "FR", "FR")]
     {
@@ -91,7 +91,7 @@ fn an_order_is_taxed_at_its_destination_only_if_that_has_a_rate_or_the_shop_has_
 }
 
 #[test]
-fn a_partial_payment_follows_three_changes_of_tax_country_and_then_waits_until_fully_paid() {
+fn a_partial_payment_is_rebooked_to_a_new_tax_country_three_times_and_then_only_when_fully_paid() {
     let mut shop = shop_with(profile());
     order_to(&mut shop, "DE");
     transfer(&mut shop, 100);

@@ -93,7 +93,7 @@ fn tax_lines(shop: &Shop, is_refund: bool) -> Vec<(Option<u16>, i64, i64)> {
 }
 
 #[test]
-fn a_payment_and_a_refund_each_count_in_their_own_quarter_of_an_hour() {
+fn a_payment_and_its_refund_are_each_booked_in_the_15_minute_revenue_period_in_which_they_occur() {
     let mut shop = paid(Level::NEWEST);
     act(&mut shop, 20, refund_of(300));
 
@@ -150,7 +150,7 @@ fn a_refund_made_at_the_provider_is_reversed_if_it_fails() {
 }
 
 #[test]
-fn from_level_7_a_refund_at_the_provider_that_is_pending_at_first_is_booked_with_its_tax() {
+fn from_feature_level_7_a_refund_at_the_provider_that_is_pending_at_first_is_booked_with_its_tax() {
     for (level, tax) in [(Level::SIXTH, 0), (Level::NEWEST, -60)] {
         let mut shop = paid(level);
         act(&mut shop, 2, stripe_lists(&[("re_1", 300, Pending)]));
@@ -174,7 +174,7 @@ fn interleavings(statuses: [&[RefundStatus]; 2]) -> Vec<Vec<(usize, RefundStatus
 }
 
 #[test]
-fn the_booked_tax_matches_the_booked_money_however_two_refunds_at_the_provider_proceed() {
+fn booked_tax_stays_proportional_to_booked_money_for_any_interleaving_of_two_provider_refunds() {
     let lives: [&[RefundStatus]; 5] = [
         &[Succeeded],
         &[Failed],
@@ -328,7 +328,7 @@ fn reinstating_an_order_moves_its_part_payment_without_booking_a_new_payment() {
 }
 
 #[test]
-fn a_part_payment_moves_to_the_country_of_a_new_address_and_keeps_its_date() {
+fn a_partial_payment_is_rebooked_to_the_tax_country_of_a_new_address_and_keeps_its_date() {
     let send_to = |country: &str| {
         let sealed = Sealed(country.repeat(20).into_bytes());
         Action::OrderAddressSet(OrderAddressSet {
@@ -352,7 +352,7 @@ fn a_part_payment_moves_to_the_country_of_a_new_address_and_keeps_its_date() {
 }
 
 #[test]
-fn an_order_from_before_level_4_has_its_payments_and_refunds_rebuilt_up_to_a_given_time() {
+fn an_order_from_before_feature_level_4_has_its_payments_and_refunds_rebuilt_up_to_a_given_time() {
     let mut shop = paid(Level::THIRD);
     act(&mut shop, 2, refund_of(300));
     act(&mut shop, 3, captured(1, "duplicate", 1_000));
@@ -388,7 +388,7 @@ fn rebuilt_transactions_include_a_lost_dispute_as_a_chargeback() {
 }
 
 #[test]
-fn a_backdated_transfer_is_stored_and_not_rebuilt_a_second_time() {
+fn a_backdated_transfer_is_not_duplicated_when_older_transactions_are_rebuilt_from_orders() {
     for level in [Level::FOURTH, Level::NEWEST] {
         let mut shop = ordered(level);
         let record = TransferRecord {

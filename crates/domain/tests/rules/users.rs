@@ -1018,7 +1018,7 @@ fn a_mail_whose_id_is_already_in_the_outbox_is_refused() {
 }
 
 #[test]
-fn a_blocked_user_is_told_so_and_not_that_a_sale_is_sold_out() {
+fn the_order_precheck_does_not_report_sold_out_to_a_blocked_user() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
     let late = Command::new(customer(7), order_of(2, &[(S, 1)]));

@@ -65,7 +65,7 @@ fn a_waitlisted_buyer_whose_country_is_unserved_or_unknown_gets_an_order_without
 }
 
 #[test]
-fn an_edit_of_a_saved_address_reaches_the_order_of_a_waitlisted_buyer_from_level_2_on() {
+fn from_feature_level_2_an_order_created_from_a_waitlist_uses_the_latest_edit_of_a_saved_address() {
     for (level, length) in [(Level::FIRST, 40), (Level::SECOND, 50)] {
         let mut shop = out_of_stock(level, false);
         shop.done(customer(1), save(1, 40));

@@ -54,7 +54,7 @@ fn after_three_unpaid_orders_from_a_waitlist_a_buyer_gets_a_short_deadline_and_n
 }
 
 #[test]
-fn waitlist_orders_left_unpaid_below_level_7_do_not_count_after_the_upgrade() {
+fn waitlist_orders_left_unpaid_below_feature_level_7_do_not_count_after_the_upgrade() {
     let mut shop = shop_at(Level::SIXTH);
     for entry in 1..=4 {
         assert_eq!(miss_turn(&mut shop, 1, entry), ORDINARY);

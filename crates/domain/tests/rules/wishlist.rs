@@ -54,7 +54,7 @@ fn adding_a_wishlist_item_again_replaces_its_quantity_instead_of_adding_to_it() 
 }
 
 #[test]
-fn an_item_is_shown_with_the_current_price() {
+fn a_wishlist_item_is_shown_with_the_current_price() {
     let mut shop = Shop::with_sale(1);
     let price = |shop: &mut Shop, pool| wish_in(shop.done(customer(1), wish(pool, 1))).unit_price;
     assert_eq!(price(&mut shop, P), won(PRICE));

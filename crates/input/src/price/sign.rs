@@ -159,7 +159,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn every_symbol_is_listed_once_with_known_currencies() {
+    fn every_currency_symbol_is_listed_once_with_known_currencies() {
         let mut seen = BTreeSet::new();
         for (symbols, codes) in SYMBOLS.iter().chain(SHARED_SYMBOLS) {
             assert!(codes.split(' ').all(|code| Sign::of_code(code).is_some()), "{codes}");

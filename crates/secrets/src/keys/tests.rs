@@ -122,7 +122,7 @@ fn derived_keys_differ_by_purpose_and_by_user() {
 }
 
 #[test]
-fn no_secret_appears_in_output() {
+fn debug_output_of_keys_contains_no_key_material() {
     let master = MasterKey::parse(ONE).unwrap();
     let keys = Keys::new(&master).unwrap();
     let printed = format!("{master:?} {keys:?}");

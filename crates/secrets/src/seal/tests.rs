@@ -25,7 +25,7 @@ fn alice() -> DataKey {
 }
 
 #[test]
-fn sealing_is_randomized_and_detects_tampering() {
+fn encryption_is_randomized_and_detects_tampering() {
     let alice = alice();
     let one = alice.seal_address(&address()).unwrap();
     let two = alice.seal_address(&address()).unwrap();
@@ -92,7 +92,7 @@ fn an_encrypted_address_contains_none_of_its_fields_in_plain_text() {
 
 /// The longest body that can be sealed, and one byte more.
 #[test]
-fn a_body_is_sealed_up_to_the_size_limit_and_refused_beyond_it() {
+fn a_body_is_encrypted_up_to_the_size_limit_and_refused_beyond_it() {
     let with =
         |bytes: usize| json!(["x".repeat(bytes % 200), "\u{1f3e0}".repeat(bytes / 200 * 50)]);
     let size =

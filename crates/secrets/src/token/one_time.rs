@@ -88,7 +88,7 @@ mod tests {
 
     /// Codes from only a part of the range would be easier to guess.
     #[test]
-    fn every_digit_is_equally_likely_at_every_position_of_a_generated_code() {
+    fn every_digit_is_equally_likely_at_every_position_of_a_generated_one_time_code() {
         const DRAWS: u32 = 100_000;
         let mut at_place = [[0_u32; 10]; 6];
         for _ in 0..DRAWS {
@@ -119,7 +119,7 @@ mod tests {
     }
 
     #[test]
-    fn only_six_digits_parse_as_a_code() {
+    fn only_six_digits_parse_as_a_one_time_code() {
         for (typed, code) in
             [("000000", "000000"), (" 123 456\n", "123456"), ("\u{ff11}23-456", "123456")]
         {

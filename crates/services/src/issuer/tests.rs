@@ -607,7 +607,7 @@ async fn fetched_keys_are_refreshed_hourly_and_stay_in_use_if_a_refresh_fails() 
 }
 
 #[tokio::test(start_paused = true)]
-async fn unknown_kids_cause_one_fetch_a_minute_at_most() {
+async fn tokens_with_unknown_key_ids_trigger_at_most_one_key_set_fetch_a_minute() {
     let dir = tempfile::tempdir().unwrap();
     let issuer = shop_without_keys();
     let url = Url::answering([Some(json!({ "keys": [ed25519_jwk("d")] }))]);

@@ -192,7 +192,7 @@ const ENTRIES: u64 = 280;
 const INDEX_MAX: u16 = 1095;
 
 #[test]
-fn a_snapshot_of_version_1_installs() {
+fn a_snapshot_in_format_version_1_can_still_be_installed() {
     let home = Home::empty();
     let node = home.create();
     // The install recomputes the state hash over the rows.
@@ -208,14 +208,15 @@ fn a_snapshot_of_version_1_installs() {
 }
 
 #[test]
-fn applying_level_1_commands_reproduces_the_recorded_state_hashes() {
+fn applying_feature_level_1_commands_reproduces_the_recorded_state_hashes() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     node.goes_on_as_recorded(&further(node.applied()), "v1/further.txt");
 }
 
 #[test]
-fn applying_commands_across_an_upgrade_to_level_2_reproduces_the_recorded_hashes_and_snapshot() {
+fn applying_commands_across_an_upgrade_to_feature_level_2_reproduces_the_recorded_hashes_and_snapshot()
+ {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     node.goes_on_as_recorded(&raised(node.applied()), "v2/further.txt");

@@ -8,7 +8,7 @@ fn the_default_time_to_pay_is_fifteen_minutes() {
 }
 
 #[test]
-fn the_defaults_are_within_the_limits() {
+fn every_default_setting_is_within_its_allowed_range() {
     assert_eq!(Settings::default().check().0, []);
     assert_eq!(Settings::for_new_cluster().check().0, []);
 }
