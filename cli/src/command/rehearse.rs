@@ -17,7 +17,7 @@ Examples:
   firstcome rehearse --pages --sign-in code
   firstcome rehearse --pages --buyers 5000 --units 400 --watchers 5000 --skip-accounts
   firstcome rehearse --buyers 1000 --units 400 --hold 5m --chart drop.html
-  firstcome rehearse --mail-delay 1s --set mail.connections=64
+  firstcome rehearse --mail-delay 1s --set mail.connections=128
   firstcome rehearse --provider toss --buyers 3000 --units 3000 --skip-accounts --together
   firstcome rehearse --opening draw --scripts 10 --buyers 10000 --units 500 --skip-accounts
   firstcome rehearse --sign-in code --crowd 100000 --mail-delay 500ms --mail-rate 14

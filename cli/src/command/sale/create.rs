@@ -67,7 +67,7 @@ pub(super) struct Args {
     /// Hide the sale from buyers until `sale update --draft false`.
     #[arg(long)]
     draft: bool,
-    /// Use the same defaults as the console's "New drop" form: the winners of a draw get at least 12
+    /// Use two defaults of the console's "New drop" form: the winners of a draw get at least 12
     /// hours to pay, and the product is sold only in sales. For a draft, repeat this flag when you
     /// publish it.
     #[arg(long)]

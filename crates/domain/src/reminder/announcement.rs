@@ -37,7 +37,7 @@ const BATCH_MAX: usize = 128;
 /// What happens to buyers' requests to be told of a product's next sale, once such a sale is public.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Service {
-    /// Each request becomes a reminder of the sale.
+    /// Every buyer who asked to hear of the next drop gets a reminder for this sale.
     Remind,
     /// Each request becomes a mail, because the sale opens too soon for a reminder.
     Mail,

@@ -25,8 +25,8 @@ pub(super) struct Report {
     evidence: Evidence,
     provider: Traffic,
     mail: Traffic,
-    /// The seconds from the sale's opening to the last payment, or `None` if nobody paid. If all winners
-    /// confirm their payments at the same moment, the time is measured from that moment.
+    /// The seconds from the sale's opening to the last payment, or `None` if nobody paid. With
+    /// `--together`, which makes all winners confirm at once, it counts from their confirmations.
     paying: Option<f64>,
     codes: Option<CodeWait>,
     /// The reasons why buyers had to wait, with the bottleneck first.

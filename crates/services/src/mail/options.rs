@@ -29,7 +29,7 @@ pub struct MailOptions {
     pub from: Sender,
     /// The shop name to use in mails, unless the shop's profile sets a name.
     pub shop_name: ShopName,
-    /// Where a password is reset, unless the shop's profile has a URL.
+    /// The page that password reset mails link to, as long as the shop's profile has no web address.
     pub reset_url: ResetUrl,
     /// The server of the transport `smtp`.
     pub smtp: SmtpOptions,

@@ -5,7 +5,7 @@ use firstcome_domain::value::Revision;
 /// The most rows that one call of a filtered list examines, which takes about a millisecond.
 pub(super) const EXAMINED_MAX: usize = 1000;
 
-/// The position of a row in a list, which is ordered by the log entry that created it.
+/// The position of a row in a list. Rows are listed in the order of the log entries that created them.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub struct Cursor<I> {
     /// The revision of the log entry that created the row.
