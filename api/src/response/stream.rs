@@ -85,7 +85,7 @@ impl Open {
 pub(crate) struct StreamSlot {
     open: Arc<Mutex<Open>>,
     is_staff: bool,
-    clients: Vec<Client>,
+    clients: Box<[Client]>,
 }
 
 impl Streams {
@@ -142,7 +142,7 @@ impl Streams {
             return Err(later(Problem::new(Code::Overloaded).detail(detail)));
         }
         share.open += 1;
-        let clients: Vec<_> = limits.into_iter().map(|(client, _)| client).collect();
+        let clients: Box<[_]> = limits.iter().map(|(client, _)| *client).collect();
         for client in &clients {
             *open.by_client.entry(*client).or_default() += 1;
         }

@@ -444,6 +444,10 @@ impl Drop for Part {
     fn drop(&mut self) {
         let mut state = self.exchange.shared.state.lock();
         state.unsent.remove(&self.number);
+        if state.unsent.is_empty() {
+            // An emptied map keeps its last node, which every waiting browser would then hold.
+            state.unsent = BTreeMap::new();
+        }
         state.sent_at = Some(Instant::now());
     }
 }
