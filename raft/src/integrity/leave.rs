@@ -169,7 +169,7 @@ async fn decide_repair(options: &Options, record: &DamageRecord) -> bool {
 pub(super) async fn may_repair(options: &Options, record: &DamageRecord) -> bool {
     let Some(why_not) = why_not_repairable(options, record).await else { return true };
     let page = if record.kind == DamageKind::Conflict {
-        "`firstcome manual runbook/damaged-data#the-shop-is-out-of-date`"
+        "`firstcome manual runbook/damaged-data#a-node-has-orders-that-the-others-have-lost`"
     } else {
         "`firstcome manual runbook/damaged-data`"
     };
