@@ -263,9 +263,10 @@ impl Options {
 }
 
 /// Prompts for those settings of the external service `name` that `change` lacks. Asks for the required
-/// settings if the service is not configured yet (`is_new`), and for both required and common optional
-/// ones if the command had no options (`is_bare`). Otherwise asks only for secrets: the one for a user
-/// name or key given as an option, and the secret of the service `external`.
+/// settings if the service is not configured yet (`is_new`), or if the command had no options
+/// (`is_bare`). Whenever it asks for a relay or a bucket, it also asks for the common optional settings.
+/// Otherwise it asks only for secrets: the one for a user name or key given as an option, and the secret
+/// of the service `external`.
 fn ask(
     name: &str,
     change: &mut ConnectionChange,
@@ -292,9 +293,10 @@ fn ask(
         output::note("Press Enter to keep a value.");
     }
     if name == "smtp" {
+        let asks_for_host = is_bare || (is_new && change.host.is_none());
         text(&mut change.host, "Mail relay, such as smtp.example.com")?;
-        if is_bare {
-            let mut port = None;
+        if asks_for_host {
+            let mut port = change.port.map(|port| port.to_string());
             text(&mut port, "Its port, if not 587")?;
             let wrong = |_| ExitError::new(Exit::Usage, "a port is a number up to 65535");
             change.port = port.map(|it| it.parse()).transpose().map_err(wrong)?;
@@ -306,11 +308,12 @@ fn ask(
         return text(&mut change.from, "Sender of mails, such as shop@shop.example");
     }
     if name == "backup" {
+        let asks_for_bucket = is_bare || (is_new && change.bucket_url.is_none());
         text(
             &mut change.bucket_url,
             "Bucket, such as https://s3.eu-west-1.amazonaws.com/BUCKET/FOLDER",
         )?;
-        if is_bare {
+        if asks_for_bucket {
             text(&mut change.region, "Its region, if not us-east-1")?;
         }
         text(&mut change.key_id, "ID of the access key")?;
