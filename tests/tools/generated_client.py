@@ -35,11 +35,16 @@ for _ in range(2):
     post(f"orders/{new['id']}/refunds", amount=500, reason="scratched")
 post(f"orders/{new['id']}/shipments", tracking_no="1")
 post(f"orders/{new['id']}/shipments", tracking_no="2")
+shirt = post("products", name="Shirt", price={"amount": 900, "currency": "EUR"}, stock=0, no_shipping=True)["id"]
+small = post("products", parent_id=shirt, options={"Size": "S"}, stock=3)["id"]
+sizes = [{"product_id": small, "units": 3}]
+drop = post("sales", product_id=shirt, title="Drop", opens_at="2020-01-01T00:00:00Z", variants=sizes)
 
 orders, refunds, stock = followed = mirror()
 assert {(old, "canceled", 2490, 0), (new["id"], "shipping", 2490, 2500)} <= set(orders), orders
 assert sorted(it[2] for it in refunds) == [10, 500, 500], refunds
 assert (desk, 4, 0, 1, 0) in stock, stock
+assert (drop["variants"][0]["sale_id"], 3, 0, 0, 0) in stock and drop["id"] not in [it[0] for it in stock], stock
 # A position that the shop refuses makes it load the state, which must be the same.
 with sqlite3.connect("mirror.db") as db:
     db.execute("UPDATE position SET after = after + 1000000")

@@ -8,10 +8,11 @@ import os
 import sqlite3
 import time
 from collections.abc import Iterator
+from functools import cache
 from typing import Any
 
 from firstcome_client import AuthenticatedClient
-from firstcome_client.api.catalogue import list_products, list_sales
+from firstcome_client.api.catalogue import get_sale, list_products, list_sales
 from firstcome_client.api.staff_orders import list_all_orders
 from firstcome_client.api.staff_records import list_events
 from firstcome_client.models import ListProductsStatus
@@ -36,29 +37,37 @@ class Gap(Exception):
     """The events no longer lead from our position to the present."""
 
 
+def read(operation: Any, **query: Any) -> Any:
+    """Returns the response to a read, after waiting out any rate limit."""
+    while (response := operation.sync_detailed(client=client, **query)).status_code == 429:
+        time.sleep(int(response.headers["Retry-After"]))
+    if response.status_code == 410:
+        raise Gap(response.parsed.reason)
+    if response.status_code not in (200, 404):
+        raise SystemExit(response.content.decode())
+    return response
+
+
 def pages(operation: Any, **query: Any) -> Iterator[tuple[list[Json], int]]:
     """Yields each page of a list, with the revision that it was read at."""
     while True:
-        response = operation.sync_detailed(client=client, limit=100, **query)
-        if response.status_code == 429:
-            time.sleep(int(response.headers["Retry-After"]))
-            continue
-        if response.status_code == 410:
-            raise Gap(response.parsed.reason)
-        if response.status_code != 200:
-            raise SystemExit(response.content.decode())
+        response = read(operation, limit=100, **query)
         yield [it.to_dict() for it in response.parsed.data], int(response.headers["X-Revision"])
         if not response.parsed.next_cursor:
             return
         query["cursor"] = response.parsed.next_cursor
 
 
-def set_stock(pool: str, stock: Json) -> None:
-    """Stores the units of a product or a sale. One without any, such as the parent of variants, gets no row."""
+@cache
+def has_variants(pool: str) -> bool:
+    """Whether this is a sale whose stock is only the sum over its variants."""
+    return pool.startswith("sal_") and bool(read(get_sale, id=pool).parsed.to_dict().get("variants"))
 
+
+def set_stock(pool: str, stock: Json) -> None:
+    """Stores the units of a product or a sale. One without any gets no row."""
     db.execute("REPLACE INTO stock VALUES (:pool, :available, :held, :sold, :scrapped)", {**stock, "pool": pool})
     db.execute("DELETE FROM stock WHERE pool = ? AND available + held + sold + scrapped = 0", (pool,))
-
 
 
 def load() -> int:
@@ -95,7 +104,7 @@ def apply(event: Json) -> None:
 
     if data.get("test"):
         update("test = ?", True)
-    if event["type"] == "stock.changed":
+    if event["type"] == "stock.changed" and not has_variants(data["pool"]):
         set_stock(data["pool"], data)
     elif subject == "order":
         if what == "created":
