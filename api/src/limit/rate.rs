@@ -165,9 +165,10 @@ impl RateLimits {
             return None;
         }
         Some(format!(
-            "limits.sign_in_ip lets one network ask for more codes in a day than the about {quota} mails \
-             that your relay may send, and then nobody can sign in: lower it, or use a larger relay \
-             (/manual/sell/mail)."
+            "limits.sign_in_ip lets one network ask for more than {quota} codes in a day. That could use \
+             up your relay's quota, and then nobody can sign in. Lower it in each node's settings, for \
+             example to \"{}/24h\", or use a larger relay (/manual/sell/mail).",
+            (quota / 2).max(1)
         ))
     }
 

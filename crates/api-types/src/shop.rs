@@ -58,8 +58,8 @@ pub struct ShopBody {
     /// A few lines of plain text for the front page.
     #[schema(example = "Small runs, made in Porto.")]
     pub intro: Option<String>,
-    /// Instructions for paying by bank transfer, in plain text. Buyers see them when no payment provider
-    /// is available for their payment.
+    /// Instructions for paying by bank transfer, in plain text. With them, buyers are offered a
+    /// transfer, also beside a payment provider.
     #[schema(example = "IBAN DE02 1203 0000 0000 2020 51")]
     pub payment_instructions: Option<String>,
     /// The expected delivery time, shown above the button that places a binding order.

@@ -38,8 +38,9 @@ Example, with the new program in this directory:
 
 It checks that the shop can spare this node, drains it, installs itself as /usr/local/bin/firstcome,
 updates the unit, restarts the service, and waits until the node is ready. If the new program exits,
-it puts the old program and unit back. With one or two hosts, the shop stops for the restart, so it
-asks first. If it is interrupted, run it again.")]
+it puts the old program and unit back, unless they are from a package or the upgrade is finalized.
+With one or two hosts, the shop stops for the restart, so it asks first. If it is interrupted, run
+it again.")]
     Install(install::Args),
     /// Show the release of each member, and whether the upgrade can be finalized.
     Status,

@@ -49,7 +49,8 @@ const TRIAL_TIME: Duration = Duration::from_hours(48);
 const REPAIR_REMEDY: &str = "Keep the other nodes running until its repair has finished, or give it up with `firstcome cluster remove`";
 const LOST_REMEDY: &str =
     "Pause the sales, and find the payments without an order with `firstcome payment reconcile`";
-const NAME_REMEDY: &str = "Correct or remove that DNS record, or open the port";
+const NAME_REMEDY: &str =
+    "Point the name's DNS records at the shop's hosts alone, or open the port";
 const NAME_PAGE: &str = "/manual/runbook/https";
 
 pub(super) struct Check {
@@ -91,7 +92,7 @@ pub(super) const CHECKS: &[Check] = &[
         name: "cloned",
         cause: "The only member of a shop finds itself running on another machine, or a clone has uploaded to the bucket first. This copy serves nobody",
         test: Test::Condition(CLONED),
-        remedy: "Stop this copy. To add its machine to the shop, move its data and settings away, and run `firstcome join`",
+        remedy: "Stop this node, and check which machine has the latest orders. To add a copy's machine to the shop, move its data and settings away, and run `firstcome join`",
         page: "/manual/runbook/cloned-host",
         mail_after: AT_ONCE,
     },
@@ -383,7 +384,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "restart_loop",
-        cause: "A node started 3 times in 10 minutes without a clean stop",
+        cause: "A node came up 3 times in 10 minutes without a clean stop",
         test: Test::Report(|report, now| {
             let starts = report.notes.starts.iter().filter(|at| now < at.plus(RESTART_WINDOW_MS));
             (starts.count() >= RESTART_LOOP_STARTS).then(|| {
@@ -440,7 +441,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "clock_skew",
-        cause: "A clock is more than `clock.max` off, so that node does not lead. Or the voters cannot tell whose clock is right, so none can be elected",
+        cause: "A clock is more than `clock.max` off, so that node does not lead. Or the voters cannot tell whose clock is right, so none can be elected after a restart",
         test: Test::Member(|_, member| {
             let report = member.report.as_ref()?;
             let offset = report.clock_offset_ms;
@@ -566,7 +567,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "cert_unusable",
-        cause: "A shared certificate lacks a member's address, or changed `tls.*` files cannot be used. The node keeps the old ones, but would not start again",
+        cause: "A shared certificate lacks a member's address. Or changed `tls.*` files cannot be used: the node keeps the old ones, but would not start again",
         test: Test::Report(|report, _| report.tls.errors.first().cloned()),
         remedy: "Repair the files before the node restarts",
         page: "/manual/runbook/certificates",
