@@ -1,4 +1,4 @@
-//! A proxy waits for a purchase that is in the queue of an overloaded node.
+//! A proxy waits for nodes that are overloaded, and keeps using them.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -7,6 +7,7 @@ use std::time::Duration;
 use super::client::Client;
 use super::proxy::{Kind, Proxy};
 use super::with_each;
+use crate::support::cluster::{Cluster, until};
 
 /// Longer than a proxy waits for the response to a read.
 const QUEUE_TIME: Duration = Duration::from_secs(30);
@@ -42,5 +43,31 @@ fn a_purchase_that_waits_half_a_minute_at_its_node_gets_that_nodes_response() {
     with_each(&proxies, |_, proxy| {
         let reply = Client::of(&proxy.address).form("/orders", "");
         assert_eq!(reply.status, 200, "{:?}: {reply:?}", proxy.kind);
+    });
+}
+
+/// Story: when all nodes were slow at once, nginx answered 502 for ten more seconds, and Caddy answered
+/// with an empty 503 instead of waiting. HAProxy cuts off a silent node on purpose.
+#[test]
+fn nginx_and_caddy_keep_using_nodes_that_have_all_stalled_for_a_while() {
+    let cluster = Cluster::start(&[(0, &[]), (1, &[]), (2, &[])]);
+    let nodes = [0, 1, 2].map(|at| cluster.api(at));
+    let proxies = [Kind::Nginx, Kind::Caddy].map(|kind| Proxy::start(kind, &kind.shipped(nodes)));
+    let status = |proxy: &Proxy| Client::of(&proxy.address).get("/livez").status;
+    for proxy in &proxies {
+        until("the proxy reaches a node", || (status(proxy) == 200).then_some(()));
+    }
+
+    cluster.signal("STOP", &[0, 1, 2]);
+    std::thread::scope(|threads| {
+        // These reads time out at every node.
+        for _ in 0..3 {
+            threads.spawn(|| status(&proxies[0]));
+        }
+        std::thread::sleep(QUEUE_TIME.saturating_sub(Duration::from_secs(2)));
+        let late = threads.spawn(|| with_each(&proxies, |_, proxy| status(proxy)));
+        std::thread::sleep(Duration::from_secs(2));
+        cluster.signal("CONT", &[0, 1, 2]);
+        assert_eq!(late.join().expect("the reads end"), [200, 200]);
     });
 }

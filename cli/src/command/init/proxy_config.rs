@@ -52,9 +52,13 @@ fn caddy(file: &mut Template, plan: &Plan) -> anyhow::Result<()> {
 }
 
 fn nginx(file: &mut Template, plan: &Plan) -> anyhow::Result<()> {
-    let nodes: Vec<_> = plan.nodes.iter().map(|node| format!("server {};", node.api)).collect();
+    let servers = |options: &str| {
+        let lines = plan.nodes.iter().map(|node| format!("server {}{options};", node.api));
+        lines.collect::<Vec<_>>().join("\n")
+    };
     file.remove(&["server 127.0.0.1:8082", "server 127.0.0.1:8083"])?
-        .replace("server 127.0.0.1:8081", &nodes.join("\n"))?;
+        .replace("server 127.0.0.1:8081;", &servers(""))?
+        .replace("server 127.0.0.1:8081 backup", &servers(" backup max_fails=0"))?;
     if let Some(url) = plan.proxied_url() {
         let host = &url.host;
         let port = url.port;
