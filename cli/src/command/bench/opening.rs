@@ -22,8 +22,8 @@ Examples:
                                                what waiting browsers cost
 
 Each buyer is signed in, and has an address and a connection of their own, with TLS and HTTP/2. The
-winners pay in the sandbox. The command exits with 1 if a buyer gets no true answer, a winner cannot
-pay, or the audit fails. It needs Linux.")]
+true answers are 303, for a winner, and 409 sold_out. The winners pay in the sandbox. The command exits
+with 1 if a buyer gets no true answer, a winner cannot pay, or the audit fails. It needs Linux.")]
 pub(super) struct Args {
     /// Number of buyers; each clicks once.
     #[arg(long, default_value_t = 10_000, value_parser = parse::between::<usize>(1, 1_000_000))]
@@ -35,7 +35,7 @@ pub(super) struct Args {
     /// Number of units on sale.
     #[arg(long, default_value_t = 500, value_parser = parse::between::<u64>(1, 1_000_000))]
     units: u64,
-    /// Split the units evenly over this many sizes; each buyer chooses one.
+    /// Split the units over this many sizes, of which --units must be a multiple. Each buyer chooses one.
     #[arg(long, value_name = "N", value_parser = parse::between::<usize>(1, 100))]
     variants: Option<usize>,
     /// Time that the connected buyers wait before the opening, up to 30m.

@@ -166,7 +166,24 @@ pub(super) fn print(
         format!("elections  {elections}"),
     ];
     output::write(&format!("{}\n{}", lines.join("\n"), audit.to_text()));
+    note_weak_figures(plan, waiting, tally);
     Ok(())
+}
+
+/// Says which figures of the report would mislead somebody who sizes their hosts from them.
+fn note_weak_figures(plan: &Plan, waiting: &Waiting, tally: &Tally) {
+    /// With fewer browsers, the memory that a node needs only once outweighs theirs.
+    const STREAMS_MIN: u64 = 2000;
+    let lag = Duration::from_millis(tally.last_click_ms).saturating_sub(plan.within);
+    if lag > Duration::from_secs(1) {
+        output::note(&format!(
+            "note: the load sent its last click {:.1} s late, and the waits leave that delay out",
+            lag.as_secs_f64()
+        ));
+    }
+    if waiting.streams < STREAMS_MIN.max(plan.connected as u64 * 9 / 10) {
+        output::note("note: too few browsers had a stream to tell the memory that each one takes");
+    }
 }
 
 fn list(counts: &BTreeMap<String, u64>) -> String {
