@@ -348,8 +348,12 @@ async fn main() {
             let claims = Claims { sub: 1, exp: 4_102_444_800 };
             println!(
                 "{}",
-                encode(&Header::new(Algorithm::HS256), &claims, &EncodingKey::from_secret(SECRET))
-                    .expect("a token")
+                encode(
+                    &Header::new(Algorithm::HS256),
+                    &claims,
+                    &EncodingKey::from_secret(SECRET).expect("a valid secret")
+                )
+                .expect("a token")
             );
             return;
         }
@@ -372,7 +376,7 @@ async fn main() {
         ),
     };
     let shop = Shop {
-        key: DecodingKey::from_secret(SECRET),
+        key: DecodingKey::from_secret(SECRET).expect("a valid secret"),
         validation: Validation::new(Algorithm::HS256),
         buyers: AtomicI64::new(1),
         store,
