@@ -74,7 +74,7 @@ problem-sold_out-title = Sold out
 problem-sold_out-detail = Not enough units are left.
 
 problem-sale_not_open-title = Not open yet
-problem-sale_not_open-detail = The sale has not opened yet: see opens_at, and GET /v1/time for the shop's clock.
+problem-sale_not_open-detail = The sale has not opened yet, by the shop's clock: see opens_at.
 
 problem-sale_closed-title = Closed
 problem-sale_closed-detail = It has ended.
@@ -119,7 +119,7 @@ problem-product_discontinued-title = Product discontinued
 problem-product_discontinued-detail = The product no longer accepts orders.
 
 problem-already_holding-title = Already reserved
-problem-already_holding-detail = You have an unpaid order for this sale: see order_id. Pay or cancel it first.
+problem-already_holding-detail = You have an unpaid order for this sale. Pay or cancel it first: see order_id.
 
 problem-limit_reached-title = Purchase limit reached
 problem-limit_reached-detail = The order exceeds the number of units one customer may have: see limit and used.
