@@ -36,9 +36,9 @@ for _ in range(2):
 post(f"orders/{new['id']}/shipments", tracking_no="1")
 post(f"orders/{new['id']}/shipments", tracking_no="2")
 shirt = post("products", name="Shirt", price={"amount": 900, "currency": "EUR"}, stock=0, no_shipping=True)["id"]
-small = post("products", parent_id=shirt, options={"Size": "S"}, stock=3)["id"]
-sizes = [{"product_id": small, "units": 3}]
-drop = post("sales", product_id=shirt, title="Drop", opens_at="2020-01-01T00:00:00Z", variants=sizes)
+variants = [post("products", parent_id=shirt, options={"Size": size}, stock=3)["id"] for size in "SM"]
+sizes = [{"product_id": variant, "units": 3} for variant in variants]
+drop = post("sales", product_id=shirt, title="Drop", opens_at="2020-01-01T00:00:00Z", allow_past=True, variants=sizes)
 
 orders, refunds, stock = followed = mirror()
 assert {(old, "canceled", 2490, 0), (new["id"], "shipping", 2490, 2500)} <= set(orders), orders
