@@ -46,13 +46,13 @@ fn a_purchase_that_waits_half_a_minute_at_its_node_gets_that_nodes_response() {
     });
 }
 
-/// Story: when all nodes were slow at once, nginx answered 502 for ten more seconds, and Caddy answered
-/// with an empty 503 instead of waiting. HAProxy cuts off a silent node on purpose.
+/// Story: when all nodes were slow at once, nginx answered 502 for ten more seconds, and the other two
+/// answered 503 instead of waiting.
 #[test]
-fn nginx_and_caddy_keep_using_nodes_that_have_all_stalled_for_a_while() {
+fn each_proxy_keeps_using_nodes_that_have_all_stalled_for_a_while() {
     let cluster = Cluster::start(&[(0, &[]), (1, &[]), (2, &[])]);
     let nodes = [0, 1, 2].map(|at| cluster.api(at));
-    let proxies = [Kind::Nginx, Kind::Caddy].map(|kind| Proxy::start(kind, &kind.shipped(nodes)));
+    let proxies = Kind::ALL.map(|kind| Proxy::start(kind, &kind.shipped(nodes)));
     let status = |proxy: &Proxy| Client::of(&proxy.address).get("/livez").status;
     for proxy in &proxies {
         until("the proxy reaches a node", || (status(proxy) == 200).then_some(()));
@@ -60,7 +60,7 @@ fn nginx_and_caddy_keep_using_nodes_that_have_all_stalled_for_a_while() {
 
     cluster.signal("STOP", &[0, 1, 2]);
     std::thread::scope(|threads| {
-        // These reads time out at every node.
+        // These reads make nginx, the first proxy, time out at every node.
         for _ in 0..3 {
             threads.spawn(|| status(&proxies[0]));
         }
@@ -68,6 +68,6 @@ fn nginx_and_caddy_keep_using_nodes_that_have_all_stalled_for_a_while() {
         let late = threads.spawn(|| with_each(&proxies, |_, proxy| status(proxy)));
         std::thread::sleep(Duration::from_secs(2));
         cluster.signal("CONT", &[0, 1, 2]);
-        assert_eq!(late.join().expect("the reads end"), [200, 200]);
+        assert_eq!(late.join().expect("the reads end"), [200; 3]);
     });
 }
