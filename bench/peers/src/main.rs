@@ -291,7 +291,9 @@ async fn lock_mysql_store() -> Store {
 
 async fn redis_connection() -> redis::aio::MultiplexedConnection {
     let client = redis::Client::open("redis://127.0.0.1:7001/").expect("a valid address");
-    client.get_multiplexed_async_connection().await.expect("Redis on 7001")
+    // By default, the client gives up after half a second, which `WAITAOF` can exceed.
+    let config = redis::AsyncConnectionConfig::new().set_response_timeout(None);
+    client.get_multiplexed_async_connection_with_config(&config).await.expect("Redis on 7001")
 }
 
 /// Resets Redis, and returns a store whose purchases wait for a replica. With `is_synced`, they
