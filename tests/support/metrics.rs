@@ -45,9 +45,12 @@ impl Scrape {
         let leader = cluster.leader();
         let read =
             |at: usize| Request::get("/metrics").text_from(cluster.api(at)).expect("metrics");
-        let metrics = until("the leader knows how far the others are", || {
+        // These metrics appear only once a peer has responded.
+        let about_peers =
+            ["\nfirstcome_raft_peer_lag_entries{", "\nfirstcome_peer_round_trip_seconds{"];
+        let metrics = until("the leader has heard from the others", || {
             let metrics = read(leader);
-            metrics.contains("\nfirstcome_raft_peer_lag_entries{").then_some(metrics)
+            about_peers.iter().all(|name| metrics.contains(name)).then_some(metrics)
         });
         Self { leader: metrics, follower: read((leader + 1) % 3), sale }
     }
