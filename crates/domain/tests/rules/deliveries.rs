@@ -19,7 +19,7 @@ fn report_arrival(shop: &mut Shop, at: i64) -> Order {
     order_in(shop.done(STAFF, Action::OrderDeliverAt(report)))
 }
 
-/// Returns a shop whose order was paid at time 0, and then left to its timers for so many days.
+/// Returns a shop whose order was paid at time 0, and then left to its timers for the given number of days.
 fn left_to_timers(days: i64) -> Shop {
     let mut shop = Shop::with_product();
     shop.order(1, P, 1);
