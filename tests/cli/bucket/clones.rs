@@ -45,6 +45,27 @@ fn if_a_node_and_its_clone_share_a_bucket_the_second_to_upload_stops_before_char
 }
 
 #[test]
+fn viewing_customers_on_a_clone_does_not_close_the_original_shop() {
+    let (world, bucket, mut original) = shop();
+    let sale = original.sale(2, "");
+    let buyers = world.buyers(2);
+    let order = buyers[0].buy(&original, &sale);
+    until_uploaded(&bucket, &original);
+    assert_eq!(terminate(original.node.take().expect("a node").process), 0);
+    let before = writes(&bucket);
+
+    let mut clone = world.start_clone(&original, "");
+    clone.ok(&format!("order customers {order}"));
+    clone.ok(&format!("order reveal {order} --reason Check"));
+    // A node uploads its last changes when it stops.
+    assert_eq!(terminate(clone.node.take().expect("a node").process), 0);
+    assert_eq!(writes(&bucket), before);
+
+    original.start();
+    buyers[1].buy(&original, &sale);
+}
+
+#[test]
 fn a_shop_moved_to_another_machine_keeps_selling_and_uploading_to_its_bucket() {
     let (world, bucket, mut old) = shop();
     let sale = old.sale(2, "");

@@ -20,7 +20,7 @@ pub(super) async fn has_change(node: &Node, after: u64, last: u64) -> io::Result
 }
 
 fn is_change(command: &Command) -> bool {
-    match command.action {
+    match &command.action {
         // Logins do not count as changes:
         // a restore ends all sessions anyway, and an admin may log in just to inspect a clone.
         Action::SessionOpen(_)
@@ -28,6 +28,13 @@ fn is_change(command: &Command) -> bool {
         | Action::SessionRotate(_)
         | Action::SessionClose(_)
         | Action::LoginFail(_) => false,
+        // Viewing personal data only adds to the audit log, and is part of inspecting a clone.
+        Action::OrderReveal(_)
+        | Action::OrdersReveal(_)
+        | Action::OrdersSearch(_)
+        | Action::UserReveal(_) => false,
+        // The same applies to an export, unless it marks the orders as being packed.
+        Action::AddressExport(export) => export.extra.labels.is_some(),
         // Commands that a node issued by itself, such as running timers, count only if they may change
         // orders. A restored shop redoes such housekeeping anyway.
         _ if command.actor == Actor::Node => may_change_orders(&command.action),
