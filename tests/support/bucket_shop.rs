@@ -186,7 +186,8 @@ impl Host {
         Request::get(path).send(&self.api).ok().map(|it| it.status)
     }
 
-    fn line(&self, command: &str) -> String {
+    /// Adds the flags with which a command acts as an admin of this host.
+    pub(crate) fn line(&self, command: &str) -> String {
         format!("{command} --url http://{} --key-file {}/master.key", self.api, self.name)
     }
 

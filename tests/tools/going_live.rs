@@ -1,11 +1,14 @@
-//! The checklist of `docs/operate/going-live.md`, the questions of `init`, and its service file.
+//! The checklist of `docs/operate/going-live.md`, terminal prompts, and the service file.
 //! `tests/browser/hosts.js` has the rest of that page.
 
 use std::io::Write as _;
 use std::path::Path;
 use std::process::{Command, Output, Stdio};
 
+use firstcome_stand_ins::stripe::{CLIENT_KEY, SECRET_KEY};
+
 use crate::install::require;
+use crate::support::bucket_shop::World;
 use crate::support::new_shop::{Started, create_admin, ports};
 use crate::support::process::{code, ok, run, stderr, stdout};
 use crate::support::transcript::{Shell, Step, steps, terminal};
@@ -34,11 +37,11 @@ fn every_command_in_the_going_live_guide_prints_the_documented_output() {
     }
 }
 
-/// Runs `init` on a terminal, where somebody types this and then ends the input.
-fn init_on_terminal(here: &Path, typed: &str) -> Output {
+/// Runs a command on a terminal, where somebody types this and then ends the input.
+fn on_terminal(here: &Path, command: &str, typed: &str) -> Output {
     require("script --version", "bsdutils");
     let mut script = terminal("script", here);
-    script.args(["--quiet", "--return", "--command", "firstcome init", "/dev/null"]);
+    script.args(["--quiet", "--return", "--command", command, "/dev/null"]);
     let mut script = script.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("script");
     let mut keys = script.stdin.take().expect("its input");
     keys.write_all(format!("{typed}\u{4}").as_bytes()).expect("it reads");
@@ -46,14 +49,27 @@ fn init_on_terminal(here: &Path, typed: &str) -> Output {
 }
 
 #[test]
+fn on_a_terminal_a_move_to_a_new_provider_account_asks_for_its_keys() {
+    let world = World::new("");
+    let host = world.found("");
+    let command = host.line("firstcome connection set stripe --new-account");
+    let asked = on_terminal(world.here(), &command, &format!("{CLIENT_KEY}\n{SECRET_KEY}\n\n"));
+    let printed = stdout(&asked);
+    assert_eq!(code(&asked), 0, "{printed}");
+    for words in ["Public key for the browser", "Secret key", "is saved for all nodes"] {
+        assert!(printed.contains(words), "{printed}");
+    }
+}
+
+#[test]
 fn on_a_terminal_init_asks_again_after_a_wrong_answer_and_can_be_canceled() {
     let here = tempfile::tempdir().expect("a directory");
-    let canceled = init_on_terminal(here.path(), "Nordkick\n");
+    let canceled = on_terminal(here.path(), "firstcome init", "Nordkick\n");
     assert_eq!(code(&canceled), 1, "{canceled:?}");
     assert_eq!(std::fs::read_dir(here.path()).expect("a directory").count(), 0);
 
-    let asked =
-        init_on_terminal(here.path(), "Nordkick\nhttp://shop.example\nshop.example\n3\n\n\n\n");
+    let answers = "Nordkick\nhttp://shop.example\nshop.example\n3\n\n\n\n";
+    let asked = on_terminal(here.path(), "firstcome init", answers);
     assert!(code(&asked) == 0 && stdout(&asked).contains("use https"), "{asked:?}");
     assert!(stdout(&asked).contains("  firstcome cluster start --config cluster.toml"));
     let settings = std::fs::read_to_string(here.path().join("cluster.toml")).expect("the file");

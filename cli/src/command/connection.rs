@@ -194,9 +194,11 @@ async fn set(
     let all = client.get(op::list_connections()).await?.data;
     let is_new = !all.iter().any(|it| it.name == name && it.stored_at.is_some());
     let is_bare = options == Options::default();
+    // The stored keys are those of the old account, so a new account needs all keys again.
+    let needs_new_keys = options.new_account && options.secret_file.is_none();
     let mut change = options.read()?;
     if io::stdin().is_terminal() && !format.is_json() {
-        ask(name, &mut change, is_new, is_bare)?;
+        ask(name, &mut change, is_new || needs_new_keys, is_bare)?;
     } else if is_bare {
         let why = "there is no terminal to ask on: pass options, as `firstcome connection set --help` shows";
         return Err(ExitError::new(Exit::Usage, why).into());
@@ -264,9 +266,9 @@ impl Options {
 
 /// Prompts for the settings of the external service `name` that are missing from `change`.
 ///
-/// If the service is not configured yet (`is_new`) or the command had no options (`is_bare`), asks for
-/// all required settings. After asking for a mail relay's host or a bucket's URL, it also asks for
-/// common optional settings, such as the port or the region.
+/// If the service or the account there is new (`is_new`), or the command had no options (`is_bare`),
+/// asks for all required settings. After asking for a mail relay's host or a bucket's URL, it also asks
+/// for common optional settings, such as the port or the region.
 ///
 /// Otherwise it asks only for a secret: the one that belongs to a user name or key given as an option,
 /// or the one for the seller's external shop.
