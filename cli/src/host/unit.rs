@@ -64,16 +64,25 @@ pub(crate) fn with_additions(new: &str, old: &str) -> String {
     new.replacen("\n[Install]", &format!("{added}\n[Install]"), 1)
 }
 
-/// Returns the settings of an `old` systemd unit that a `new` one lacks. Ignores `ExecStart`, `After`
-/// and `BindReadOnlyPaths`, which an upgrade is expected to change.
+/// Returns the lines of an `old` systemd unit that have a setting which a `new` one lacks.
 pub(crate) fn dropped_lines<'a>(new: &str, old: &'a str) -> Vec<&'a str> {
-    const REPLACED: [&str; 4] = ["#", "ExecStart=", "After=", "BindReadOnlyPaths="];
-    let is_dropped = |line: &&str| {
-        line.contains('=')
-            && !REPLACED.iter().any(|key| line.starts_with(key))
-            && !new.lines().any(|it| it == *line)
-    };
-    old.lines().map(str::trim).filter(is_dropped).collect()
+    old.lines().map(str::trim).filter(|line| is_dropped(line, new)).collect()
+}
+
+/// Returns whether a `line` of an old systemd unit has a setting that the `new` unit lacks. The path of
+/// the program does not count, because an upgrade is expected to change it.
+fn is_dropped(line: &str, new: &str) -> bool {
+    let Some((key, value)) = line.split_once('=') else { return false };
+    if key.starts_with('#') || key == "BindReadOnlyPaths" {
+        return false;
+    }
+    let new_value = new.lines().find_map(|it| it.strip_prefix(key)?.strip_prefix('='));
+    let is_lost = |word| !new_value.unwrap_or_default().split_whitespace().any(|it| it == word);
+    match key {
+        "ExecStart" => value.split_whitespace().any(|word| word.starts_with("--") && is_lost(word)),
+        "After" => value.split_whitespace().any(is_lost),
+        _ => !new.lines().any(|it| it == line),
+    }
 }
 
 pub(crate) fn is_systemd_running() -> bool {
@@ -181,5 +190,14 @@ mod tests {
         assert_eq!(dropped_lines(&merged, old), ["User=root"]);
         assert_eq!(with_additions(&new, &merged), merged);
         assert_eq!(program_in(&merged), Some("/usr/local/bin/firstcome"));
+    }
+
+    #[test]
+    fn an_operators_start_options_and_dependencies_are_reported_as_dropped() {
+        let new = "After=a.target b.target\nExecStart=/new serve --node %i\n";
+        let generated = "After=a.target\nExecStart=/old serve --node %i\n";
+        assert_eq!(dropped_lines(new, generated), [""; 0]);
+        let edited = ["After=a.target data.mount", "ExecStart=/old serve --node %i --set a=b"];
+        assert_eq!(dropped_lines(new, &edited.join("\n")), edited);
     }
 }
