@@ -111,6 +111,16 @@ const CASES = {
     assert(times.length === 2 && times[1] - times[0] >= 990, `${times}`);
   },
 
+  async "a proxy's error is not thrown as a refusal of the shop"({ ok, connect, Refusal }) {
+    const replies = [
+      () => new Response("Bad Gateway", { status: 502 }),
+      () => Response.json({ message: "blocked" }, { status: 403 }),
+      () => problem(502, "upstream", { executed: undefined }),
+    ];
+    const isForeign = (error) => !(error instanceof Refusal) && error.message.includes("not from the shop");
+    for (const reply of replies) await assert.rejects(ok(connect(reply, { retryForMs: 0 }).GET("/v1/time")), isForeign);
+  },
+
   async "a silent node is left, and the caller can abort"({ ok, connect }) {
     const hang = (init) => new Promise((_, reject) => init.signal.addEventListener("abort", () => reject(init.signal.reason)));
     let silent;

@@ -31,9 +31,12 @@ export class Unavailable extends Error {
 /** Returns the shop's problem document in a response, if it has one. Leaves the response readable. */
 export async function problemOf(response: Response): Promise<Problem | undefined> {
   if (!response.headers.get("content-type")?.startsWith("application/problem+json")) return undefined;
-  const problem = await response.clone().json();
-  // A proxy can send a problem document too.
-  return problem?.code && problem.executed ? problem : undefined;
+  return asProblem(await response.clone().json());
+}
+
+/** Returns a response's body if it is a problem document of the shop. A proxy can send one too, but without `executed`. */
+export function asProblem(body: Problem | undefined): Problem | undefined {
+  return body?.code && body.executed ? body : undefined;
 }
 
 /** Returns the error to throw for a response that is not a success. */

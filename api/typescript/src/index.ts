@@ -1,5 +1,5 @@
 import createClient, { type Client } from "openapi-fetch";
-import { errorOf, type Problem } from "./errors.js";
+import { asProblem, errorOf, type Problem } from "./errors.js";
 import type { components, paths } from "./schema.js";
 import type { Session } from "./session.js";
 import { follow, poll } from "./stream.js";
@@ -99,7 +99,7 @@ type Result<T> = { data: T; error?: never; response: Response } | { data?: never
 /** Returns the body of a success. Throws a `Refusal` otherwise. */
 export async function ok<T>(request: Promise<Result<T>>): Promise<T> {
   const { data, error, response } = await request;
-  if (!response.ok) throw errorOf(response, error);
+  if (!response.ok) throw errorOf(response, asProblem(error));
   return data as T;
 }
 
