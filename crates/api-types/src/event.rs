@@ -33,7 +33,8 @@ pub struct EventBody {
     /// When the event happened, by the cluster's clock (log time).
     #[schema(format = DateTime)]
     pub at: String,
-    /// Who caused the event: `usr_...`, or `node` for timers and for orders made from a waitlist.
+    /// Who caused the event: `usr_...`, `key_...`, `anyone` for a request without a token, or `node` for
+    /// what the shop does by itself, such as timers and orders made from a waitlist.
     pub actor: String,
     /// The event's details, such as IDs, amounts and quantities. The fields depend on the event's type.
     #[schema(value_type = Object)]

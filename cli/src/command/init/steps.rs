@@ -158,7 +158,7 @@ fn proxy(plan: &Plan) -> Option<Step> {
     };
     let alone = if plan.is_distributed() {
         ".\nWith only one proxy, the shop is down whenever that machine is. To let any machine fail,\n\
-         see `firstcome manual operate/going-live`. For each proxy"
+         see `firstcome manual operate/setup`. For each proxy"
     } else {
         ""
     };

@@ -196,8 +196,8 @@ enum Verb {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
         id: String,
-        /// Also make a real order in the external shop, compare its total, open its payment page, and
-        /// delete it. Only this proves that buyers can pay.
+        /// Also make a real order in the external shop, compare its total, and remove it again. With
+        /// WooCommerce, also open its payment page. Only this proves that buyers can pay.
         #[arg(long)]
         order: bool,
     },

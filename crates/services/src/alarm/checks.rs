@@ -146,7 +146,7 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "no_quorum",
-        cause: "The node knows no leader that can commit changes, so nobody can buy",
+        cause: "The node knows no leader that can commit changes, so nobody can buy through it",
         test: Test::Cluster(|cluster, now| {
             // Raise nothing here if a member cannot verify its clock, or if a host is a clone. Those two
             // causes have their own entries in this table, each with its own remedy.
