@@ -163,11 +163,15 @@ impl BitFlip {
         }
     }
 
-    /// How many of the flipped bits are still on disk.
-    fn left(&self) -> anyhow::Result<usize> {
+    /// Returns how many of the flipped bits are still on disk, or `None` if the file is gone. A node
+    /// deletes a damaged log file whose entries it no longer needs.
+    fn left(&self) -> anyhow::Result<Option<usize>> {
+        if !self.path.try_exists()? {
+            return Ok(None);
+        }
         let bytes = fs::read(&self.path)?;
         let still = |(place, byte): &&(usize, u8)| bytes.get(*place) == Some(byte);
-        Ok(self.flipped.iter().filter(still).count())
+        Ok(Some(self.flipped.iter().filter(still).count()))
     }
 }
 
@@ -224,7 +228,8 @@ impl FaultInjector for BitFlip {
         let seen = json!({"refused": self.refused, "same_hash_as_others": self.same_hash,
             "left_on_disk": left, "inspect_check": check.err().map(|error| format!("{error:#}")),
             "replaced": back});
-        Ok(Outcome { took_effect: self.refused || self.same_hash && left > 0, seen })
+        let was_overwritten = left == Some(0);
+        Ok(Outcome { took_effect: self.refused || self.same_hash && !was_overwritten, seen })
     }
 }
 
@@ -303,5 +308,17 @@ mod tests {
             assert_eq!(flipped, 1);
         }
         assert!(flip(&mut [0; 10], 1).is_err());
+    }
+
+    #[test]
+    fn a_damaged_file_that_the_node_has_deleted_is_no_error() {
+        let folder = tempfile::tempdir().unwrap();
+        let mut fault = BitFlip::new(vec![0], 1);
+        fault.path = folder.path().join("log.00000001");
+        fault.flipped = vec![(0, 7), (1, 7)];
+        fs::write(&fault.path, [7, 8]).unwrap();
+        assert_eq!(fault.left().unwrap(), Some(1));
+        fs::remove_file(&fault.path).unwrap();
+        assert_eq!(fault.left().unwrap(), None);
     }
 }
