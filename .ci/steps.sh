@@ -224,6 +224,11 @@ bucket_runs() {
   "$jepsen" bucket --store "$target/jepsen/$step_name" --binary "$plain" "$@"
 }
 
+# Two segments of a soak, to check that a run can continue on the data of another.
+short_soak() {
+  "$jepsen" soak --minutes 1 --segments 2 --nodes 3 --calm 2 --store "$target/jepsen/$step_name" --binary "$plain"
+}
+
 minio_runs() {
   if ! has minio && ! has micromamba; then
     not_run "MinIO is missing, and so is micromamba, which installs it"
@@ -311,6 +316,7 @@ step build-next setup compilers build_tests "${next_tests[@]}" && beside power $
 step rollback all program cell 40 flash_sale rollback "$plain"
 step damage all program cell 60 orders_once damage "$plain"
 step volume all program cell 60 orders_once volume "$plain"
+step soak all program short_soak
 step bucket-all all program bucket_runs
 step bucket-hosts all program bucket_runs --hosts 3 --nemesis flaky,lose_all,old_host,refused_reopening
 step minio all "program system-tools" minio_runs

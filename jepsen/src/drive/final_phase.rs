@@ -188,8 +188,8 @@ fn wait_for_calls(admin: &mut AdminClient, api: SocketAddr) -> anyhow::Result<()
 }
 
 /// Writes what every node shows at the end; an error names the nodes that show nothing. If the run
-/// continued with older data (`baseline` is its last revision), only the rows of its own sales and
-/// events are read. The pools in `left_out` are not the workload's.
+/// continued with older data (`baseline` is its last revision), only the later orders and events are
+/// read, and the ledger of its own pools. The pools in `left_out` are not the workload's.
 pub fn dump(
     live: &LiveRun,
     admin: &mut AdminClient,
@@ -241,15 +241,14 @@ fn node_dump(
         let row = product_row(&body).with_context(|| format!("no product in {body}"))?;
         product_rows.insert(product.clone(), row);
     }
-    let mut orders = Vec::new();
+    let orders;
     let mut ledger = Some(Vec::new());
     if baseline == 0 {
         orders = admin.list(api, "/v1/admin/orders")?;
         ledger = admin.list(api, "/v1/admin/stock-ledger").ok();
     } else {
-        for sale in sales {
-            orders.extend(admin.list(api, &format!("/v1/admin/orders?sale_id={}", sale.id))?);
-        }
+        // An order's ticket is the revision at which it was placed.
+        orders = admin.list(api, &format!("/v1/admin/orders?ticket_after={baseline}"))?;
         let pools = sales.iter().map(|sale| &sale.id).chain(products);
         for pool in pools {
             let rows = admin.list(api, &format!("/v1/admin/stock-ledger?pool={pool}")).ok();
