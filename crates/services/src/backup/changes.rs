@@ -21,15 +21,14 @@ pub(super) async fn has_change(node: &Node, after: u64, last: u64) -> io::Result
 
 fn is_change(command: &Command) -> bool {
     match &command.action {
-        // Logins do not count as changes:
-        // a restore ends all sessions anyway, and an admin may log in just to inspect a clone.
+        // An admin may log in and view personal data just to inspect a clone, so neither counts as a
+        // change. A restore ends all sessions anyway, and a view only adds to the audit log.
         Action::SessionOpen(_)
         | Action::SessionOpenWithCode(_)
         | Action::SessionRotate(_)
         | Action::SessionClose(_)
-        | Action::LoginFail(_) => false,
-        // Viewing personal data only adds to the audit log, and is part of inspecting a clone.
-        Action::OrderReveal(_)
+        | Action::LoginFail(_)
+        | Action::OrderReveal(_)
         | Action::OrdersReveal(_)
         | Action::OrdersSearch(_)
         | Action::UserReveal(_) => false,
