@@ -316,6 +316,7 @@ step build-next setup compilers build_tests "${next_tests[@]}" && beside power $
 step rollback all program cell 40 flash_sale rollback "$plain"
 step damage all program cell 60 orders_once damage "$plain"
 step volume all program cell 60 orders_once volume "$plain"
+step backup all program cell 20 orders_once backup "$plain"
 step soak all program short_soak
 step bucket-all all program bucket_runs
 step bucket-hosts all program bucket_runs --hosts 3 --nemesis flaky,lose_all,old_host,refused_reopening

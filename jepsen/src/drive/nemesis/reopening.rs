@@ -54,7 +54,10 @@ pub(super) fn reopen(
     let released = shop.release()?;
     shop.buy_after_release(&first, &raced.pool)?;
     context.wait(LIMIT, |_| Ok(shop.waiting(stock)?.is_empty()))?;
-    let events = shop.admin.events(shop.api, revision)?.iter().filter_map(shop_event).collect();
+    // A restored shop may refuse the copy's own revision as a position, if that log entry has no event.
+    // So read from the beginning.
+    let all = shop.admin.events(shop.api, 0)?;
+    let events = all.iter().filter_map(shop_event).filter(|it| it.revision > revision).collect();
     for line in others {
         shop.buy_after_release(&token(context.cluster, "customer")?, &line.pool)?;
     }
