@@ -187,9 +187,11 @@ fn wait_for_calls(admin: &mut AdminClient, api: SocketAddr) -> anyhow::Result<()
     }
 }
 
-/// Writes what every node shows at the end; an error names the nodes that show nothing. If the run
-/// continued with older data (`baseline` is its last revision), only the later orders and events are
-/// read, and the ledger of its own pools. The pools in `left_out` are not the workload's.
+/// Writes what every node shows at the end, and fails with the names of the nodes that show nothing.
+/// The sales and products in `left_out` do not belong to the workload, and are omitted.
+///
+/// If the run continued on the data of an earlier run, `baseline` is that run's last revision. The dump
+/// then has only later orders and events, and only the stock ledger of `sales` and `products`.
 pub fn dump(
     live: &LiveRun,
     admin: &mut AdminClient,
