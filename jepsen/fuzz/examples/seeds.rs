@@ -443,6 +443,8 @@ fn log_entries() -> std::io::Result<()> {
     };
     write("log_entry_bytes", "frame", from(5))?;
     write("log_entry_bytes", "frame_at_the_end_of_all_indexes", from(u64::MAX))?;
+    let no_entries = [&[6], &u64::MAX.to_le_bytes()[..], &[0, 0, 0, 0, 255]].concat();
+    write("log_entry_bytes", "frame_with_a_record_of_no_entries", frames(&no_entries))?;
     write("log_entry_bytes", "frame_cut_short", frames(&frame[..frame.len() - 2]))?;
     write("log_entry_bytes", "frame_without_an_end", frames(&frame[..frame.len() - 1]))?;
     write("log_entry_bytes", "frame_of_nothing", frames(&[255]))?;

@@ -370,7 +370,11 @@ impl<'a> Reader<'a> {
             COMMITTED => self.value().map(Record::Committed),
             PURGED => self.u64().and_then(|index| Some(Record::Purged(index, self.value()?))),
             TRUNCATED => self.u64().map(Record::Truncated),
-            ENTRIES => self.entries().map(Record::Entries),
+            ENTRIES => match self.entries() {
+                // The writer never stores this, and the log's index could not represent it.
+                Some(entries) if entries.count == 0 => return Err("a record has no entries"),
+                entries => entries.map(Record::Entries),
+            },
             SEALED => Some(Record::Sealed),
             EARLIER => self.earlier(),
             END => return Ok(None),
