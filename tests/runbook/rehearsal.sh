@@ -24,13 +24,13 @@ declare -A PIDS
 declare -A MEANS
 # Flags in place of what the operator answers when the next command asks.
 ANSWERS=()
-# Nothing leaves this machine, and a busy machine causes no election and no alarm. `init` insists on a
+# Nothing leaves this machine, and a busy machine causes no election, timeout or alarm. `init` insists on a
 # name, but a restore calls the shop's address, so that is one of this test's own.
 SETTINGS=(
   --url https://localhost --set "setup.url=https://$NETWORK"
   --set tls.acme.name= --set node.listen.https= --set node.listen.http= --set beacon.relays=
   --set autopilot.promote_after=0s --set disk.slow=10s
-  --set raft.election_min=1500ms --set raft.election_max=2500ms
+  --set raft.election_min=1500ms --set raft.election_max=2500ms --set network.timeout.connect=5s
 )
 
 address() { echo "${NETWORK%.*}.$((${NETWORK##*.} + $1))"; }
