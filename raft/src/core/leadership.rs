@@ -99,8 +99,8 @@ impl Leadership {
         self.server.clone()
     }
 
-    /// Records that an append or heartbeat from the leader was accepted. Heartbeats from a leader that
-    /// has lost its majority are ignored, so that its followers also report having no leader.
+    /// Records that an append or heartbeat has come from the leader. Heartbeats from a leader that has
+    /// lost its majority are ignored, so that its followers also report having no leader.
     pub(crate) fn record_leader_contact(&self) {
         if !self.follows_minority.load(Ordering::Relaxed) {
             *self.heard_leader.lock() = Some(Instant::now());

@@ -389,6 +389,11 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             if check_append(core, &append).is_err() {
                 return Response::Heartbeat(AppendReply::Stopped);
             }
+            // openraft answers no heartbeat while it installs a snapshot. Count one from the current
+            // leader on arrival, so that this node keeps forwarding commands meanwhile.
+            if core.leadership.metrics().borrow_watched().vote == append.vote {
+                core.leadership.record_leader_contact();
+            }
             let result = core.raft.append_entries(append).await;
             if matches!(result, Ok(Ok(_))) {
                 core.leadership.record_leader_contact();

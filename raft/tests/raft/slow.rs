@@ -16,7 +16,10 @@ use crate::cluster::{Cluster, eventually, insist, is_order, metric, open_sale, o
 
 /// This machine's disk, but each sync of a file takes this many milliseconds longer.
 #[derive(Clone, Debug)]
-struct SlowDisk(Arc<dyn Disk>, &'static AtomicU64);
+struct SlowDisk(Arc<dyn Disk>, &'static AtomicU64, BeforeRename);
+
+/// Is called with a file's new path before the file is renamed.
+type BeforeRename = fn(&Path);
 
 #[derive(Debug)]
 struct SlowFile(Arc<dyn DiskFile>, &'static AtomicU64);
@@ -44,6 +47,7 @@ impl Disk for SlowDisk {
         self.file(self.0.create(path))
     }
     fn rename(&self, from: &Path, to: &Path) -> io::Result<()> {
+        self.2(to);
         self.0.rename(from, to)
     }
     fn remove(&self, path: &Path) -> io::Result<()> {
@@ -78,7 +82,7 @@ impl DiskFile for SlowFile {
 
 fn slow_down(options: &mut Options, delays: &'static [AtomicU64]) {
     let number: usize = options.name.trim_start_matches('n').parse().expect("a number");
-    options.disk = Arc::new(SlowDisk(system_disk(), &delays[number - 1]));
+    options.disk = Arc::new(SlowDisk(system_disk(), &delays[number - 1], |_| {}));
 }
 
 /// Story: followers answered heartbeats only once their disks had written what came before. A leader
@@ -150,6 +154,60 @@ async fn no_node_reports_ready_while_the_leader_cannot_commit() {
     assert!(node.is_leader(), "another leader would have had the same disks");
 }
 
+/// Stops the node `behind`, and has the leader take orders and purge its log, so that the stopped node
+/// will need a snapshot. Returns the revision of the last order.
+async fn leave_behind(cluster: &mut Cluster, behind: usize, leader: &Node) -> u64 {
+    cluster.stop(behind).await;
+    for customer in 0..20 {
+        insist(leader, order(customer)).await;
+    }
+    let last = leader.applied().revision.get();
+    eventually("the leader purged its log", || async {
+        leader.snapshot().await.expect("a mark");
+        (metric(leader, "raft_purged_index") >= last).then_some(())
+    })
+    .await;
+    last
+}
+
+/// Story: openraft answers no heartbeat while it installs a snapshot, so the follower forgot its leader
+/// and refused purchases (found by the soak).
+#[tokio::test(flavor = "multi_thread", worker_threads = 4)]
+async fn a_follower_forwards_purchases_while_it_installs_a_snapshot() {
+    static NO_DELAY: AtomicU64 = AtomicU64::new(0);
+    static IS_HELD_UP: AtomicBool = AtomicBool::new(false);
+    static IS_INSTALLING: AtomicBool = AtomicBool::new(false);
+    fn hold_up_install(to: &Path) {
+        while to.ends_with("state.redb") && IS_HELD_UP.load(Ordering::Relaxed) {
+            IS_INSTALLING.store(true, Ordering::Relaxed);
+            std::thread::sleep(Duration::from_millis(10));
+        }
+    }
+    let mut cluster = Cluster::start(3, |options| {
+        options.disk = Arc::new(SlowDisk(system_disk(), &NO_DELAY, hold_up_install));
+        options.retain_entries = 0;
+    })
+    .await;
+    let leader = cluster.leader().await;
+    let node = cluster.node(leader);
+    open_sale(&node, 50).await;
+    let behind = (leader + 1) % 3;
+    leave_behind(&mut cluster, behind, &node).await;
+
+    IS_HELD_UP.store(true, Ordering::Relaxed);
+    cluster.restart(behind).await;
+    eventually("the install has begun", || async {
+        IS_INSTALLING.load(Ordering::Relaxed).then_some(())
+    })
+    .await;
+    // A node forgets a leader that it has not heard from for two election timeouts.
+    tokio::time::sleep(cluster.options(behind).election_max * 3).await;
+    let reply = cluster.node(behind).propose(order(20)).await;
+    IS_HELD_UP.store(false, Ordering::Relaxed);
+    assert!(is_order(&reply), "{reply:?}");
+    cluster.assert_equal_hashes().await;
+}
+
 /// Story: a snapshot that took longer to check than the leader waited was thrown away, and sent again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_snapshot_that_the_follower_is_slow_to_verify_is_installed_without_being_resent() {
@@ -163,17 +221,8 @@ async fn a_snapshot_that_the_follower_is_slow_to_verify_is_installed_without_bei
     let leader = cluster.leader().await;
     open_sale(&cluster.node(leader), 50).await;
     let behind = (leader + 1) % 3;
-    cluster.stop(behind).await;
-    for customer in 0..20 {
-        insist(&cluster.node(leader), order(customer)).await;
-    }
     let node = cluster.node(leader);
-    let last = node.applied().revision.get();
-    eventually("the leader purged its log", || async {
-        node.snapshot().await.expect("a mark");
-        (metric(&node, "raft_purged_index") >= last).then_some(())
-    })
-    .await;
+    let last = leave_behind(&mut cluster, behind, &node).await;
     DELAYS[behind].store(700, Ordering::Relaxed);
     cluster.restart(behind).await;
     eventually("the snapshot is installed", || async {
