@@ -46,7 +46,8 @@ impl Kind {
         command
     }
 
-    /// Adds what keeps it in its directory, in one process, and off other ports.
+    /// Adds what keeps it in its directory, in one process, and off other ports. HAProxy also logs
+    /// its health checks.
     fn confine(self, config: &str) -> String {
         match self {
             Self::Nginx => {
@@ -58,7 +59,11 @@ impl Kind {
                 )
             }
             Self::Caddy => format!("{{\n\tadmin off\n}}\n{config}"),
-            Self::Haproxy => format!("global\n  maxconn 200\n{config}"),
+            Self::Haproxy => {
+                let config =
+                    config.replace("\ndefaults\n", "\ndefaults\n  option log-health-checks\n");
+                format!("global\n  maxconn 200\n{config}")
+            }
         }
     }
 }
@@ -91,13 +96,17 @@ impl Proxy {
         });
         proxy
     }
+
+    /// Returns what the proxy has logged so far.
+    pub(super) fn log(&self) -> String {
+        std::fs::read_to_string(self.directory.path().join("log")).unwrap_or_default()
+    }
 }
 
 impl Drop for Proxy {
     fn drop(&mut self) {
         if std::thread::panicking() {
-            let log = std::fs::read_to_string(self.directory.path().join("log"));
-            eprintln!("{:?}:\n{}", self.kind, log.unwrap_or_default());
+            eprintln!("{:?}:\n{}", self.kind, self.log());
         }
     }
 }

@@ -57,6 +57,11 @@ fn each_proxy_keeps_using_nodes_that_have_all_stalled_for_a_while() {
     for proxy in &proxies {
         until("the proxy reaches a node", || (status(proxy) == 200).then_some(()));
     }
+    // Until a node has passed its first health check, HAProxy gives up on it after a single timeout.
+    until("HAProxy has checked every node", || {
+        let log = proxies[2].log();
+        (1..=3).all(|number| log.contains(&format!("unready/n{number} succeeded"))).then_some(())
+    });
 
     cluster.signal("STOP", &[0, 1, 2]);
     std::thread::scope(|threads| {
