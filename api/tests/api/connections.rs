@@ -300,3 +300,28 @@ async fn backup_bucket_settings_require_feature_level_5_and_a_passing_connection
     assert_eq!(refused.json()["cause"], "bucket_failed");
     assert!(!refused.json().to_string().contains("hunter22"));
 }
+
+#[tokio::test]
+async fn keys_of_the_same_account_do_not_count_as_a_new_account() {
+    let shop = connected().await;
+    let site = &shop.site;
+    shop.paid("stripe").await;
+    advance(site, 1).await;
+    let same = set(site, "stripe", &json!({ "new_account": true })).await.is(200);
+    assert_eq!(same["unrefundable_payments"], 0);
+
+    let other = Provider::stripe().await;
+    set(site, "stripe", &stripe_at(&other.url)).await.is_problem(409, "other_account");
+}
+
+#[tokio::test]
+async fn a_move_to_a_new_account_warns_about_open_payments_and_the_old_webhook_secret() {
+    let shop = connected().await;
+    shop.paid("stripe").await;
+    shop.authorized("stripe").await;
+    let other = Provider::stripe().await;
+    let change = json!({ "api_url": other.url, "new_account": true });
+    let warnings = set(&shop.site, "stripe", &change).await.is(200)["warnings"].to_string();
+    assert!(warnings.contains("still open at the old account: 1."), "{warnings}");
+    assert!(warnings.contains("secret is still that of the old account"), "{warnings}");
+}

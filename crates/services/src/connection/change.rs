@@ -27,6 +27,8 @@ const FIELD_BYTES_MAX: usize = 1024;
 const CA_BYTES_MAX: usize = 32 * 1024;
 const OWN_ACCOUNT_FOR_COPY: &str = "this is a copy for a rehearsal. If these are the real shop's keys, it can \
                                     refund real payments: give it its own account at the provider";
+const OLD_WEBHOOK_SECRET: &str = "the webhook's signing secret is still that of the old account, so events \
+                                  of the new one are refused: set its secret too";
 
 /// Why a change to an external service's settings was refused.
 #[derive(Debug)]
@@ -85,6 +87,7 @@ impl Connections {
     ) -> Result<Prepared, ChangeError> {
         require_fields(service, change)?;
         let mut warnings = Vec::new();
+        let mut is_new_account = false;
         let row = self.node.read(|rows| rows.get::<Connection>(service.number()))?;
         let (if_version, since) =
             row.as_ref().map_or_default(|it| (it.row.version, it.account_since));
@@ -93,11 +96,21 @@ impl Connections {
             let keys = changed_keys(provider, before, change, self.node.log_time())?;
             let may_differ = change.new_account == Some(true);
             let account = self.providers.account_of(provider, &keys)?;
-            let left_behind = self.test_keys((provider, &account), since, may_differ).await?;
+            is_new_account = self.test_keys((provider, &account), since, may_differ).await?;
             let tested = self.providers.test_payment(&self.node, (provider, &account)).await;
             warnings = tested.map_err(ChangeError::Failed)?;
             if self.node.read(|rows| is_rehearsal(rows))? {
                 warnings.push(OWN_ACCOUNT_FOR_COPY.to_owned());
+            }
+            let mut left_behind = if may_differ { Some(0) } else { None };
+            // The payments of an external shop are refunded and closed there, not with these keys.
+            if is_new_account && provider != Provider::External {
+                let is_wanted = |order: &Order| is_refundable(order, provider);
+                left_behind = Some(find_orders(&self.node, since, usize::MAX, is_wanted).await?.0);
+                warnings.extend(self.open_payments_warning(provider, since).await?);
+                if change.webhook_secret.is_none() && !keys.webhook_secret.is_empty() {
+                    warnings.push(OLD_WEBHOOK_SECRET.to_owned());
+                }
             }
             (serde_json::to_vec(&keys), left_behind)
         } else if service == Service::Backup {
@@ -113,7 +126,6 @@ impl Connections {
         let plain = Zeroizing::new(plain.map_err(|_| ChangeError::Seal(SealError::Failed))?);
         let sealed = seal_credentials(&self.keyring.keys(), service.as_str(), &plain);
         let sealed = sealed.map_err(ChangeError::Seal)?;
-        let is_new_account = left_behind.is_some();
         let told = self.notify_through_old_relay(service).await;
         let command = ConnectionSet { service, if_version, sealed, is_new_account, told };
         Ok(Prepared { command, left_behind, warnings })
@@ -139,29 +151,46 @@ impl Connections {
     /// Tests new API keys for a payment provider by using them to look up the newest payment made after
     /// `since`, if there is one.
     ///
-    /// `may_differ` says whether the keys may belong to another account at the provider. If it is set,
-    /// returns the number of refundable payments that the keys cannot access. Otherwise, returns `None`
-    /// if the test passes, and fails if the payment is not found.
+    /// Returns whether the keys count as those of a new account. That needs `may_differ`; without it,
+    /// the test fails if the payment is not found. Keys that find the payment are of the same account.
     async fn test_keys(
         &self,
         (provider, account): (Provider, &Account),
         since: Millis,
         may_differ: bool,
-    ) -> Result<Option<usize>, ChangeError> {
+    ) -> Result<bool, ChangeError> {
         let (_, newest) =
             find_orders(&self.node, since, 1, |order| reference(order, provider).is_some()).await?;
         let name = newest.as_deref().and_then(|order| reference(order, provider));
         let is_found = self.providers.test_lookup((provider, account), name).await;
-        match (is_found.map_err(ChangeError::Failed)?, &newest) {
-            (true, _) | (_, None) => Ok(may_differ.then_some(0)),
-            (false, Some(order)) if !may_differ => {
-                Err(ChangeError::OtherAccount(order.payment_id()))
-            }
-            (false, Some(_)) => {
-                let is_wanted = |order: &Order| is_refundable(order, provider);
-                Ok(Some(find_orders(&self.node, since, usize::MAX, is_wanted).await?.0))
-            }
+        let is_found = is_found.map_err(ChangeError::Failed)?;
+        let Some(newest) = newest else { return Ok(may_differ) };
+        if !is_found && !may_differ {
+            return Err(ChangeError::OtherAccount(newest.payment_id()));
         }
+        // An external shop is not asked for the payment, so only the operator can tell that it is new.
+        if provider == Provider::External {
+            return Ok(may_differ);
+        }
+        Ok(!is_found)
+    }
+
+    /// Returns a warning if payments that were begun after `since` are still open at the provider, where
+    /// the keys of a new account cannot finish them.
+    async fn open_payments_warning(
+        &self,
+        provider: Provider,
+        since: Millis,
+    ) -> Result<Option<String>, ChangeError> {
+        let is_wanted = |order: &Order| is_open(order, provider);
+        let (count, _) = find_orders(&self.node, since, usize::MAX, is_wanted).await?;
+        if count == 0 {
+            return Ok(None);
+        }
+        Ok(Some(format!(
+            "payments that are still open at the old account: {count}. The shop can neither complete \
+             nor cancel them, so cancel them in that account's dashboard"
+        )))
     }
 
     /// Mails the admins through the current relay that the SMTP connection is changing, so that the
