@@ -29,8 +29,13 @@ pub(super) async fn wait_until_spared(node: &Node) {
         if node.leader_name().is_some()
             && let Ok(status) = node.cluster(false).await
         {
+            if is_spared(&status, node.id()) {
+                return;
+            }
+            // Never shorten the wait. While the members change, one status can lack both the old member
+            // and its replacement, or show a node as not ready.
             let was_waiting = !limit.is_zero();
-            limit = wait_limit(&status, node.id());
+            limit = limit.max(wait_limit(&status));
             if !was_waiting && !limit.is_zero() {
                 tracing::warn!("stopping later: the shop has no majority without this node yet");
             }
@@ -42,15 +47,22 @@ pub(super) async fn wait_until_spared(node: &Node) {
     }
 }
 
-/// Returns the longest time for which this node, with member id `own`, should delay its shutdown to keep
-/// the cluster's quorum.
-fn wait_limit(status: &ClusterStatus, own: u64) -> Duration {
-    let is_voter = |member: &Member| member.role == MemberRole::Voter;
+fn is_voter(member: &Member) -> bool {
+    member.role == MemberRole::Voter
+}
+
+/// Returns whether the cluster keeps its quorum without the member `own`.
+fn is_spared(status: &ClusterStatus, own: u64) -> bool {
     let has_vote = status.members.iter().any(|member| member.id == own && is_voter(member));
+    !has_vote || status.quorum().can_lose().is_some_and(|count| count > 0)
+}
+
+/// Returns the longest time for which a voter that the quorum needs should delay its shutdown.
+fn wait_limit(status: &ClusterStatus) -> Duration {
     let quorum = status.quorum();
-    // If this node is the cluster's only voter, waiting is pointless: even after a second voter joined,
-    // the quorum would still need this node.
-    if !has_vote || quorum.voters < 2 || quorum.can_lose() != Some(0) {
+    // Waiting is pointless if the quorum is already lost. So it is for the cluster's only voter: even
+    // after a second voter joined, the quorum would still need this node.
+    if quorum.voters < 2 || quorum.can_lose().is_none() {
         return Duration::ZERO;
     }
     let is_on_its_way =
