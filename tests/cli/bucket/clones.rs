@@ -45,7 +45,7 @@ fn if_a_node_and_its_clone_share_a_bucket_the_second_to_upload_stops_before_char
 }
 
 #[test]
-fn viewing_customers_on_a_clone_does_not_close_the_original_shop() {
+fn viewing_customers_or_saving_a_backup_on_a_clone_does_not_close_the_original_shop() {
     let (world, bucket, mut original) = shop();
     let sale = original.sale(2, "");
     let buyers = world.buyers(2);
@@ -57,6 +57,7 @@ fn viewing_customers_on_a_clone_does_not_close_the_original_shop() {
     let mut clone = world.start_clone(&original, "");
     clone.ok(&format!("order customers {order}"));
     clone.ok(&format!("order reveal {order} --reason Check"));
+    clone.ok("backup save clone.backup");
     // A node uploads its last changes when it stops.
     assert_eq!(terminate(clone.node.take().expect("a node").process), 0);
     assert_eq!(writes(&bucket), before);

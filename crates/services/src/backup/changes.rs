@@ -6,6 +6,7 @@
 
 use std::io;
 
+use firstcome_domain::command::{ClusterChange, ClusterRequest};
 use firstcome_domain::restore::lost_time::may_change_orders;
 use firstcome_domain::{Action, Actor, Command};
 use firstcome_raft::Node;
@@ -21,8 +22,8 @@ pub(super) async fn has_change(node: &Node, after: u64, last: u64) -> io::Result
 
 fn is_change(command: &Command) -> bool {
     match &command.action {
-        // An admin may log in and view personal data just to inspect a clone, so neither counts as a
-        // change. A restore ends all sessions anyway, and a view only adds to the audit log.
+        // An admin may log in, view personal data and save a backup just to inspect a clone, so none of
+        // that is a change. A restore ends all sessions anyway, and the rest only adds to the audit log.
         Action::SessionOpen(_)
         | Action::SessionOpenWithCode(_)
         | Action::SessionRotate(_)
@@ -31,7 +32,8 @@ fn is_change(command: &Command) -> bool {
         | Action::OrderReveal(_)
         | Action::OrdersReveal(_)
         | Action::OrdersSearch(_)
-        | Action::UserReveal(_) => false,
+        | Action::UserReveal(_)
+        | Action::ClusterChange(ClusterChange { request: ClusterRequest::Backup(_) }) => false,
         // The same applies to an export, unless it marks the orders as being packed.
         Action::AddressExport(export) => export.extra.labels.is_some(),
         // Commands that a node issued by itself, such as running timers, count only if they may change
