@@ -60,8 +60,8 @@ fn is_spared(status: &ClusterStatus, own: u64) -> bool {
 /// Returns the longest time for which a voter that the quorum needs should delay its shutdown.
 fn wait_limit(status: &ClusterStatus) -> Duration {
     let quorum = status.quorum();
-    // Waiting is pointless if the quorum is already lost. So it is for the cluster's only voter: even
-    // after a second voter joined, the quorum would still need this node.
+    // Waiting is pointless if the quorum is already lost, or if this node is the only voter: even after
+    // a second voter joined, the quorum would still need this node.
     if quorum.voters < 2 || quorum.can_lose().is_none() {
         return Duration::ZERO;
     }
