@@ -112,10 +112,11 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
     if call.app.node.level() < since {
         return Err(Problem::new(Code::FeatureUnavailable).member("level", since.0));
     }
-    let Prepared { command, left_behind, warnings } =
+    let Prepared { command, left_behind, warnings, change_warnings } =
         Box::pin(all.prepare(service, &change)).await.map_err(refused)?;
     let reply = decide(&call, Action::ConnectionSet(command)).await?;
-    let warnings = Box::pin(all.test_stored(service)).await.unwrap_or(warnings);
+    let mut warnings = Box::pin(all.test_stored(service)).await.unwrap_or(warnings);
+    warnings.extend(change_warnings);
     let body = call.read_applied(|rows| all.status(rows, service, call.now()))?.value;
     let unrefundable_payments = left_behind.map(|count| count as u64);
     call.wrote(&ConnectionBody { unrefundable_payments, warnings, ..body }, &reply)

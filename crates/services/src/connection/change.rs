@@ -57,8 +57,10 @@ pub struct Prepared {
     /// If the change sets `new_account`, the number of refundable payments that the new provider keys
     /// cannot access.
     pub left_behind: Option<usize>,
-    /// What the operator should know about the service.
+    /// What the test of the new settings has found. A later test may replace these warnings.
     pub warnings: Vec<String>,
+    /// What the operator should know about the change itself, such as payments left at the old account.
+    pub change_warnings: Vec<String>,
 }
 
 impl From<Invalid> for ChangeError {
@@ -87,6 +89,7 @@ impl Connections {
     ) -> Result<Prepared, ChangeError> {
         require_fields(service, change)?;
         let mut warnings = Vec::new();
+        let mut change_warnings = Vec::new();
         let mut is_new_account = false;
         let row = self.node.read(|rows| rows.get::<Connection>(service.number()))?;
         let (if_version, since) =
@@ -100,16 +103,16 @@ impl Connections {
             let tested = self.providers.test_payment(&self.node, (provider, &account)).await;
             warnings = tested.map_err(ChangeError::Failed)?;
             if self.node.read(|rows| is_rehearsal(rows))? {
-                warnings.push(OWN_ACCOUNT_FOR_COPY.to_owned());
+                change_warnings.push(OWN_ACCOUNT_FOR_COPY.to_owned());
             }
             let mut left_behind = if may_differ { Some(0) } else { None };
             // The payments of an external shop are refunded and closed there, not with these keys.
             if is_new_account && provider != Provider::External {
                 let is_wanted = |order: &Order| is_refundable(order, provider);
                 left_behind = Some(find_orders(&self.node, since, usize::MAX, is_wanted).await?.0);
-                warnings.extend(self.open_payments_warning(provider, since).await?);
+                change_warnings.extend(self.open_payments_warning(provider, since).await?);
                 if change.webhook_secret.is_none() && !keys.webhook_secret.is_empty() {
-                    warnings.push(OLD_WEBHOOK_SECRET.to_owned());
+                    change_warnings.push(OLD_WEBHOOK_SECRET.to_owned());
                 }
             }
             (serde_json::to_vec(&keys), left_behind)
@@ -128,7 +131,7 @@ impl Connections {
         let sealed = sealed.map_err(ChangeError::Seal)?;
         let told = self.notify_through_old_relay(service).await;
         let command = ConnectionSet { service, if_version, sealed, is_new_account, told };
-        Ok(Prepared { command, left_behind, warnings })
+        Ok(Prepared { command, left_behind, warnings, change_warnings })
     }
 
     /// Returns the command that removes a service's stored connection, even if there is none. Fails
@@ -188,8 +191,8 @@ impl Connections {
             return Ok(None);
         }
         Ok(Some(format!(
-            "payments that are still open at the old account: {count}. The shop can neither complete \
-             nor cancel them, so cancel them in that account's dashboard"
+            "payments or refunds that are still open at the old account: {count}. The shop cannot \
+             finish them, so cancel or refund those payments in that account's dashboard"
         )))
     }
 
