@@ -180,8 +180,10 @@ pub(super) fn restore(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
     }
     for at in context.cluster.founders..context.cluster.nodes.len() {
         let spare = context.cluster.node(at)?;
-        // One that has ended may have been removed by a request that seemed to fail.
-        if (spare.is_wanted || spare.is_started()) && !part(context, at, RESTORE_LIMIT)? {
+        // A spare whose removal timed out may have been removed later, and have exited. Its files must
+        // still be deleted, or it would exit again in the next segment of a soak.
+        let may_have_files = spare.is_wanted || spare.is_started() || context.leaving.contains(&at);
+        if may_have_files && !part(context, at, RESTORE_LIMIT)? {
             let name = context.names(&[at]).concat();
             context.finding(&format!("{name} cannot be removed"));
         }
