@@ -8,7 +8,7 @@ use std::sync::Arc;
 
 use firstcome_domain::{Action, Command, Millis, Revision, Stamp};
 use firstcome_storage::Error;
-use firstcome_storage::log_archive::{Batch, FileName, history};
+use firstcome_storage::log_archive::{Batch, FileName, Writer, digest, history};
 
 use super::Node;
 use crate::core::{Core, files};
@@ -22,23 +22,39 @@ use crate::store::counters::Counters;
 
 impl Node {
     /// Packs the applied entries from index `next` on as one log archive file, and returns its name and
-    /// bytes. If entry `next` was purged, the file starts at a later one. The name includes the time of
-    /// the file's newest command, which [`Self::differs_from_log_file`] compares with a node's log.
-    /// Returns `None` if nothing can be packed now.
-    pub async fn pack_log_file(&self, next: u64) -> io::Result<Option<(FileName, Vec<u8>)>> {
+    /// bytes. If entry `next` was purged, the file starts at a later one. Returns `None` if nothing can
+    /// be packed now.
+    ///
+    /// The name includes what [`Self::differs_from_log_file`] compares with a node's log: the time of
+    /// the file's newest command, and, if there is a `writer`, a digest of its entries.
+    pub async fn pack_log_file(
+        &self,
+        next: u64,
+        writer: Option<Writer>,
+    ) -> io::Result<Option<(FileName, Vec<u8>)>> {
         self.on_disk_thread(move |core| {
             let Some(source) = AppliedLog::of(core)? else { return Ok(None) };
             let batch = source.batch_from(next)?;
             let time = newest_time(&offline::decode(batch.entries.clone())?);
+            let time = time.unwrap_or(source.applied.now);
             let own = history(&core.identity.cluster_uuid, core.identity.incarnation);
-            batch.encode(&own, time.unwrap_or(source.applied.now), source.encryption.as_ref())
+            let Some((mut name, bytes)) = batch.encode(&own, time, source.encryption.as_ref())?
+            else {
+                return Ok(None);
+            };
+            // Release 0.6.0 knows neither writers nor digests, and would ignore a name that has one.
+            if writer.is_some() {
+                name.writer = writer;
+                name.digest = Some(digest(&batch.entries));
+            }
+            Ok(Some((name, bytes)))
         })
         .await
     }
 
     /// Returns whether this node's log differs from the file `name`, made by [`Self::pack_log_file`], in
     /// the range of entries that the file covers. Returns `None` if it cannot tell, because this node
-    /// has purged some of those entries, or none of them is a command.
+    /// has purged some of those entries, or because they seem to match but none of them is a command.
     pub async fn differs_from_log_file(&self, name: FileName) -> io::Result<Option<bool>> {
         self.on_disk_thread(move |core| {
             let first = *name.revisions.start();
@@ -47,6 +63,10 @@ impl Node {
             if !entries.iter().map(|it| it.index).eq(name.revisions) {
                 return Ok(None);
             }
+            if name.digest.is_some_and(|expected| expected != digest(&entries)) {
+                return Ok(Some(true));
+            }
+            // Without a command, a match proves nothing: two clones write the same blank entries.
             Ok(newest_time(&offline::decode(entries)?).map(|time| time != name.time))
         })
         .await

@@ -8,6 +8,7 @@ mod encoding;
 mod forgetting;
 mod forming;
 mod level;
+mod log_files;
 mod membership;
 mod network;
 mod relay;

@@ -8,7 +8,7 @@ use firstcome_domain::command::StaleDataReport;
 use firstcome_domain::{Action, Command, Feature};
 use firstcome_fault::{Bug, armed};
 use firstcome_raft::{Mode, Node};
-use firstcome_storage::log_archive::{FileName, Writer};
+use firstcome_storage::log_archive::Writer;
 use tokio::time::{Instant, sleep, timeout};
 
 use super::changes::has_change;
@@ -220,10 +220,9 @@ impl Backups {
         }
         let target = node.applied().revision.get();
         while *uploaded < target {
-            let Some((file, bytes)) = node.pack_log_file(*uploaded + 1).await? else {
+            let Some((file, bytes)) = node.pack_log_file(*uploaded + 1, writer).await? else {
                 return Err(io::Error::other("the log cannot be read yet").into());
             };
-            let file = FileName { writer, ..file };
             let name = bucket.files().log_name(node.incarnation(), &file);
             bucket.bucket.put_whole(&name, bytes).await?;
             if *file.revisions.start() > *uploaded + 1 {

@@ -2,7 +2,7 @@
 //!
 //! ```text
 //! SHOP.backups/REVISION.NODE.TIME[.INCARNATION].backup
-//! SHOP.INCARNATION.log/FIRST-LAST-TIME[.WRITER].log
+//! SHOP.INCARNATION.log/FIRST-LAST-TIME[.WRITER.DIGEST].log
 //! SHOP.claims/...
 //! ```
 //!

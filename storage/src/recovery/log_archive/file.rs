@@ -16,7 +16,7 @@ use bytes::{Buf as _, Bytes};
 use firstcome_domain::Millis;
 use firstcome_fault::{Bug, armed};
 use serde::{Deserialize, Serialize};
-use xxhash_rust::xxh3::xxh3_64;
+use xxhash_rust::xxh3::{xxh3_64, xxh3_64_with_seed};
 
 use crate::error::Error;
 use crate::log::Entry;
@@ -28,8 +28,8 @@ const MAGIC: &[u8] = b"firstcome log\n";
 const PLAIN: u8 = 1;
 const ENCRYPTED: u8 = 2;
 
-/// The parsed name of a log archive file, which has the form `FIRST-LAST-TIME[.WRITER].log`. `FIRST` and
-/// `LAST` are the indexes of its first and last log entries. Names sort by `FIRST`.
+/// The parsed name of a log archive file, which has the form `FIRST-LAST-TIME[.WRITER.DIGEST].log`.
+/// `FIRST` and `LAST` are the indexes of its first and last log entries. Names sort by `FIRST`.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct FileName {
     /// The range of revisions (log indexes) of the entries in the file.
@@ -39,6 +39,9 @@ pub struct FileName {
     /// The fencing token of the leader that uploaded the file. Only files in a bucket have one, from
     /// feature level 7 on.
     pub writer: Option<Writer>,
+    /// The [`digest`] of the file's entries, with which a node compares its own log without reading the
+    /// file. Only files that have a `writer` have one.
+    pub digest: Option<u64>,
 }
 
 impl FileName {
@@ -47,23 +50,35 @@ impl FileName {
         let (first, rest) = name.strip_suffix(".log")?.split_once('-')?;
         let (last, rest) = rest.split_once('-')?;
         let revisions = first.parse().ok()?..=last.parse().ok()?;
-        let (time, writer) = match rest.split_once('.') {
-            Some((time, writer)) => (time, Some(Writer::parse(writer)?)),
-            None => (rest, None),
+        let (time, writer, digest) = match rest.split_once('.') {
+            Some((time, rest)) => {
+                let (writer, digest) = rest.rsplit_once('.')?;
+                (time, Some(Writer::parse(writer)?), Some(u64::from_str_radix(digest, 16).ok()?))
+            }
+            None => (rest, None, None),
         };
-        Some(Self { revisions, time: Millis::new(time.parse().ok()?), writer })
+        Some(Self { revisions, time: Millis::new(time.parse().ok()?), writer, digest })
     }
 }
 
 impl fmt::Display for FileName {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        let Self { revisions, time, writer } = self;
+        let Self { revisions, time, writer, digest } = self;
         write!(f, "{:020}-{:020}-{}", revisions.start(), revisions.end(), time.get())?;
         if let Some(writer) = writer {
             write!(f, ".{writer}")?;
         }
+        if let Some(digest) = digest {
+            write!(f, ".{digest:016x}")?;
+        }
         f.write_str(".log")
     }
+}
+
+/// Returns a checksum of consecutive log entries. All nodes of a cluster store the same bytes for an
+/// entry, so they compute the same value.
+pub fn digest(entries: &[Entry]) -> u64 {
+    entries.iter().fold(0, |digest, entry| xxh3_64_with_seed(&entry.bytes, digest))
 }
 
 /// The fencing token under which a leader uploads the log, written as `NUMBER.ID`. A greater token
@@ -158,7 +173,8 @@ impl Batch {
             None => [MAGIC, &[PLAIN], &packed].concat(),
         };
         bytes.extend(xxh3_64(&bytes).to_le_bytes());
-        Ok(Some((FileName { revisions: first.index..=last.index, time, writer: None }, bytes)))
+        let revisions = first.index..=last.index;
+        Ok(Some((FileName { revisions, time, writer: None, digest: None }, bytes)))
     }
 
     /// Verifies and decodes the bytes of the archive file `name`. `history` identifies the cluster that

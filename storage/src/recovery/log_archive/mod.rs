@@ -20,7 +20,7 @@ use std::sync::Arc;
 
 use firstcome_domain::Millis;
 
-pub use self::file::{Batch, FileName, Writer, remove_fenced};
+pub use self::file::{Batch, FileName, Writer, digest, remove_fenced};
 use crate::dir::Identity;
 use crate::disk::{Disk as _, RealDisk};
 use crate::error::Error;

@@ -120,7 +120,8 @@ fn if_two_writers_archived_overlapping_revisions_the_later_writers_entries_are_r
         let entry = |index| Entry { index, bytes: format!("{index} by {number}").into() };
         let batch = Batch { entries: revisions.map(entry).collect(), hash: None };
         let (name, bytes) = batch.encode("c.1", Millis::new(5), None).unwrap().unwrap();
-        let name = FileName { writer: (number > 0).then_some(Writer { number, id: 0xab }), ..name };
+        let writer = (number > 0).then_some(Writer { number, id: 0xab });
+        let name = FileName { writer, digest: writer.map(|_| digest(&batch.entries)), ..name };
         assert_eq!(FileName::parse(&name.to_string()).as_ref(), Some(&name));
         fs::write(folder.join(name.to_string()), bytes).unwrap();
     };
