@@ -21,20 +21,19 @@ use crate::store::command;
 use crate::store::counters::Counters;
 
 impl Node {
-    /// Packs the applied entries from index `next` on as one log archive file, and returns its name and
-    /// bytes. If entry `next` was purged, the file starts at a later one. Returns `None` if nothing can
-    /// be packed now.
+    /// Packs the first applied entries in `revisions` as one log archive file, and returns its name and
+    /// bytes. Skips entries that were purged. Returns `None` if nothing can be packed now.
     ///
     /// The name includes what [`Self::differs_from_log_file`] compares with a node's log: the time of
     /// the file's newest command, and, if there is a `writer`, a digest of its entries.
     pub async fn pack_log_file(
         &self,
-        next: u64,
+        revisions: RangeInclusive<u64>,
         writer: Option<Writer>,
     ) -> io::Result<Option<(FileName, Vec<u8>)>> {
         self.on_disk_thread(move |core| {
             let Some(source) = AppliedLog::of(core)? else { return Ok(None) };
-            let batch = source.batch_from(next)?;
+            let batch = source.batch(revisions)?;
             let time = newest_time(&offline::decode(batch.entries.clone())?);
             let time = time.unwrap_or(source.applied.now);
             let own = history(&core.identity.cluster_uuid, core.identity.incarnation);
@@ -126,6 +125,11 @@ impl Node {
             Ok(false)
         })
         .await
+    }
+
+    /// Returns whether the entry at `revision` has been purged from this node's log.
+    pub fn has_purged(&self, revision: u64) -> bool {
+        self.core.log.purged().is_some_and(|mark| revision <= mark.index)
     }
 
     /// Returns the revision at which this node's log ended when it started.

@@ -6,6 +6,7 @@
 //! purged without being copied, which leaves a gap in the archive.
 
 use std::error::Error as _;
+use std::ops::RangeInclusive;
 use std::path::Path;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -102,7 +103,7 @@ fn catch_up(core: &Core) -> Result<(), Error> {
     let Some(source) = AppliedLog::of(core)? else { return Ok(()) };
     loop {
         let next = archived.map_or(0, |last| last + 1);
-        let batch = source.batch_from(next)?;
+        let batch = source.batch(next..=u64::MAX)?;
         let (Some(first), Some(last)) = (batch.entries.first(), batch.entries.last()) else {
             return Ok(());
         };
@@ -143,11 +144,12 @@ impl<'c> AppliedLog<'c> {
         Ok(encryption.ok().map(|encryption| Self { core, applied, encryption }))
     }
 
-    /// Reads the log entries for one archive file. They begin at index `next`, or later if that entry
-    /// was purged.
-    pub(crate) fn batch_from(&self, next: u64) -> Result<Batch, Error> {
+    /// Reads the first applied entries in `revisions`, as many as fit into one archive file. Skips those
+    /// that were purged.
+    pub(crate) fn batch(&self, revisions: RangeInclusive<u64>) -> Result<Batch, Error> {
         let end = self.applied.index();
-        let entries = self.core.log.read(next..end + 1, BATCH_BYTES_MAX)?;
+        let (first, last) = revisions.into_inner();
+        let entries = self.core.log.read(first..last.min(end) + 1, BATCH_BYTES_MAX)?;
         let hash = match entries.last() {
             Some(last) if last.index < end => self.core.state.hash_at(Revision::new(last.index)),
             _ => Some(self.applied.hash),

@@ -8,7 +8,8 @@ use crate::cluster::{Cluster, eventually, insist, open_sale, order, revision};
 /// Returns the name under which `node` would upload its log from revision `first` on.
 async fn name_from(node: &Node, first: u64) -> FileName {
     let writer = Some(Writer { number: 1, id: 7 });
-    let (name, _) = node.pack_log_file(first, writer).await.unwrap().expect("some entries");
+    let (name, _) =
+        node.pack_log_file(first..=u64::MAX, writer).await.expect("a log").expect("some entries");
     FileName::parse(&name.to_string()).expect("a valid name")
 }
 

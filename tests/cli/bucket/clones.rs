@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use firstcome_testing::s3::S3;
+use firstcome_testing::s3::{Fault, S3};
 
 use super::{shop, until_uploaded, writes};
 use crate::level_1_data::Shop;
@@ -64,6 +64,31 @@ fn viewing_customers_or_saving_a_backup_on_a_clone_does_not_close_the_original_s
 
     original.start();
     buyers[1].buy(&original, &sale);
+}
+
+/// Story: the clone uploaded the entries of its own start together with the order, so the original's
+/// log no longer matched the bucket.
+#[test]
+fn a_clone_that_uploads_an_order_from_before_the_copy_does_not_close_the_original_shop() {
+    let (world, bucket, mut original) = shop();
+    let sale = original.sale(2, "");
+    let buyers = world.buyers(2);
+    until_uploaded(&bucket, &original);
+    bucket.state().lasting_fault = |it| it.writes().then_some(Fault::Error(403, "AccessDenied"));
+    let order = buyers[0].order(&original.api, &sale).expect("an order");
+    original.kill();
+    let files = bucket.state().keys(".log").len();
+
+    let mut clone = world.start_clone(&original, "");
+    clone.until_prints("cluster status --json", &format!("{}:7410", clone.name));
+    bucket.state().lasting_fault = |_| None;
+    until("the order is uploaded", || (bucket.state().keys(".log").len() > files).then_some(()));
+    assert_eq!(terminate(clone.node.take().expect("a node").process), 0);
+    buyers[0].until_order_is(&world.restore(), &order, "payment_pending");
+
+    original.start();
+    buyers[1].buy(&original, &sale);
+    until_uploaded(&bucket, &original);
 }
 
 #[test]

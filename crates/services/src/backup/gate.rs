@@ -5,6 +5,7 @@
 //! Workers wait here before they take a network connection or a concurrency permit. So one round
 //! releases all waiting calls, which then go out at their usual rate.
 
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
 use firstcome_domain::connection::{Connection, Service};
@@ -42,6 +43,8 @@ pub struct BucketGate {
     state: watch::Sender<State>,
     /// Wakes the task that uploads the log to the backup bucket.
     wanted: Notify,
+    /// Whether any external call has needed an upload during the current leadership.
+    was_wanted: AtomicBool,
     unprotected: Mutex<UnprotectedCalls>,
 }
 
@@ -81,6 +84,7 @@ impl BucketGate {
         if !self.lacks(rows, cause) {
             return true;
         }
+        self.was_wanted.store(true, Ordering::Relaxed);
         self.wanted.notify_one();
         self.state.borrow().is_bypassed || armed(Bug::CallBeforeUpload)
     }
@@ -141,6 +145,10 @@ impl BucketGate {
         self.wanted.notified().await;
     }
 
+    pub(super) fn was_wanted(&self) -> bool {
+        self.was_wanted.load(Ordering::Relaxed)
+    }
+
     /// Records that the backup bucket is confirmed to have the log up to `revision`, after an upload and
     /// check that took `duration`. Calls to external services that were caused by those log entries are
     /// then allowed for a short time.
@@ -158,6 +166,7 @@ impl BucketGate {
     /// another.
     pub(super) fn reset(&self) {
         self.state.send_replace(State::default());
+        self.was_wanted.store(false, Ordering::Relaxed);
         std::pin::pin!(self.wanted.notified()).enable();
     }
 }

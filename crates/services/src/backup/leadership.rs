@@ -206,21 +206,41 @@ impl Backups {
         Some(Writer { number, id })
     }
 
-    /// Uploads the applied log entries after the revision `uploaded`, and advances `uploaded`. Requests
-    /// a backup if the node has already purged some of those entries.
+    /// Returns the revision up to which to upload the log, given that the bucket has it up to `uploaded`.
+    ///
+    /// That is the last applied revision, unless this node has only been started, and has done nothing
+    /// since. It may then be a clone, so it uploads only the entries from before its start, which the
+    /// original has too.
+    pub(super) async fn upload_target(&self, node: &Node, uploaded: u64) -> u64 {
+        let applied = node.applied().revision.get();
+        let start = node.revision_at_start().get();
+        let is_needed = self.gate.was_wanted() || self.wanted_revision.lock().is_some();
+        if uploaded > start || is_needed || node.has_purged(start) {
+            return applied;
+        }
+        // If the log cannot be read, the upload is attempted anyway, and reports the error.
+        if has_change(node, start, applied).await.unwrap_or(true) {
+            return applied;
+        }
+        start.min(applied)
+    }
+
+    /// Uploads the log entries after the revision `uploaded` up to `target`, and advances `uploaded`.
+    /// Requests a backup if the node has already purged some of those entries.
     pub(super) async fn upload_log(
         &self,
         node: &Node,
         bucket: &SharedBucket,
         writer: Option<Writer>,
         uploaded: &mut u64,
+        target: u64,
     ) -> Result<(), BackupError> {
         if !self.options.upload_log {
             return Ok(());
         }
-        let target = node.applied().revision.get();
         while *uploaded < target {
-            let Some((file, bytes)) = node.pack_log_file(*uploaded + 1, writer).await? else {
+            let Some((file, bytes)) = node.pack_log_file(*uploaded + 1..=target, writer).await?
+            else {
                 return Err(io::Error::other("the log cannot be read yet").into());
             };
             let name = bucket.files().log_name(node.incarnation(), &file);
@@ -264,15 +284,15 @@ impl Backups {
             return Ok(());
         };
         let tenure = *self.tenure.lock();
-        let applied = node.applied().revision.get();
-        if !tenure.has_taken_over && !has_change(node, uploaded, applied).await? {
+        let target = self.upload_target(node, uploaded).await;
+        if !tenure.has_taken_over && !has_change(node, uploaded, target).await? {
             return Ok(());
         }
         if tenure.has_taken_over && tenure.writer.is_some() {
             if listing.writer() > tenure.writer {
                 return Ok(());
             }
-            return self.upload_log(node, bucket, tenure.writer, &mut uploaded).await;
+            return self.upload_log(node, bucket, tenure.writer, &mut uploaded, target).await;
         }
 
         // This leader has not yet claimed the right to upload the log to the bucket, because it had
@@ -285,7 +305,7 @@ impl Backups {
             };
             uploaded = end;
         }
-        self.upload_log(node, bucket, writer, &mut uploaded).await
+        self.upload_log(node, bucket, writer, &mut uploaded, target).await
     }
 }
 

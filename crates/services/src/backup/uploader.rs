@@ -205,7 +205,8 @@ impl Uploader<'_> {
         loop {
             let began = Instant::now();
             let revision = self.node.applied().revision;
-            let mut result = self.upload(position).await;
+            let target = self.backups.upload_target(self.node, position.uploaded).await;
+            let mut result = self.upload(position, target).await;
             if result.is_ok() {
                 self.watchdog.begin_step();
             }
@@ -237,7 +238,7 @@ impl Uploader<'_> {
                 self.watchdog.pause_after(error.to_string()).await;
                 continue;
             }
-            self.backups.gate.cover(revision, began.elapsed());
+            self.backups.gate.cover(Revision::new(target), began.elapsed());
             if self.watchdog.end_round() {
                 self.wait_for_work(began, revision, wanted_backup).await;
             }
@@ -260,9 +261,9 @@ impl Uploader<'_> {
         }
     }
 
-    async fn upload(&self, position: &mut Position) -> Result<(), BackupError> {
+    async fn upload(&self, position: &mut Position, target: u64) -> Result<(), BackupError> {
         self.backups
-            .upload_log(self.node, self.bucket, position.writer, &mut position.uploaded)
+            .upload_log(self.node, self.bucket, position.writer, &mut position.uploaded, target)
             .await
     }
 
