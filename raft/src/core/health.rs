@@ -124,11 +124,9 @@ impl Health {
         self.probe_nonce.store(nonce, Ordering::Relaxed);
     }
 
-    /// Checks whether an incoming bootstrap request with this nonce is the probe that this process sent
-    /// to its own address to detect a clone. A nonce of 0 never matches, because all other bootstrap
-    /// requests send 0.
+    /// Returns whether this process has sent its latest probe with this nonce.
     pub(crate) fn is_own_probe(&self, nonce: u64) -> bool {
-        nonce != 0 && nonce == self.probe_nonce.load(Ordering::Relaxed)
+        nonce == self.probe_nonce.load(Ordering::Relaxed)
     }
 
     /// Rate-limits log messages about refused peers: returns `true` at most once per

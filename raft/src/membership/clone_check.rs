@@ -112,6 +112,23 @@ async fn original(core: &Core) -> Option<String> {
     }
 }
 
+/// Returns why this node must not answer a bootstrap request with this nonce, if the request is a lone
+/// member's probe for an original. An answer would make the caller stop as a clone.
+pub(crate) fn why_probe_is_refused(core: &Core, nonce: u64) -> Option<&'static str> {
+    // All other bootstrap requests send 0.
+    if nonce == 0 {
+        return None;
+    }
+    if core.health.is_own_probe(nonce) {
+        return Some("the caller is this process");
+    }
+    // An outdated node sells nothing, and the caller may be the machine that the shop has moved to.
+    if core.health.is_stale() {
+        return Some("this node's data is out of date");
+    }
+    None
+}
+
 /// Asks the node at a peer address for its cluster's UUID. Returns `None` if nothing answers in
 /// time, or the node has none of these keys or belongs to no cluster yet.
 pub async fn cluster_at(address: &str, keys: &PeerKeys) -> Option<String> {

@@ -18,7 +18,7 @@ use crate::format::stored::{Vote, log_id, raft_log_id};
 use crate::format::type_config::{AppendRequest, TypeConfig};
 use crate::integrity::assist;
 use crate::interface::result::{Failure, FailureReason};
-use crate::membership::{admin, bootstrap, founders};
+use crate::membership::{admin, bootstrap, clone_check, founders};
 use crate::monitor::{hash_check, report};
 use crate::network::certificate::require_id;
 use crate::network::handshake::Handshake;
@@ -78,8 +78,8 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
     let hello = accept_hello(&mut reader, &mut writer, HELLO_MAX).await?;
     let certified = reader.certified;
     if hello.channel == Channel::Bootstrap {
-        if core.health.is_own_probe(hello.from) {
-            let refusal = Welcome::No("the caller is this process".to_owned());
+        if let Some(why) = clone_check::why_probe_is_refused(&core, hello.from) {
+            let refusal = Welcome::No(why.to_owned());
             return writer.write_within(&Handshake::own(refusal), WRITE_MAX).await;
         }
         writer.write_within(&Handshake::own(Welcome::Yes), WRITE_MAX).await?;

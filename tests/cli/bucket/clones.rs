@@ -91,6 +91,32 @@ fn a_clone_that_uploads_an_order_from_before_the_copy_does_not_close_the_origina
     until_uploaded(&bucket, &original);
 }
 
+/// Story: the old machine started again just after a move. Both machines then refused to sell.
+#[test]
+fn a_moved_shop_sells_even_if_its_outdated_old_machine_answers_at_the_recorded_address() {
+    let (world, bucket, mut old) = shop();
+    let sale = old.sale(2, "");
+    let buyers = world.buyers(2);
+    until_uploaded(&bucket, &old);
+    old.kill();
+    let mut moved = world.start_clone(&old, "");
+    moved.kill();
+    old.start();
+    buyers[0].buy(&old, &sale);
+    old.kill();
+    // After this swap, `moved` has the newest data, which still names the address of `old`.
+    let data = |host: &str| world.here().join(host).join("data");
+    let spare = world.here().join("spare");
+    fs::rename(data(&moved.name), &spare).expect("the older data");
+    fs::rename(data(&old.name), data(&moved.name)).expect("the newest data");
+    fs::rename(&spare, data(&old.name)).expect("the older data");
+
+    old.start();
+    old.until_prints("alarm list", "alarm stale_data");
+    moved.start();
+    buyers[1].buy(&moved, &sale);
+}
+
 #[test]
 fn a_shop_moved_to_another_machine_keeps_selling_and_uploading_to_its_bucket() {
     let (world, bucket, mut old) = shop();
