@@ -97,20 +97,21 @@ impl Node {
         .await
     }
 
-    /// Returns whether any applied entry in `revisions` is a command that satisfies `is_wanted`. Also
-    /// returns `true` if an entry in that range was purged, and so cannot be checked.
-    pub async fn has_logged(
+    /// Returns the revision of the last command in `revisions` that satisfies `is_wanted`. Returns the end
+    /// of the range if an entry in it was purged, and so cannot be checked.
+    pub async fn last_logged(
         &self,
         revisions: RangeInclusive<u64>,
         is_wanted: fn(&Command) -> bool,
-    ) -> io::Result<bool> {
+    ) -> io::Result<Option<u64>> {
         self.on_disk_thread(move |core| {
             let counters = Counters::default();
             let (mut next, last) = revisions.into_inner();
+            let mut found = None;
             while next <= last {
                 let entries = core.log.read(next..last + 1, BATCH_BYTES_MAX)?;
                 if entries.first().is_none_or(|entry| entry.index != next) {
-                    return Ok(true);
+                    return Ok(Some(last));
                 }
                 next += entries.len() as u64;
                 for entry in offline::decode(entries)? {
@@ -118,18 +119,13 @@ impl Node {
                     let command =
                         command::decode(&proposal.command, &counters).map_err(undecodable)?;
                     if is_wanted(&command) {
-                        return Ok(true);
+                        found = Some(entry.log_id.index);
                     }
                 }
             }
-            Ok(false)
+            Ok(found)
         })
         .await
-    }
-
-    /// Returns whether the entry at `revision` has been purged from this node's log.
-    pub fn has_purged(&self, revision: u64) -> bool {
-        self.core.log.purged().is_some_and(|mark| revision <= mark.index)
     }
 
     /// Returns the revision at which this node's log ended when it started.

@@ -66,7 +66,7 @@ fn viewing_customers_or_saving_a_backup_on_a_clone_does_not_close_the_original_s
     buyers[1].buy(&original, &sale);
 }
 
-/// Story: the clone uploaded the entries of its own start together with the order, so the original's
+/// Story: the clone uploaded the entries of its own starts together with the order, so the original's
 /// log no longer matched the bucket.
 #[test]
 fn a_clone_that_uploads_an_order_from_before_the_copy_does_not_close_the_original_shop() {
@@ -81,6 +81,8 @@ fn a_clone_that_uploads_an_order_from_before_the_copy_does_not_close_the_origina
 
     let mut clone = world.start_clone(&original, "");
     clone.until_prints("cluster status --json", &format!("{}:7410", clone.name));
+    // After a second start, some of the entries from before the start are the clone's own.
+    clone.start();
     bucket.state().lasting_fault = |_| None;
     until("the order is uploaded", || (bucket.state().keys(".log").len() > files).then_some(()));
     assert_eq!(terminate(clone.node.take().expect("a node").process), 0);

@@ -14,10 +14,15 @@ use firstcome_raft::Node;
 /// Returns whether the applied log entries after index `after`, up to `last`, include a change that
 /// justifies an upload to the backup bucket.
 pub(super) async fn has_change(node: &Node, after: u64, last: u64) -> io::Result<bool> {
+    Ok(last_change(node, after, last).await?.is_some())
+}
+
+/// Returns the index of the last such change. If the node has purged any of those entries, returns `last`.
+pub(super) async fn last_change(node: &Node, after: u64, last: u64) -> io::Result<Option<u64>> {
     if last <= after {
-        return Ok(false);
+        return Ok(None);
     }
-    node.has_logged(after + 1..=last, is_change).await
+    node.last_logged(after + 1..=last, is_change).await
 }
 
 fn is_change(command: &Command) -> bool {

@@ -11,7 +11,7 @@ use firstcome_raft::{Mode, Node};
 use firstcome_storage::log_archive::Writer;
 use tokio::time::{Instant, sleep, timeout};
 
-use super::changes::has_change;
+use super::changes::{has_change, last_change};
 use super::listing::{BucketListing, Conflict};
 use super::shared::SharedBucket;
 use super::uploader::Uploader;
@@ -208,21 +208,22 @@ impl Backups {
 
     /// Returns the revision up to which to upload the log, given that the bucket has it up to `uploaded`.
     ///
-    /// That is the last applied revision, unless this node has only been started, and has done nothing
-    /// since. It may then be a clone, so it uploads only the entries from before its start, which the
-    /// original has too.
+    /// That is the last applied revision, unless this node has made no change since its start. It may
+    /// then be a clone, so it uploads only up to its last change, which the original has too. The entries
+    /// after that may come from the clone's own starts.
     pub(super) async fn upload_target(&self, node: &Node, uploaded: u64) -> u64 {
         let applied = node.applied().revision.get();
         let start = node.revision_at_start().get();
         let is_needed = self.gate.was_wanted() || self.wanted_revision.lock().is_some();
-        if uploaded > start || is_needed || node.has_purged(start) {
+        if uploaded > start || is_needed {
             return applied;
         }
-        // If the log cannot be read, the upload is attempted anyway, and reports the error.
-        if has_change(node, start, applied).await.unwrap_or(true) {
-            return applied;
+        match last_change(node, uploaded, applied).await {
+            Ok(None) => uploaded,
+            Ok(Some(change)) if change <= start => change,
+            // If the log cannot be read, the upload is attempted anyway, and reports the error.
+            Ok(Some(_)) | Err(_) => applied,
         }
-        start.min(applied)
     }
 
     /// Uploads the log entries after the revision `uploaded` up to `target`, and advances `uploaded`.
