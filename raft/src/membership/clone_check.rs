@@ -112,8 +112,8 @@ async fn original(core: &Core) -> Option<String> {
     }
 }
 
-/// Returns why this node must not answer a bootstrap request with this nonce, if the request is a lone
-/// member's probe for an original. An answer would make the caller stop as a clone.
+/// Returns the reason to refuse a bootstrap request with this nonce, or `None` if it may be answered.
+/// A cluster's only member sends a nonce to find out whether it is a clone, and stops if it is answered.
 pub(crate) fn why_probe_is_refused(core: &Core, nonce: u64) -> Option<&'static str> {
     // All other bootstrap requests send 0.
     if nonce == 0 {

@@ -31,8 +31,8 @@ async fn every_member_recognizes_a_log_file_of_its_own_cluster() {
     }
 }
 
-/// Story: two clones took an order in the same millisecond, and each mistook the other's log for its
-/// own. Both kept uploading, and the bucket could not be restored.
+/// Story: two clones took an order in the same millisecond, and one mistook the other's log for its
+/// own. It continued that log in the bucket, which could then not be restored.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_log_file_with_another_order_of_the_same_revision_and_time_differs() {
     let original = Cluster::start(1, |_| {}).await;

@@ -17,7 +17,8 @@ pub(super) async fn has_change(node: &Node, after: u64, last: u64) -> io::Result
     Ok(last_change(node, after, last).await?.is_some())
 }
 
-/// Returns the index of the last such change. If the node has purged any of those entries, returns `last`.
+/// Returns the index of the newest log entry after `after`, up to `last`, that justifies an upload to
+/// the backup bucket. Returns `last` if the node has purged part of that range, and cannot check it.
 pub(super) async fn last_change(node: &Node, after: u64, last: u64) -> io::Result<Option<u64>> {
     if last <= after {
         return Ok(None);
