@@ -6,7 +6,10 @@ const readline = require("node:readline");
 
 /** The part of a mail that has this type of text, decoded. */
 function partOf(mail, type) {
-  const [, head, body] = mail.match(new RegExp(`(Content-Type: text/${type}.*?)\r\n\r\n(.*?)(\r\n--\\w{8}|$)`, "s"));
+  const boundaries = mail.matchAll(/boundary="(.+?)"/g);
+  const delimiters = Array.from(boundaries, ([, boundary]) => `\r\n--${RegExp.escape(boundary)}`);
+  const end = [...delimiters, "$"].join("|");
+  const [, head, body] = mail.match(new RegExp(`(Content-Type: text/${type}.*?)\r\n\r\n(.*?)(${end})`, "s"));
   if (head.includes("base64")) return Buffer.from(body, "base64").toString();
   if (!head.includes("quoted-printable")) return body;
   return decodeURIComponent(body.replaceAll("=\r\n", "").replaceAll("%", "%25").replace(/=([0-9A-F]{2})/g, "%$1"));
