@@ -121,6 +121,7 @@ fn a_host_whose_data_is_older_than_its_bucket_refuses_orders_until_the_loss_is_a
     let before = writes(&bucket);
     host.start();
     host.until_prints("alarm list", "alarm stale_data");
+    assert!(host.attempt("alarm list").1.contains("paid orders that a restore leaves out"));
     until("a monitor hears of it", || (host.status_of("/alarmz") == Some(503)).then_some(()));
     assert_eq!(buyers[1].order(&host.api, &sale), None);
     let page = Request::get(&format!("/sales/{sale}")).text_from(&host.api).expect("a page");

@@ -108,7 +108,7 @@ pub(super) const CHECKS: &[Check] = &[
         name: STALE_DATA,
         cause: "The shop is behind its bucket or a backup, or was reopened on another host, so it is closed",
         test: Test::Condition(STALE_DATA),
-        remedy: "Unless the shop already runs elsewhere, restore it from the bucket or the newest backup, or give up what is missing with `firstcome recover`",
+        remedy: "Unless the shop already runs elsewhere, restore it from the bucket or the newest backup, or give up what is missing with `firstcome recover`. If the bucket was failing, this host may have paid orders that a restore leaves out, so read the manual's page first",
         page: "/manual/runbook/damaged-data#the-shop-is-out-of-date",
         mail_after: AT_ONCE,
     },
