@@ -337,7 +337,38 @@ fn reconciliations(page: &List<ReconciliationBody>) -> String {
             it.provider,
             report.map(|report| &report.began_at),
             report.map(|report| report.compared),
-            report.map(|report| report.findings.len())
+            report.map(|report| report.findings.len() as u64 + report.more_findings)
         ]
     })
+}
+
+#[cfg(test)]
+mod tests {
+    use serde_json::json;
+
+    use super::*;
+
+    #[test]
+    fn the_list_of_reconciliations_also_counts_the_differences_that_a_report_leaves_out() {
+        let finding = json!({
+            "difference": "unknown_order",
+            "provider_ref": "pi_1",
+            "payment_id": "pay_1",
+            "order_id": "ord_1",
+        });
+        let report = json!({
+            "began_at": "2026-12-22T01:00:00Z",
+            "compared": 999,
+            "findings": vec![finding; 100],
+            "more_findings": 345,
+        });
+        let page = json!({"data": [{
+            "object": "reconciliation",
+            "day": "2026-12-21",
+            "provider": "stripe",
+            "report": report,
+        }]});
+        let table = reconciliations(&serde_json::from_value(page).unwrap());
+        assert_eq!(table.split_whitespace().last(), Some("445"), "{table}");
+    }
 }
