@@ -10,7 +10,7 @@ use firstcome_domain::draw::row::Draw;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::product::Product;
-use firstcome_domain::reconciliation::{Difference, Reconciliation};
+use firstcome_domain::reconciliation::{Difference, Reconciliation, Report};
 use firstcome_domain::restore::lost_time::{Stopped, is_rehearsal};
 use firstcome_domain::restore::{LostPayment, RestorePoint, Restored};
 use firstcome_domain::sale::Sale;
@@ -214,7 +214,8 @@ impl Findings {
     pub(super) fn find_refunds(&mut self, rows: &ReadView) {
         let first = (Reconciliation::day_of(self.restored_to), 0);
         let days = rows.rows::<Reconciliation>(first, usize::MAX);
-        let findings = days.iter().flat_map(|it| &it.report).flat_map(|it| &it.findings);
+        let reports: Vec<&Report> = days.iter().flat_map(|day| &day.report).collect();
+        let findings = reports.iter().flat_map(|report| &report.findings);
         let refunded = findings.filter(|it| {
             matches!(it.difference, Difference::RefundedThere | Difference::AmountDiffers)
         });
@@ -225,6 +226,9 @@ impl Findings {
             None => id.to_string(),
         };
         self.warn_of(what, refunded.map(|it| name(it.payment.order())));
+        if let Some(warning) = unlisted_differences(&reports) {
+            self.warnings.push(warning);
+        }
     }
 
     /// Adds a warning that lists `subjects`, such as order ids, formatted as `these {what}:
@@ -401,4 +405,31 @@ impl Obstacle {
 /// payment provider's response.
 pub(super) fn recorded_refunds(rows: &ReadView) -> Vec<Arc<LostPayment>> {
     View::rows::<LostPayment>(rows, 0, usize::MAX)
+}
+
+/// Returns a warning if any report was too long to list all its differences, because an order that was
+/// refunded at the provider may be among the rest.
+fn unlisted_differences(reports: &[&Report]) -> Option<String> {
+    let unlisted: u64 = reports.iter().map(|report| report.more).sum();
+    if unlisted == 0 {
+        return None;
+    }
+    Some(format!(
+        "the comparison with the providers left out {unlisted} of its differences, so an order may have \
+         been refunded there without a warning here. Check the provider's refunds before you ship"
+    ))
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_reopening_warns_if_a_reconciliation_report_leaves_out_differences() {
+        let report =
+            |more| Report { begun_at: Millis::new(0), compared: 0, findings: Vec::new(), more };
+        assert_eq!(unlisted_differences(&[&report(0)]), None);
+        let warning = unlisted_differences(&[&report(300), &report(0), &report(7)]).unwrap();
+        assert!(warning.contains("left out 307 of its differences"), "{warning}");
+    }
 }
