@@ -1,7 +1,7 @@
 //! The verdict on a run: a pure function of its directory.
 //!
 //! Reading order: [`model`] (what should have happened, written independently of the product),
-//! [`operation`] (requests that share a key, as one), [`check`] (the checkers and the verdict).
+//! [`operation`] (retries merged by idempotency key), [`check`] (the checkers and the verdict).
 
 pub mod model;
 

@@ -44,9 +44,9 @@ pub struct Operation<C = stock::Call, A = stock::Answer> {
     pub called: u64,
     /// How it ended.
     pub ended: Ended<A>,
-    /// Whether this is an early refusal: a read of what an order would have been told.
+    /// Whether this is an early refusal: an order refused from a read, without a log entry.
     pub early: bool,
-    /// Whether this is a local read: of whatever its node had applied, however old.
+    /// Whether this is a local read, which returns whatever its node has applied, however stale.
     pub local: bool,
 }
 
@@ -125,7 +125,7 @@ pub fn is_reuse(attempt: &Attempt) -> bool {
     value.get("refused").is_some_and(|code| code == "idempotency_key_reused")
 }
 
-/// The first decision stands. Doubt about one attempt outlives a `fail` of another.
+/// Merges the outcomes of two attempts: the earliest decision wins, and `Unknown` beats `Never`.
 fn merge<A>(first: &mut Ended<A>, next: Ended<A>) {
     let better = match (&*first, &next) {
         (Ended::Decided { at: old, .. }, Ended::Decided { at: new, .. }) => new < old,

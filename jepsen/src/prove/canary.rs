@@ -34,7 +34,7 @@ pub(super) fn prove(top: &Path) -> Outcome {
 
 /// How many histories there are, and which of them the checker accepts.
 fn accepted(checker: &Checker, folder: &Path) -> anyhow::Result<(usize, Vec<PathBuf>)> {
-    // Coverage never says false: a run that shows little is not wrong.
+    // The coverage checker never returns false: too little coverage makes a run unknown.
     let expected = if checker.name == "coverage" { Verdict::Unknown } else { Verdict::False };
     let entries = fs::read_dir(folder).with_context(|| {
         format!("cannot list {}: prove runs at the top of the repository", folder.display())

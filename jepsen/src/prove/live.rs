@@ -1,4 +1,5 @@
-//! Rows on real nodes: `jepsen run` with a bug in every node, until the named checker says false.
+//! Proves seeded bugs on real nodes: repeats `jepsen run` with the bug armed in every node, until
+//! the row's checker returns false.
 //!
 //! Each run is a process of its own with another seed. Only the verdict of that checker in
 //! `results.json` counts, not that of another checker or a failed run.
@@ -17,11 +18,11 @@ use crate::drive::child_run::{self, FinishedRun};
 use crate::judge::check::{Finding, Judgement, Verdict};
 use crate::record::history::{self, Event};
 
-/// How many runs may miss a bug.
+/// The number of runs after which an undetected bug counts as missed.
 const RUNS_MAX: u64 = 3;
-/// Each run takes another third of the interruptions of a reopening, so all runs together take all.
+/// Each run tests a different third of a reopening's interruption points, so three cover them all.
 const INTERRUPTION_STRIDE: usize = 3;
-/// These rows do not depend on the calm after the faults.
+/// The fault-free period at the end of a run. It is short, because no row depends on it.
 const CALM_SECONDS: &str = "3";
 
 /// Runs until the bug of this row is noticed.
@@ -65,7 +66,7 @@ pub(super) fn prove(options: &Options, row: &Row) -> Outcome {
     }
 }
 
-/// Runs a nemesis of the bucket until the checker notices the bug.
+/// Runs a bucket nemesis until the checker detects the bug, at most `RUNS_MAX` times.
 fn prove_with_bucket(
     options: &Options,
     binary: &Path,
@@ -101,10 +102,10 @@ fn place(ran: &FinishedRun) -> String {
     dir.map_or_else(|| "no directory".to_owned(), |name| name.to_string_lossy().into_owned())
 }
 
-/// Prints the result of a run that noticed nothing, as a start for whoever looks into it.
+/// Prints the result of a run that missed the bug, to help with debugging.
 fn tell(number: u64, ran: &FinishedRun, what: &str) {
     let mut out = io::stdout().lock();
-    // The terminal may be gone; then there is nobody to tell.
+    // Ignore write errors: the terminal may be gone.
     _ = writeln!(out, "    run {number}: {what}; verdict {} ({})", ran.verdict.text(), place(ran));
     for line in &ran.output {
         _ = writeln!(out, "      {line}");
@@ -128,7 +129,7 @@ fn arguments(options: &Options, row: &Row, binary: &Path, seed: u64) -> Vec<Stri
     words.into_iter().map(str::to_owned).collect()
 }
 
-/// When the first wrong thing was requested, if known, and the note about it.
+/// A detected violation: the time of the first offending request, if known, and the note.
 type Noticed = Option<(Option<Duration>, String)>;
 
 /// What the checker found; an error if the run was not judged.
@@ -151,8 +152,8 @@ fn noticed(judgement: &Judgement, checker: &str) -> Noticed {
     (finding.verdict == Verdict::False).then_some((at, said))
 }
 
-/// Faults without effect: the run must be unknown, because of this checker and its count of faults,
-/// although faults were claimed.
+/// Checks that a nemesis that injects nothing was detected: the history lists faults, but the
+/// verdict is unknown because `checker` found that none took effect.
 fn unmasked(judgement: &Judgement, checker: &str, faults: &[Event]) -> Noticed {
     let over_faults = |finding: &&Finding| {
         finding.checker == checker

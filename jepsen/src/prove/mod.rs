@@ -3,7 +3,7 @@
 //! A test that has never failed shows nothing. So each seeded bug of the product is armed, one at a
 //! time, and the test or checker that [`table::ROWS`] names must fail by its own assertion. A
 //! crash, an abort or a timeout does not count, and neither does a test that fails without the bug.
-//! The ordinary test programs serve all rows of tests, and inputs are fixed, so a verdict can be repeated.
+//! All test rows use the ordinary test binaries with fixed inputs, so verdicts are reproducible.
 
 mod canary;
 mod live;
@@ -59,20 +59,20 @@ pub struct Options {
     pub seed: u64,
     /// Directory for these runs.
     pub store: PathBuf,
-    /// The simulation; without it its rows are not run.
+    /// The simulator binary. If it is missing, the simulation rows are not run.
     pub sim: PathBuf,
 }
 
 /// The result of one row.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Outcome {
-    /// Noticed, after this time, with this message.
+    /// The bug was detected after this time, with this message.
     Caught(Duration, String),
     /// The test passed with the bug in it.
     Missed,
-    /// It fails without the bug, or ended in a way that shows nothing.
+    /// The result proves nothing: the test fails without the bug too, or crashed or timed out.
     Worthless(String),
-    /// Something needed for it is missing here.
+    /// A prerequisite, such as a binary, is missing.
     NotRun(String),
 }
 
@@ -148,7 +148,7 @@ const fn is_test(row: &Row) -> bool {
     matches!(row.catcher, Catcher::Test { .. })
 }
 
-/// False beats unknown beats true.
+/// Combines the rows' verdicts: false overrides unknown, which overrides true.
 fn overall(proved: &[(Row, Outcome)]) -> Verdict {
     let has = |wanted| proved.iter().any(|(_, outcome)| outcome.verdict() == wanted);
     if has(Verdict::False) {
@@ -165,7 +165,7 @@ type Binaries = BTreeMap<(String, String), PathBuf>;
 
 fn build(options: &Options) -> anyhow::Result<Binaries> {
     let mut command = Command::new(std::env::var_os("CARGO").unwrap_or_else(|| "cargo".into()));
-    // With the whole workspace, dependencies are those that its tests were built with.
+    // `--workspace` resolves the same dependency features as the ordinary test build.
     command.args([
         "test",
         "--workspace",
@@ -273,7 +273,7 @@ fn test(
     })
 }
 
-/// Waits for the end of a test; `None` if it took too long and was killed.
+/// Waits for a test process and returns its stdout, or `None` if it timed out and was killed.
 fn finish(mut child: Child) -> io::Result<Option<String>> {
     let mut stdout = child.stdout.take().ok_or(io::ErrorKind::BrokenPipe)?;
     let reader = std::thread::spawn(move || {
@@ -308,7 +308,7 @@ fn judge(name: &str, said: &str) -> TestResult {
             "the test harness does not report its failure; its last line is: {last}"
         ));
     }
-    // The last panic ended the test; a property test has others on its way.
+    // The last panic is the one that ended the test; a property test also panics while shrinking.
     let panics: Vec<&str> = said.split("panicked at ").skip(1).collect();
     let last = panics.last().copied().unwrap_or_default();
     let place = last.lines().next().unwrap_or_default().trim_end_matches(':');
@@ -422,7 +422,7 @@ fn write(options: &Options, proved: &[(Row, Outcome)], verdict: Verdict) -> anyh
     options.markdown.as_deref().map_or(Ok(()), |place| save(place, markdown(proved)))
 }
 
-/// The table for people.
+/// Renders the results as a Markdown table.
 fn markdown(proved: &[(Row, Outcome)]) -> String {
     let mut text =
         String::from("| Bug | Layer | Caught by | Time | Verdict |\n|---|---|---|---:|---|\n");

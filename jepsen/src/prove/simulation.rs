@@ -13,7 +13,7 @@ use anyhow::Context as _;
 use super::{Outcome, TestResult, finish};
 use crate::drive::binary;
 
-/// A bug that this many seeds do not notice is missed.
+/// A bug counts as missed if this many seeds fail to detect it.
 const SEEDS: u64 = 100;
 /// Start of the line that names the check.
 const SAID: &str = "violation: ";
@@ -24,7 +24,7 @@ pub(super) fn prove(sim: &Path, bug: &str, checks: &str) -> Outcome {
         return Outcome::NotRun(format!("{error:#}"));
     }
     let began = Instant::now();
-    // A bug may break something else first. Such a seed shows nothing, but the next one may.
+    // A bug may trip another check first. That seed proves nothing, so try the next one.
     let mut other = None;
     for seed in 1..=SEEDS {
         match run(sim, bug, seed).map(|said| judge(&said, seed, checks)) {

@@ -128,7 +128,7 @@ const fn bucket(bug: &'static str, nemesis: Nemesis, checker: &'static str) -> R
     Row { bug, layer: Layer::L4, catcher: Catcher::Bucket(nemesis, checker) }
 }
 
-/// A history with a falsified answer.
+/// The pseudo-bug that stands for the recorded invalid histories, which the checkers must reject.
 pub const CANARY: &str = "canary";
 /// A nemesis that claims faults and injects none.
 pub const SILENT_NEMESIS: &str = "silent_nemesis";

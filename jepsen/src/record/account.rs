@@ -8,12 +8,12 @@ use serde_json::{Value, json};
 use super::http::Request;
 use super::invocation::Invocation;
 
-/// A person, before the cluster knows them.
+/// The credentials of a person, who may not have an account yet.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Person {
     /// The address.
     pub email: String,
-    /// Which of their passwords counts: 0, and the next number after a reset.
+    /// The number of their current password: 0 at first, and one higher after each reset.
     pub password: u64,
 }
 
@@ -22,7 +22,7 @@ pub struct Person {
 pub struct Login {
     /// `usr_...`
     pub user: String,
-    /// `ses_...`, or a name of its own for an issued token.
+    /// `ses_...`, or a name that the harness made up for an issued token.
     pub session: String,
     /// The access token.
     pub access: String,
@@ -42,7 +42,7 @@ impl Login {
 pub enum Change {
     /// Another role.
     Role(&'static str),
-    /// Keeps them out, or lets them in again.
+    /// Blocks or unblocks the user.
     Blocked(bool),
 }
 
@@ -69,12 +69,12 @@ pub const OPERATIONS: &[&str] = &[
     "code_login",
 ];
 
-/// Whether an operation is one of accounts.
+/// Whether `f` is an account operation.
 pub fn covers(f: &str) -> bool {
     OPERATIONS.contains(&f)
 }
 
-/// The password of this number.
+/// Returns the password with this number.
 fn password(number: u64) -> String {
     format!("correct horse battery {number}")
 }
@@ -195,7 +195,7 @@ pub fn user(staff: &str, user: &str) -> Invocation {
     read("user", format!("/v1/admin/users/{user}"), json!({"user": user}), staff)
 }
 
-/// Staff changes a user, given the version that was seen; with a tool's token, or as an admin.
+/// Staff changes a user at the given version, with an API token (`Ok`) or as an admin (`Err`).
 pub fn manage(staff: Result<&str, &Login>, user: &str, version: u64, change: Change) -> Invocation {
     let body = match change {
         Change::Role(role) => json!({"role": role}),
@@ -215,7 +215,7 @@ pub fn manage(staff: Result<&str, &Login>, user: &str, version: u64, change: Cha
     Invocation { f: "manage", pool: None, value, request }
 }
 
-/// Staff makes a token for a customer; its session is known by this name.
+/// Staff issues a token for a customer. The history records it under the name `session`.
 pub fn issue(staff: &str, user: &str, session: &str) -> Invocation {
     let body = json!({"user_id": user, "ttl_seconds": 3600});
     let value = json!({"user": user, "session": session});
@@ -249,7 +249,7 @@ fn with_token(mut invocation: Invocation, token: &str) -> Invocation {
     invocation
 }
 
-/// The part of an answer that counts; `None` if it is missing.
+/// Extracts the response fields that the history records; `None` if one is missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
     let text = |name: &str| body.get(name).and_then(Value::as_str);
     Some(match f {

@@ -9,7 +9,7 @@ use serde::{Deserialize, Serialize};
 
 use super::payment::Charge;
 
-/// Where a run directory has the record.
+/// The name of the record's file in a run directory.
 pub const FILE: &str = "bucket.json";
 
 /// The record of one run.
@@ -19,18 +19,18 @@ pub struct BucketRun {
     pub sales: BTreeMap<String, u64>,
     /// Every order that any host of the real shop has accepted, by its id. Each has one unit.
     pub orders: BTreeMap<String, Purchase>,
-    /// The provider's books at the end.
+    /// The provider's transaction list at the end.
     pub charges: Vec<Charge>,
-    /// The status of each of those orders that the shop has at the end.
+    /// The final status of each accepted order that the shop still has.
     pub final_statuses: BTreeMap<String, String>,
     /// The alarms of the shop at the end.
     pub final_alarms: Vec<String>,
-    /// Whether the nemesis has kept the bucket from a reopening, and has forced that. The shop may then
-    /// lack paid orders, but must say so.
+    /// Whether the nemesis forced a reopening while the bucket was unreachable. The shop may then
+    /// lack paid orders, but must report that.
     pub was_reopened_blindly: bool,
-    /// Whether a host has counted calls that did not wait for the bucket, although no outage was planned.
+    /// Whether a host counted calls that bypassed the bucket, although no outage was planned.
     pub was_bucket_late: bool,
-    /// Each check of a shop that nothing should have closed.
+    /// The health checks of shops that should have stayed open.
     pub health_checks: Vec<HealthCheck>,
     /// How each reopening of the same data has ended. The first one was not interrupted.
     pub reopenings: Vec<Reopening>,
@@ -63,11 +63,11 @@ pub struct HealthCheck {
 pub struct Reopening {
     /// How and where the first run was interrupted.
     pub interruption: String,
-    /// What came of both runs.
+    /// The state after the interrupted run and its retry.
     pub ending: Ending,
 }
 
-/// All that a reopening changes.
+/// The state that a reopening leaves behind.
 #[derive(Clone, PartialEq, Eq, Default, Debug, Serialize, Deserialize)]
 pub struct Ending {
     /// The exit code of the last run.
@@ -78,7 +78,7 @@ pub struct Ending {
     pub is_paused: bool,
     /// The refunds of each payment at the provider.
     pub refunds: Vec<Vec<u64>>,
-    /// The payments that the audit log has a refund of, once for each entry.
+    /// The payment of each refund entry in the audit log.
     pub audited_refunds: Vec<String>,
     /// How many histories have a claim in the bucket.
     pub claims: usize,

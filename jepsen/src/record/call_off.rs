@@ -15,9 +15,9 @@ use super::invocation::Invocation;
 pub const CALL_OFF: &str = "call_off";
 /// The steps of a call-off, at each of which a leader can be killed.
 pub const STEPS: [&str; 2] = ["mails", "orders"];
-/// Where a run directory has the results.
+/// The name of the results file in a run directory.
 pub const RESULTS: &str = "call_offs.json";
-/// Marks the id of the sale in a reason, and so in its mails.
+/// The text before the sale's id in a call-off reason, used to match mails to their sale.
 pub const REASON: &str = "No goods for ";
 
 /// An admin calls a sale off.
@@ -32,7 +32,7 @@ pub fn totals(sale: &str) -> String {
     format!("/v1/admin/sales/{sale}/totals")
 }
 
-/// How far a call-off is.
+/// The progress of a call-off.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Progress {
     /// Orders that are still to be canceled.

@@ -20,26 +20,26 @@ pub enum Class {
         refused: Option<String>,
         /// The revision.
         rev: u64,
-        /// From a receipt.
+        /// Whether the response was replayed from an idempotency receipt.
         replayed: bool,
-        /// From a read.
+        /// Whether the refusal was answered from a read, without a log entry.
         early: bool,
     },
-    /// Never takes effect.
+    /// The request did not take effect, and never will.
     Fail(String),
     /// A write that may have taken effect.
     Info(String),
     /// A read without an answer.
     Dropped(String),
-    /// Outside the contract.
+    /// A response that violates the API contract.
     Breach(String),
 }
 
 /// Refusals that may come from a read.
 const EARLY: &[&str] = &["sold_out", "sale_closed", "sale_not_open", "not_found"];
 
-/// Classifies what a client saw. A pure function. Requests about accounts may be refused because of
-/// who asks; for all others such a refusal is a breach.
+/// Classifies what a client saw. A pure function. Account requests may fail authentication or
+/// authorization; for any other request, such a refusal violates the API contract.
 pub fn classify(is_write: bool, is_account: bool, seen: Result<&Response, &Lost>) -> Class {
     let doubt = |why: String| if is_write { Class::Info(why) } else { Class::Dropped(why) };
     let response = match seen {

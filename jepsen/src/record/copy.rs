@@ -26,7 +26,8 @@ pub struct DataCopy {
     pub revision: u64,
     /// What a cluster made from it held, if one was made.
     pub restored: Option<Restored>,
-    /// What that cluster sold before and after its release, if it got that far.
+    /// What that cluster sold before and after its `restored` alarm was cleared, if it got that
+    /// far.
     pub reopening: Option<Reopening>,
 }
 
@@ -35,7 +36,7 @@ pub struct DataCopy {
 pub struct Restored {
     /// The revision that placed each order.
     pub orders: BTreeMap<String, u64>,
-    /// Every movement of units, except those of the timed stock.
+    /// Every movement of units, except in the pools that the harness set up as `TimedStock`.
     pub ledger: Vec<LedgerRow>,
 }
 

@@ -13,7 +13,7 @@ pub const ENTER: &str = "enter";
 pub const ENTRY: &str = "entry";
 /// Reads a draw.
 pub const DRAW: &str = "draw";
-/// Reads its list.
+/// Reads a draw's entry list.
 pub const LEAVES: &str = "leaves";
 
 /// The steps of a draw, at each of which a leader can be killed.
@@ -21,7 +21,7 @@ pub const STEPS: [&str; 4] = ["collect", "freeze", "draw", "serve"];
 /// The longest list that one request reads.
 pub const LEAVES_MAX: u64 = 100;
 
-/// Whether an operation is one of these.
+/// Whether `f` is a draw operation.
 pub fn covers(f: &str) -> bool {
     matches!(f, ENTER | ENTRY | DRAW | LEAVES)
 }
@@ -54,7 +54,7 @@ pub fn read(sale: &str) -> Invocation {
     Invocation { f: DRAW, pool: Some(sale.to_owned()), value: Value::Null, request }
 }
 
-/// Anyone reads its list.
+/// Anyone reads the entry list of a sale's draw.
 pub fn leaves(sale: &str) -> Invocation {
     let request = Request::get(format!("/v1/sales/{sale}/draw/leaves?limit={LEAVES_MAX}"), "");
     Invocation { f: LEAVES, request, ..read(sale) }
@@ -68,14 +68,14 @@ pub enum State {
     Collecting,
     /// The list is fixed.
     Frozen,
-    /// So is the order.
+    /// The order of the entries is drawn.
     Drawn,
 }
 
 /// The answer to [`read`]. Bytes are in hex.
 #[derive(Clone, Debug, Serialize, Deserialize)]
 pub struct Draw {
-    /// Where it is in its life.
+    /// The draw's state.
     pub state: State,
     /// The length of its list.
     pub entries: usize,
@@ -83,7 +83,7 @@ pub struct Draw {
     pub root: Option<String>,
     /// The hash of the randomness.
     pub commitment: Option<String>,
-    /// What decides the order.
+    /// The random value that decides the order.
     pub randomness: Option<String>,
     /// The shop's key.
     pub public_key: Option<String>,
@@ -100,18 +100,18 @@ pub struct Receipt {
     pub draw: Option<Lot>,
 }
 
-/// What an entry has in a draw.
+/// An entry's leaf in the draw's Merkle tree.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Lot {
-    /// Of its leaf.
+    /// The leaf's index in the list.
     pub index: usize,
-    /// In hex.
+    /// The leaf hash, in hex.
     pub leaf: String,
-    /// In hex.
+    /// The salt that is hashed with the entry's id, in hex.
     pub salt: String,
 }
 
-/// The part of an answer that counts; `None` if it is missing.
+/// Extracts the response fields that the history records; `None` if one is missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
     Some(match f {
         ENTER => json!(Receipt::deserialize(body).ok()?),

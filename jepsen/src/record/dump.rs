@@ -38,7 +38,7 @@ pub struct OrderRow {
     pub pool: String,
     /// Units.
     pub quantity: u64,
-    /// Those of them that were paid for and then refunded.
+    /// Units that were paid for and then refunded.
     #[serde(default)]
     pub refunded_quantity: u64,
     /// Its final status.
@@ -89,7 +89,8 @@ pub struct RefundRow {
     pub amount: u64,
     /// `pending`, `succeeded` or `failed`.
     pub status: String,
-    /// The key of its request, or the product's word for a refund that it made by itself.
+    /// The idempotency key of the refund request, or the shop's reason code for an automatic
+    /// refund.
     pub reason: String,
 }
 
@@ -132,7 +133,7 @@ pub struct LedgerRow {
     pub pool: String,
     /// `outside`, `available`, `held`, `sold`, `scrapped`.
     pub from: String,
-    /// One of the same.
+    /// The destination, with the same possible values as `from`.
     pub to: String,
     /// How many.
     pub quantity: u64,

@@ -87,10 +87,10 @@ pub struct Event {
     /// The revision of the answer.
     #[serde(skip_serializing_if = "Option::is_none", default)]
     pub rev: Option<u64>,
-    /// The answer came from a receipt.
+    /// Whether the response was replayed from an idempotency receipt.
     #[serde(skip_serializing_if = "is_false", default)]
     pub replayed: bool,
-    /// A refusal answered from a read.
+    /// Whether this refusal was answered from a read, without a log entry.
     #[serde(skip_serializing_if = "is_false", default)]
     pub early: bool,
 }
@@ -116,15 +116,15 @@ struct Header {
 pub enum End {
     /// Answered.
     Ok {
-        /// When.
+        /// When the response arrived.
         at: u64,
-        /// With what.
+        /// The recorded part of the response.
         value: Value,
         /// At which revision.
         rev: u64,
-        /// From a receipt.
+        /// Whether the response was replayed from an idempotency receipt.
         replayed: bool,
-        /// From a read.
+        /// Whether this is a refusal that was answered from a read, without a log entry.
         early: bool,
     },
     /// The node promised that it never takes effect.
@@ -204,8 +204,8 @@ impl Event {
         node.as_str()
     }
 
-    /// Whether this line of the nemesis is about a fault: not a step of one, and not clocks that
-    /// are set forward together so that holds expire.
+    /// Whether this nemesis event counts as a fault. A single step of a fault does not, and neither
+    /// does advancing all clocks to expire holds.
     pub fn is_of_fault(&self) -> bool {
         let is = |name: &str, word: &str| self.value.get(name).is_some_and(|said| said == word);
         let is_advance = self.f == "clock" && is("mode", "advance");

@@ -32,7 +32,7 @@ impl Request {
         Self { method: "GET", path: path.into(), token, key: None, body: None, headers }
     }
 
-    /// A write under a key.
+    /// Builds a `POST` with an idempotency key.
     pub fn post(path: impl Into<String>, token: &str, key: &str, body: Value) -> Self {
         Self {
             method: "POST",
@@ -44,7 +44,7 @@ impl Request {
         }
     }
 
-    /// A change of the version that was seen.
+    /// Builds a `PATCH` that is conditional on `version` (`If-Match`).
     pub fn patch(path: impl Into<String>, token: &str, version: u64, body: Value) -> Self {
         let post = Self::post(path, token, "", body);
         Self { method: "PATCH", key: None, ..post }.with("if-match", format!("\"{version}\""))

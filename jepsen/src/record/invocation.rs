@@ -46,7 +46,7 @@ pub enum Reply {
     },
     /// Refused.
     Refused {
-        /// By which rule.
+        /// The error code.
         code: String,
         /// At which revision.
         rev: u64,
@@ -92,7 +92,7 @@ impl Reply {
         }
     }
 
-    /// A number of the answer, if there is one.
+    /// Returns a numeric field of a successful response.
     pub fn number(&self, name: &str) -> Option<u64> {
         match self {
             Self::Done { value, .. } => value.get(name).and_then(Value::as_u64),
@@ -100,7 +100,7 @@ impl Reply {
         }
     }
 
-    /// A text of the answer, if there is one.
+    /// Returns a string field of a successful response.
     pub fn text(&self, name: &str) -> Option<&str> {
         match self {
             Self::Done { value, .. } => value.get(name).and_then(Value::as_str),
@@ -125,7 +125,7 @@ pub struct NewSale {
     pub product: String,
     /// Whether the general stock of the product is judged too.
     pub product_is_judged: bool,
-    /// Units cut from the product's general stock.
+    /// Units taken from the product's general stock.
     pub units: u64,
     /// Units per customer.
     pub limit: u64,
@@ -214,7 +214,8 @@ pub fn order(customer: &Customer, key: &str, sale: &str, quantity: u64) -> Invoc
     }
 }
 
-/// A customer reserves units of a sale, as the storefront does. To the stock model it is any order.
+/// A customer reserves units of a sale, as the storefront does. The stock model treats this as an
+/// ordinary order.
 pub fn reserve(customer: &Customer, key: &str, sale: &str, quantity: u64) -> Invocation {
     let body = json!({"lines": [{"sale_id": sale, "quantity": quantity}], "reserve": true});
     Invocation {
@@ -289,7 +290,7 @@ pub fn receive(staff: &str, key: &str, sale: &str, order: &str, restock: bool) -
     }
 }
 
-/// Staff corrects the units of a sale: in or out, or scrapped and back.
+/// Staff corrects a sale's stock: adds or removes units, or scraps or restores them.
 pub fn adjust(staff: &str, key: &str, sale: &str, delta: i64, scrap: bool) -> Invocation {
     let body = json!({"delta": delta, "scrap": scrap, "reason": key});
     Invocation {

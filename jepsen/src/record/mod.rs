@@ -2,12 +2,10 @@
 //!
 //! Reading order: [`run_metadata`] (what was run: `test.json`), [`http`] (requests and responses),
 //! [`invocation`] and [`account`] (what a client may ask for), [`classify`] (how a response becomes
-//! an event),
-//! [`history`] and [`run_event`] (the events), [`recorder`] (writing them while a run happens),
+//! an event), [`history`] and [`run_event`] (the events), [`recorder`] (writing them during a run),
 //! [`dump`] and [`rows`] (what each node shows at the end), [`node_log`], [`inspect`] (what is left
-//! on disk), [`copy`] (what backups held), [`reopening`] (what restored shops sold), [`bucket`] (runs that
-//! lose all hosts), and [`edn`] (an
-//! export for other checkers).
+//! on disk), [`copy`] (what backups held), [`reopening`] (what restored shops sold), [`bucket`]
+//! (runs that lose all hosts), and [`edn`] (an export for other checkers).
 //!
 //! Nothing here starts a node, and nothing here judges.
 

@@ -1,4 +1,4 @@
-//! The requests that read the outcome of a draw, and those of staff that show in it.
+//! The requests that read a draw's outcome, and the staff requests that affect it.
 
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
@@ -8,7 +8,7 @@ use super::invocation::Invocation;
 
 /// Reads the outcome. The history keeps the whole document, because all of it is signed.
 pub const OUTCOME: &str = "outcome";
-/// Reads its places.
+/// Reads the places of an outcome.
 pub const PLACES: &str = "places";
 /// Removes an entry from the line.
 pub const REMOVE: &str = "remove";
@@ -18,12 +18,12 @@ pub const LEVEL: &str = "level";
 /// The feature level from which a frozen list has an outcome.
 pub const FIRST_LEVEL: u64 = 3;
 
-/// Whether an operation is one of these.
+/// Whether `f` is one of this module's operations.
 pub fn covers(f: &str) -> bool {
     matches!(f, OUTCOME | PLACES | REMOVE | LEVEL)
 }
 
-/// Staff reads the feature level. An older release does not know the other routes.
+/// Staff reads the feature level, since an older release lacks the other routes of this module.
 pub fn level(staff: &str) -> Invocation {
     let request = Request::get("/v1/cluster", staff);
     Invocation { f: LEVEL, pool: None, value: Value::Null, request }
@@ -48,7 +48,8 @@ pub fn remove(staff: &str, key: &str, sale: &str, entry: &str) -> Invocation {
     Invocation { f: REMOVE, pool: Some(sale.to_owned()), value: json!({"entry": entry}), request }
 }
 
-/// Staff cancels an order, and may write its units off. To the stock model it is any cancellation.
+/// Staff cancels an order, and may write its units off. The stock model treats this as an ordinary
+/// cancellation.
 pub fn cancel(staff: &str, key: &str, sale: &str, order: &str, scrap: bool) -> Invocation {
     let body = if scrap { json!({"restock": false}) } else { json!({}) };
     Invocation {
@@ -59,7 +60,7 @@ pub fn cancel(staff: &str, key: &str, sale: &str, order: &str, scrap: bool) -> I
     }
 }
 
-/// What became of a place.
+/// The result for one place in a draw.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Fate {
@@ -69,13 +70,13 @@ pub enum Fate {
     Paid,
     /// Its order expired, or the payment failed.
     Unpaid,
-    /// Its buyer gave it up.
+    /// The buyer left the line or canceled the order.
     Left,
     /// Its buyer had reached the limit.
     OverLimit,
-    /// It was passed.
+    /// The buyer was skipped for now, and is still in line.
     Waiting,
-    /// Staff took its turn or its units.
+    /// Staff removed the entry or canceled its order.
     RemovedByShop,
 }
 
@@ -113,11 +114,11 @@ pub type Place = (u32, Fate);
 pub struct Places {
     /// The revision of their outcome.
     pub revision: u64,
-    /// From place 0.
+    /// The places in order, starting at place 0.
     pub places: Vec<Place>,
 }
 
-/// The part of an answer that counts; `None` if it is missing.
+/// Extracts the response fields that the history records; `None` if one is missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
     Some(match f {
         OUTCOME => body["revision"].as_u64().and(body["reached"].as_u64()).map(|_| body.clone())?,

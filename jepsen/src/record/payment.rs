@@ -12,36 +12,37 @@ use super::invocation::{Customer, Invocation};
 
 /// The price of a unit, in KRW.
 pub const UNIT_PRICE: u64 = 1000;
-/// Where a run directory has the transaction list.
+/// The name of the file with the provider's transaction list in a run directory.
 pub const BOOKS: &str = "provider.json";
 
 const CHOOSE: &str = "choose";
 const PAY: &str = "pay";
 
-/// Whether an operation is one of payments.
+/// Whether `f` is a payment operation.
 pub fn covers(f: &str) -> bool {
     matches!(f, CHOOSE | PAY)
 }
 
-/// What the browser learns when a provider is chosen.
+/// The ids that the browser receives when the customer chooses a payment provider.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Checkout {
     /// `pay_...`
     pub payment: String,
-    /// What the provider calls the next attempt; the sandbox does not say.
+    /// The provider's order id for the next payment attempt; `None` with the sandbox provider.
     pub attempt: Option<String>,
 }
 
-/// Who takes the money.
+/// A payment provider.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Provider {
-    /// The one that the harness runs, with the API of Toss Payments.
+    /// The harness's mock of the Toss Payments API.
     Toss,
-    /// The one in the product; it keeps no transaction list.
+    /// The product's built-in sandbox provider, which keeps no transaction list.
     Sandbox,
 }
 
-/// A customer chooses how to pay for an order. `token` says what the sandbox does.
+/// A customer chooses how to pay for an order: with Toss, or with the sandbox if `token` is given.
+/// The token selects the sandbox's behavior.
 pub fn choose(customer: &Customer, key: &str, order: &str, token: Option<&str>) -> Invocation {
     let path = format!("/v1/orders/{order}/payments");
     let body = match token {
@@ -81,7 +82,7 @@ pub fn pay(customer: &Customer, key: &str, checkout: &Checkout, units: u64) -> I
     }
 }
 
-/// The part of an answer that counts; `None` if it is missing.
+/// Extracts the response fields that the history records; `None` if one is missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
     let attempt = body.pointer("/checkout/provider_order_id");
     Some(match f {
@@ -93,14 +94,14 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
 /// A confirmation that reached the provider.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Charge {
-    /// The attempt that it was taken for.
+    /// The provider's order id for the payment attempt.
     pub attempt: String,
-    /// What was taken, in KRW.
+    /// The amount charged, in KRW.
     pub taken: u64,
     /// Whether the card was declined.
     #[serde(default)]
     pub declined: bool,
-    /// The amount of each refund that went back.
+    /// The amount of each successful refund.
     #[serde(default)]
     pub refunds: Vec<u64>,
     /// The amount of each refund that was accepted, and failed later.
@@ -109,7 +110,7 @@ pub struct Charge {
 }
 
 impl Charge {
-    /// What was taken and did not go back.
+    /// The amount charged, minus successful refunds.
     pub fn kept(&self) -> u64 {
         self.taken.saturating_sub(self.refunds.iter().sum())
     }

@@ -2,8 +2,8 @@
 //!
 //! A write whose response was lost gets its revision from here, or is dropped when no node shows a
 //! trace of it. Rows are matched to requests by customer, sale and quantity. A customer whose
-//! response was lost never orders again, so the match is unambiguous. Under `variants` they do, and
-//! only the number of matches counts.
+//! response was lost never orders again, so the match is unambiguous. The exception is the
+//! `variants` workload, where only the number of matches counts.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -104,8 +104,8 @@ impl Effects {
         }
     }
 
-    /// What became of the orders: a lost response is explained by an event with the status it asked
-    /// for.
+    /// Matches requests to change an order whose responses were lost to events with the requested
+    /// status.
     fn resolve_ends(&mut self, operations: &[Operation]) {
         let Some(events) = &self.events else { return };
         let mut answered: BTreeSet<(u64, &str)> = BTreeSet::new();
@@ -151,9 +151,9 @@ const REQUESTED: [&str; 6] =
 /// or sold. Counted from orders, events and corrections, not from accounts.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct UnitsTaken {
-    /// The units it was created with.
+    /// The sale's initial units.
     first: u64,
-    /// (revision, units, taken) after it, by revision.
+    /// (revision, units, taken) after each revision that changed a count, sorted by revision.
     steps: Vec<(u64, u64, u64)>,
 }
 
@@ -171,7 +171,7 @@ impl UnitsTaken {
     }
 }
 
-/// (units, taken) that a revision adds.
+/// The change in (units, taken) at one revision.
 type Delta = (i64, i64);
 
 /// Counts every sale whose creation was acknowledged. The second list names sales whose orders

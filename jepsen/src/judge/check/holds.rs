@@ -1,11 +1,12 @@
-//! When customers had unpaid orders. Meanwhile their entries for the same sale are passed over.
+//! The periods in which customers had unpaid orders. During such a period, a customer's waitlist
+//! entries for the same sale are skipped.
 
 use std::collections::BTreeMap;
 use std::ops::RangeInclusive;
 
 use super::Evidence;
 
-/// The events that end the time to pay.
+/// The events that end an order's payment window.
 const ENDS: [&str; 4] = ["order.paid", "order.canceled", "order.expired", "order.payment_failed"];
 
 /// The orders of one customer in one sale, each with the revisions in which it was unpaid.
@@ -13,13 +14,13 @@ const ENDS: [&str; 4] = ["order.paid", "order.canceled", "order.expired", "order
 pub(super) struct OwnHolds<'a>(Vec<(&'a str, RangeInclusive<u64>)>);
 
 impl OwnHolds<'_> {
-    /// Whether an order other than these was unpaid at some point of a revision.
+    /// Whether any order not in `except` was unpaid at some point during `revision`.
     pub(super) fn cover(&self, revision: u64, except: [Option<&str>; 2]) -> bool {
         self.0.iter().any(|(id, span)| span.contains(&revision) && !except.contains(&Some(id)))
     }
 }
 
-/// Those of all customers, by whole sale and customer.
+/// The unpaid periods of all customers, keyed by sale (across its variants) and customer.
 #[derive(Debug)]
 pub(super) struct Holds<'a> {
     evidence: &'a Evidence,
@@ -29,7 +30,7 @@ pub(super) struct Holds<'a> {
 impl<'a> Holds<'a> {
     pub(super) fn of(evidence: &'a Evidence) -> Self {
         let events = evidence.effects.events.iter().flatten();
-        // Backwards, so that the first end of an order wins.
+        // Reversed, so that each order's earliest end event wins in the map.
         let ends = events.filter(|it| ENDS.contains(&it.name.as_str())).rev();
         let ends: BTreeMap<&str, u64> = ends.map(|it| (it.order.as_str(), it.revision)).collect();
         let mut own: BTreeMap<_, OwnHolds<'a>> = BTreeMap::new();
@@ -43,7 +44,7 @@ impl<'a> Holds<'a> {
         Self { evidence, own }
     }
 
-    /// Those of a customer, if it is known who that is.
+    /// Returns a customer's unpaid periods in the sale of `pool`; empty if `customer` is `None`.
     pub(super) fn own(&self, pool: &'a str, customer: Option<&'a str>) -> OwnHolds<'a> {
         let own = customer.and_then(|id| self.own.get(&(whole(self.evidence, pool), id)));
         own.cloned().unwrap_or_default()

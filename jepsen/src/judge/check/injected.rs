@@ -4,8 +4,8 @@ use serde_json::Value;
 
 use crate::record::history::Event;
 
-/// A log line may be this much older than the event of its fault, which is written when the fault
-/// has been injected, and the consequences may show up this much later.
+/// A fault's effects may appear this long before its start event, which is only written after the
+/// injection, and this long after its end event.
 const SLACK_NS: u64 = 5_000_000_000;
 
 /// A fault that was carried out.
@@ -14,7 +14,7 @@ pub(super) struct Injected<'e> {
     end: Option<&'e Event>,
 }
 
-/// All of them, except those that were skipped.
+/// Returns all faults except those that were skipped.
 pub(super) fn injected(faults: &[Event]) -> impl Iterator<Item = Injected<'_>> {
     let begins = |fault: &&Event| {
         fault.value.get("left_out").is_none()

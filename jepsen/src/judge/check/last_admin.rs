@@ -1,7 +1,7 @@
 //! At least one admin can always sign in.
 //!
-//! Changes of roles are replayed in the order of their revisions. Whoever may have become an admin
-//! by a request without a response counts as one, until a later change of the same user settles it.
+//! Role changes are replayed in revision order. A user who may have been made admin by a request
+//! without a response counts as one, until a later change to that user resolves the doubt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -23,7 +23,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     changes.sort_by_key(|(rev, ..)| *rev);
     let mut admins = first_admins(&accesses);
     let is_known = !admins.is_empty();
-    // The version up to which each user is settled.
+    // For each user, the version up to which all changes have a known outcome.
     let mut settled: BTreeMap<&str, u64> = BTreeMap::new();
     for (rev, at, access) in changes {
         let Some(user) = access.text("user") else { continue };
@@ -45,7 +45,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// The user who logged in with the address of the first admin: its creation may have had no answer.
+/// Finds the first admin through logins with the bootstrap address, because the response to the
+/// bootstrap request may have been lost.
 fn first_admins<'a>(accesses: &[Access<'a>]) -> BTreeSet<&'a str> {
     let created = accesses.iter().filter(|access| access.f == "bootstrap");
     let emails: BTreeSet<&str> = created.filter_map(|access| access.text("email")).collect();

@@ -1,11 +1,11 @@
-//! The feature level that decided a request.
+//! Works out which feature level was in force when a request was decided.
 
 use std::ops::RangeInclusive;
 
 use super::Evidence;
 use crate::record::run_event::FINALIZED;
 
-/// From this level on, free units wait for a larger entry of a draw.
+/// From this level on, free units are held back for a draw entry that wants more than are free.
 pub(super) const UNITS_WAIT: u64 = 3;
 
 /// The levels that the cluster may have had between two times of the history.
@@ -24,7 +24,7 @@ pub(super) fn may_have(evidence: &Evidence, level: u64, at: u64) -> bool {
     *between(evidence, at, at).end() >= level
 }
 
-/// Whether it surely had.
+/// Whether the cluster had certainly reached a level by this time.
 pub(super) fn has(evidence: &Evidence, level: u64, at: u64) -> bool {
     *between(evidence, at, at).start() >= level
 }

@@ -1,5 +1,5 @@
-//! The limit per customer holds for a whole sale over variants, at every revision: nobody has more
-//! units than the limit or two unpaid orders, and nobody is refused for either without cause.
+//! Checks the per-customer limit across all variants of a sale, at every revision: nobody has more
+//! units than the limit or two unpaid orders, and nobody is wrongly refused for those reasons.
 //!
 //! Counted from the orders and events of the dumps, so it covers lost responses and promotions too.
 
@@ -16,7 +16,7 @@ struct Span<'a> {
     released: Option<u64>,
 }
 
-/// What a customer has of a whole sale.
+/// A customer's units and unpaid orders across all variants of a sale.
 struct Usage {
     units: u64,
     unpaid_orders: usize,
@@ -89,7 +89,8 @@ fn orders(evidence: &Evidence, spans: &Spans<'_>, finding: &mut Finding) {
     }
 }
 
-/// A refusal frees no units, so what caused it is still there after its revision.
+/// Checks that each `limit_reached` or `already_holding` refusal had a cause. A refusal frees no
+/// units, so the cause must still hold after its revision.
 fn refusals(evidence: &Evidence, spans: &Spans<'_>, finding: &mut Finding) {
     for operation in &evidence.operations {
         let sale = operation.pool.as_ref().and_then(|pool| evidence.variants.get(pool));

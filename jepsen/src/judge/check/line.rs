@@ -12,13 +12,13 @@ use crate::record::dump::WaitRow;
 use crate::record::history::{Attempt, End};
 use crate::record::waitlist;
 
-/// A place: who joined at which revision, and when that was over.
+/// A waitlist entry, with the revisions at which it joined and left the line.
 #[derive(Debug)]
 struct WaitlistEntry<'a> {
     entry: &'a str,
     pool: &'a str,
     joined: u64,
-    /// Units; more than there are if the response to the request was lost.
+    /// The units wanted; `u64::MAX` if the response to the join request was lost.
     quantity: u64,
     /// `None` if it still waits.
     ended: Option<u64>,
@@ -28,7 +28,8 @@ struct WaitlistEntry<'a> {
 }
 
 impl WaitlistEntry<'_> {
-    /// Whether it could have had this many units of the pool, which may have gone to an order.
+    /// Whether this entry was eligible for `units` free units of `pool` at `revision`. `order` is
+    /// the order that got them instead, if any.
     fn wants(&self, pool: &str, units: u64, revision: u64, order: Option<&str>) -> bool {
         let is_over = self.ended.is_some_and(|ended| ended <= revision);
         self.pool == pool
@@ -39,7 +40,7 @@ impl WaitlistEntry<'_> {
     }
 }
 
-/// An acknowledged place: its name, its units, and its request.
+/// Returns the entry id, quantity and request of an acknowledged waitlist join.
 fn joined(attempt: &Attempt) -> Option<(&str, u64, &Attempt)> {
     let End::Ok { value, .. } = &attempt.end else { return None };
     let quantity = attempt.asked.get("qty").and_then(Value::as_u64)?;

@@ -1,5 +1,4 @@
-//! Log scan: no node logs what a healthy node never logs: a panic, a broken invariant, corrupt
-//! data.
+//! Log scan: no node logs a panic, a broken invariant or corrupt data.
 //!
 //! A line is allowed if the nemesis injected a fault of that kind into that node: a node with a
 //! flipped bit should say that its file is corrupt.

@@ -1,7 +1,7 @@
 //! The checkers, and the verdict on a run.
 //!
-//! Every checker is a pure function of a run directory. False beats unknown beats true. A run that
-//! did not exercise what it claims to test is unknown, never silently true.
+//! Every checker is a pure function of a run directory. False overrides unknown, which overrides
+//! true. A run that did not exercise what it claims to test is unknown, never silently true.
 
 pub mod availability;
 pub mod bucket;
@@ -67,13 +67,13 @@ use crate::record::withdrawal::WITHDRAW;
 use effects::Effects;
 use product_edits::ProductEdits;
 
-/// An early refusal may be this much older than its call: 200 ms, in nanoseconds.
+/// The maximum staleness of an early refusal (one answered from a read): 200 ms, in nanoseconds.
 pub const EARLY_AGE_NS: u64 = 200_000_000;
 
-/// How many notes of one checker are kept. Further ones are counted, not shown.
+/// The maximum number of notes kept per checker. Further ones still affect the verdict.
 const NOTES_MAX: usize = 10;
 
-/// A verdict; the greater one wins.
+/// A verdict. When verdicts are combined, the greatest one wins.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Verdict {
@@ -97,7 +97,7 @@ pub struct Finding {
     pub checked: u64,
     /// What it found; the first ten notes.
     pub notes: Vec<String>,
-    /// When the first wrong thing was requested, in nanoseconds since the run began, if known.
+    /// When the first offending request was sent, in nanoseconds since the run began, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub first_at: Option<u64>,
 }
@@ -119,23 +119,23 @@ impl Finding {
         self.checked += 1;
     }
 
-    /// Something is wrong.
+    /// Records a violation, which makes the verdict false.
     pub fn wrong(&mut self, note: impl Into<String>) {
         self.add(Verdict::False, note.into());
     }
 
-    /// Something is wrong with a request made at this time, if the time is known.
+    /// Records a violation by a request sent at time `at`, if that is known.
     pub fn wrong_at(&mut self, at: impl Into<Option<u64>>, note: impl Into<String>) {
         self.first_at = self.first_at.into_iter().chain(at.into()).min();
         self.wrong(note);
     }
 
-    /// Something worth knowing that does not change the verdict.
+    /// Adds a note without changing the verdict.
     pub fn note(&mut self, note: impl Into<String>) {
         self.add(Verdict::True, note.into());
     }
 
-    /// Something could not be decided.
+    /// Records an inconclusive check, which makes a true verdict unknown.
     pub fn unknown(&mut self, note: impl Into<String>) {
         self.add(Verdict::Unknown, note.into());
     }
@@ -167,7 +167,7 @@ pub struct Evidence {
     pub dumps: Vec<Dump>,
     /// What took effect, according to the dumps.
     pub effects: Effects,
-    /// What the payment provider took, if it kept a transaction list.
+    /// The payment provider's charges, if it kept a transaction list.
     pub charges: Option<Vec<Charge>>,
     /// What became of each sale of the workload `call_off`.
     pub call_offs: BTreeMap<String, SaleResult>,
@@ -175,7 +175,7 @@ pub struct Evidence {
     pub copies: Vec<DataCopy>,
     /// Log lines that should not be there.
     pub logs: Scan,
-    /// What `firstcome inspect` said of the files of the stopped nodes.
+    /// The output of `firstcome inspect` for the files of each stopped node.
     pub inspected: Vec<Inspected>,
 }
 
@@ -325,7 +325,7 @@ fn has_draws(test: &RunMetadata) -> bool {
     test.workload == "draw"
 }
 
-/// Runs with customers who wait by ticket alone.
+/// Runs with first-come, first-served waitlists, without a draw.
 fn has_waitlists(test: &RunMetadata) -> bool {
     test.workload == "waitlist" || has_variants(test)
 }
@@ -341,7 +341,7 @@ fn measures_availability(test: &RunMetadata) -> bool {
     test.steady_product.is_some() || (test.workload == "clicks" && test.network == "wan")
 }
 
-/// Runs whose clients are told of everything that changes sales or products.
+/// Runs in which the clients can observe every change to sales and products.
 fn trades(test: &RunMetadata) -> bool {
     !has_accounts(test)
         && !has_payments(test)
@@ -377,7 +377,7 @@ fn reads_since(test: &RunMetadata) -> bool {
     test.workload == "sessions"
 }
 
-/// Runs that make new clusters from copies of their data.
+/// Runs that restore new clusters from backups or surviving disks.
 fn restores(test: &RunMetadata) -> bool {
     matches!(test.nemesis.as_str(), "backup" | "recover")
 }

@@ -75,8 +75,8 @@ fn one_answer(key: &str, attempts: &[&Attempt], finding: &mut Finding) {
     }
 }
 
-/// A key may be refused as used with another body only if somebody may have used it so by then,
-/// answered or not.
+/// Checks that a key is refused as reused only if an earlier or concurrent request, answered or
+/// not, may have used it with a different body.
 fn refused_as_used(key: &str, attempts: &[&Attempt], finding: &mut Finding) {
     for refused in attempts.iter().filter(|attempt| is_reuse(attempt)) {
         let used_otherwise = attempts.iter().any(|other| {
@@ -92,7 +92,7 @@ fn refused_as_used(key: &str, attempts: &[&Attempt], finding: &mut Finding) {
     }
 }
 
-/// No order answers two different keys.
+/// Checks that no order is returned for two different idempotency keys.
 fn one_order_each(operations: &[Operation], finding: &mut Finding) {
     let mut seen: BTreeMap<&str, Option<&str>> = BTreeMap::new();
     for operation in operations {
@@ -104,7 +104,7 @@ fn one_order_each(operations: &[Operation], finding: &mut Finding) {
     }
 }
 
-/// Once is not never: an order that was acknowledged is shown at the end.
+/// Checks that every acknowledged order appears in the final dumps.
 fn nothing_lost(evidence: &Evidence, finding: &mut Finding) {
     if evidence.dumps.is_empty() {
         return;

@@ -48,7 +48,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// When an account was asked for, whose it is, and when it was there.
+/// For a successful sign-up or bootstrap, returns its request time, user id and response time.
 fn created<'a>(access: &Access<'a>) -> Option<(u64, &'a str, u64)> {
     let (at, answer) = access.done().filter(|_| matches!(access.f, "sign_up" | "bootstrap"))?;
     Some((access.called, answer.get("user")?.as_str()?, at))
@@ -71,7 +71,7 @@ fn same_user<'a>(
     }
 }
 
-/// Whether a login names the password that counts.
+/// Whether a login used the address's current password.
 fn counts(login: &Access<'_>, signed_up: u64, accesses: &OfAddress<'_, '_>) -> bool {
     let number = login.number("password").unwrap_or_default();
     let sets = |access: &&&Access<'_>| access.f == "set_password" && access.may_have_run();

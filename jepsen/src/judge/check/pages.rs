@@ -1,5 +1,6 @@
-//! A drop through the pages: at the nodes without a fault, every winner pays and nobody sees an error
-//! page. Unknown unless the fault came in the middle of a drop that sold out.
+//! Checks a drop that buyers join through the storefront's pages: on the nodes without a fault,
+//! every winner pays and nobody sees an error page. The verdict is unknown unless the fault came in
+//! the middle of a drop that sold out.
 
 use super::{Evidence, Finding};
 use crate::record::history::Event;

@@ -1,5 +1,5 @@
-//! Money: the orders show what the provider took, declined and gave back, nobody was charged twice,
-//! and nobody was told "paid" for nothing. `refunds` checks that these are the right amounts.
+//! Checks that orders match the provider's charges, declines and refunds, that nobody was charged
+//! twice, and that nobody was wrongly told "paid". The `refunds` checker verifies the amounts.
 
 use std::collections::BTreeMap;
 
@@ -70,7 +70,7 @@ fn check_transactions(evidence: &Evidence, charges: &[Charge], finding: &mut Fin
     }
 }
 
-/// Compares an order with its charges. The provider has nothing in progress any more.
+/// Compares an order with its charges. By now, nothing is pending at the provider.
 fn check_order(row: &OrderRow, charges: &[&Charge], finding: &mut Finding) {
     let OrderRow { id, captured, refunded, .. } = row;
     let taken: u64 = charges.iter().map(|charge| charge.taken).sum();
@@ -94,7 +94,8 @@ fn check_order(row: &OrderRow, charges: &[&Charge], finding: &mut Finding) {
     }
 }
 
-/// A buyer pays again only after a decline, so a second charge means that one was made up.
+/// Checks that every reported decline happened at the provider. A buyer pays again only after a
+/// decline, so a second charge means that a decline was falsely reported.
 fn check_declines(evidence: &Evidence, charges: &[Charge], finding: &mut Finding) {
     let mut by_order: BTreeMap<String, usize> = BTreeMap::new();
     for charge in charges.iter().filter(|charge| charge.taken > 0) {

@@ -1,9 +1,9 @@
-//! Changes of products: who asked for which version, and which lost responses made one.
+//! Product edits: works out which request created each version, even if its response was lost.
 //!
-//! A price is changed from a version that was seen, so every version has one author. Events give
-//! the revision that made each version; reads and dumps give its price, and no two requests of a
-//! run ask for the same price. So a lost response made a version if nobody else did and the price
-//! matches.
+//! A price change names the version it is based on, so exactly one request creates each version.
+//! Events give the revision of each version; reads and dumps give its price, and no two requests of
+//! a run set the same price. So a request whose response was lost created a version if no other
+//! request did and the price matches.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -13,10 +13,10 @@ use crate::judge::operation::{self, Ended, Operation};
 use crate::record::dump::Dump;
 use crate::record::history::History;
 
-/// What was asked of products, and what became of it.
+/// The product operations of a run, and their effects.
 #[derive(Clone, PartialEq, Debug, Default)]
 pub struct ProductEdits {
-    /// By the time they were first requested.
+    /// The operations, ordered by their first attempt.
     pub operations: Vec<Operation<Call, Answer>>,
     /// Changes that took effect although their response was lost.
     pub resolved: Vec<Resolved<Answer>>,
@@ -26,7 +26,7 @@ pub struct ProductEdits {
 
 /// What responses and dumps say, by product and version.
 struct Known<'a> {
-    /// Versions whose author is known from a response.
+    /// Versions that a response attributes to a request.
     authored: BTreeSet<(&'a str, u64)>,
     /// The prices that were seen.
     prices: BTreeMap<(&'a str, u64), u64>,
@@ -46,7 +46,7 @@ impl ProductEdits {
         let mut resolved = Vec::new();
         let mut unexplained_versions = Vec::new();
         for (product, made) in versions(dumps) {
-            // Other products, and our own while nobody knows their id, are not judged.
+            // Only products whose creation was acknowledged to a client are checked.
             if !authored.contains(&(product, 1)) {
                 continue;
             }

@@ -43,7 +43,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// Replays the refunds in the order of their revisions. Also returns those at which only units went back.
+/// Replays the refunds in revision order. Returns the model, and the revisions of the refunds that
+/// returned units but no money.
 fn replay(evidence: &Evidence, finding: &mut Finding) -> (Model, BTreeSet<u64>) {
     let mut decided: Vec<_> =
         evidence.refunds.iter().filter_map(|it| Some((it.decided()?, it))).collect();
@@ -160,7 +161,7 @@ fn check_money(row: &OrderRow, earned: u64, finding: &mut Finding) {
     }
 }
 
-/// Each sale has sold and scrapped what its orders have.
+/// Checks that each sale's sold and scrapped balances equal the sums over its orders.
 fn check_pools(evidence: &Evidence, units: &BTreeMap<&str, (u64, u64)>, finding: &mut Finding) {
     for dump in &evidence.dumps {
         for (pool, balances) in &dump.pools {

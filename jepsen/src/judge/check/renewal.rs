@@ -6,8 +6,8 @@ use std::collections::BTreeMap;
 use super::{Evidence, Finding};
 use crate::judge::model::account::{Access, accesses};
 
-/// A token still gives its successor for 5 minutes of log time after it was used first. Log time may
-/// run ahead of the time of this machine by less than the difference.
+/// The grace period. A used refresh token still returns its successor for 5 minutes of log time;
+/// this is 5 s less, because log time may run ahead of this machine's clock.
 const GRACE_NS: u64 = 295_000_000_000;
 
 /// Judges the run.
@@ -18,7 +18,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     for access in accesses.iter().filter(|access| access.f == "refresh") {
         sessions.entry(access.session().unwrap_or_default()).or_default().push(access);
     }
-    // Where clocks were wrong, nobody knows how long the grace was.
+    // After a clock fault, the real length of the grace period is unknown.
     let clocks_were_right = !evidence.history.faults.iter().any(|fault| fault.f == "clock");
     let mut shared = 0_u64;
     for renewals in sessions.values() {
@@ -40,7 +40,8 @@ fn generation(access: &Access<'_>) -> u64 {
     access.number("generation").unwrap_or_default()
 }
 
-/// A renewal gives the successor that the others got, and not after that one was used.
+/// Checks that all renewals with one token return the same successor, and that none succeeds after
+/// a newer token was used.
 fn renewed(
     renewal: &Access<'_>,
     of_session: &[&Access<'_>],
@@ -75,7 +76,8 @@ fn renewed(
     }
 }
 
-/// Nobody is taken for a thief whose token was the newest, or the one before for a short time.
+/// Checks that `session_reuse` is not reported for the newest token, or for the previous one within
+/// the grace period.
 fn in_time(renewal: &Access<'_>, of_session: &[&Access<'_>], finding: &mut Finding) {
     let Some(at) = renewal.refused("session_reuse") else { return };
     let used = generation(renewal);

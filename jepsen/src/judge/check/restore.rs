@@ -32,7 +32,7 @@ fn compare(
     restored: &Restored,
     finding: &mut Finding,
 ) {
-    // A survivor's log may end in unconfirmed entries, whose revisions the cluster used again later.
+    // A surviving log may end in uncommitted entries, whose revisions the cluster later reused.
     let mut confirmed = copy.applied;
     for attempt in &evidence.history.attempts {
         let End::Ok { at, value, rev, .. } = &attempt.end else { continue };

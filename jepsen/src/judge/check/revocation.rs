@@ -1,5 +1,5 @@
-//! Revocation. What was revoked stays revoked: no access that begins after the acknowledged end of
-//! its session, its role, its password or its user is carried out, on any node.
+//! Checks that revocations hold: once a session, role, password or user is acknowledged as revoked,
+//! no node accepts a later request that depends on it.
 
 use super::{Evidence, Finding};
 use crate::judge::model::account::{Revocations, accesses};

@@ -59,7 +59,7 @@ pub fn check(evidence: &Evidence) -> Finding {
                 format!("{}: revision {rev} after revision {seen}", about()),
             );
         }
-        // A local read that asks for less than its session knows may show less.
+        // A local read with a minimum revision below the session's may return older data.
         let whole = !is_local(&attempt.asked) || min.is_some_and(|min| min >= session.revision);
         if let Some(why) = session.take(attempt, value, whole) {
             finding.wrong_at(attempt.called, format!("{}: {why}", about()));
@@ -73,7 +73,8 @@ pub fn check(evidence: &Evidence) -> Finding {
 }
 
 impl<'a> Session<'a> {
-    /// Learns from a response; returns what it fails to show of the session's own writes.
+    /// Updates the session from a response. Returns an error message if the response misses one of
+    /// the session's own writes.
     fn take(
         &mut self,
         attempt: &'a Attempt,

@@ -21,7 +21,7 @@ struct List<'a> {
 pub fn check(evidence: &Evidence) -> Finding {
     let mut finding = Finding::new("set_full");
     let mut lists: BTreeMap<&str, Vec<List<'_>>> = BTreeMap::new();
-    // By sale and order: since when it is in the set.
+    // For each sale and order, the time from which the order is known to be in the set.
     let mut added: BTreeMap<(&str, &str), u64> = BTreeMap::new();
     for operation in &evidence.operations {
         let sale = operation.pool.as_deref().unwrap_or_default();
@@ -63,7 +63,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// Every list from `since` on has it.
+/// Checks that every list requested after `since` contains the order.
 fn held(sale: &str, id: &str, since: u64, lists: &[List<'_>], finding: &mut Finding) {
     let later = lists.iter().filter(|list| list.called > since);
     let Some(missing) = later.clone().find(|list| !list.ids.contains(id)) else { return };

@@ -1,5 +1,6 @@
-//! A sign-in code opens exactly one session: under one key, and every repeat of that key gets the same
-//! session. [`one_account`](super::one_account) checks that it is that of the address's only account.
+//! Checks that a sign-in code opens exactly one session, under one idempotency key, and that every
+//! retry with that key gets the same session. [`one_account`](super::one_account) checks that the
+//! session belongs to the address's only account.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,7 @@ pub fn check(evidence: &Evidence) -> Finding {
             logouts.entry(access.text("session")).or_insert(access.called);
         }
     }
-    // Where clocks were wrong, a code or its key may have expired.
+    // After a clock fault, a code or its idempotency key may have expired.
     let clocks_were_right = !evidence.history.faults.iter().any(|fault| fault.f == "clock");
     let mut contested = false;
     let mut repeated = false;

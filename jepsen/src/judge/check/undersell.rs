@@ -1,5 +1,5 @@
 //! Nothing is undersold: nobody is told `sold_out` while units are left, and a sell-out sells every
-//! unit. Units that a draw keeps for its line, or for an entry that wants more, are not left.
+//! unit. Units that a draw holds back for its line, or for a larger entry, do not count as left.
 
 use super::draw::Lines;
 use super::{Evidence, Finding, effects, levels};
@@ -52,7 +52,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// After the sell-out phase, `sold = stocked - scrapped` on every node, but for units that wait.
+/// Checks that after the sell-out phase, `sold = stocked - scrapped` on every node, except for
+/// units held back for a draw entry.
 fn all_sold(evidence: &Evidence, lines: &Lines<'_>, finding: &mut Finding) {
     let units_wait = levels::may_have(evidence, levels::UNITS_WAIT, u64::MAX);
     for dump in &evidence.dumps {

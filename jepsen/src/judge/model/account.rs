@@ -1,9 +1,9 @@
 //! The account model: the request and response of each access, and what a revocation forbids
 //! afterwards.
 //!
-//! This is no sequential specification: most accesses of a session only say whether it counts. So
-//! the model is about time. A revocation holds from its acknowledgement on, and whatever begins
-//! later must be refused; in between, and where an outcome is unknown, either answer is right.
+//! This is not a sequential specification, because most requests only reveal whether their session
+//! is valid. The model is based on time instead: a request that begins after a revocation was
+//! acknowledged must be refused. If they overlap, or an outcome is unknown, either answer is right.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +17,7 @@ use crate::record::history::{Attempt, End, History};
 pub enum Outcome<'a> {
     /// Carried out.
     Done {
-        /// When that was known.
+        /// When the response arrived.
         at: u64,
         /// The revision.
         rev: u64,
@@ -26,18 +26,18 @@ pub enum Outcome<'a> {
     },
     /// Refused.
     Refused {
-        /// When that was known.
+        /// When the response arrived.
         at: u64,
-        /// By which rule.
+        /// The error code.
         code: &'a str,
     },
     /// It did not happen.
     Never,
-    /// Nobody knows.
+    /// The outcome is unknown.
     Unknown,
 }
 
-/// One access.
+/// One account request, with its outcome.
 #[derive(Clone, Copy, Debug)]
 pub struct Access<'a> {
     /// The operation.
@@ -68,7 +68,7 @@ impl<'a> Access<'a> {
         Self { f: &attempt.f, asked: &attempt.asked, called: attempt.called, outcome }
     }
 
-    /// When it was carried out at the latest, and what was answered.
+    /// For a successful request, returns the time and body of its response.
     pub const fn done(&self) -> Option<(u64, &'a Value)> {
         match self.outcome {
             Outcome::Done { at, answer, .. } => Some((at, answer)),
@@ -84,22 +84,22 @@ impl<'a> Access<'a> {
         }
     }
 
-    /// Whether it took effect, as far as anybody knows.
+    /// Whether the request succeeded or has an unknown outcome.
     pub const fn may_have_run(&self) -> bool {
         matches!(self.outcome, Outcome::Done { .. } | Outcome::Unknown)
     }
 
-    /// A text of what was asked.
+    /// Returns a string field of the request.
     pub fn text(&self, name: &str) -> Option<&'a str> {
         self.asked.get(name)?.as_str()
     }
 
-    /// A number of what was asked.
+    /// Returns a numeric field of the request.
     pub fn number(&self, name: &str) -> Option<u64> {
         self.asked.get(name)?.as_u64()
     }
 
-    /// Whose access it is: who has the token, or who logged in.
+    /// The acting user: the token's owner, or the user who logged in.
     pub fn user(&self) -> Option<&'a str> {
         match self.f {
             "manage" => self.asked.get("by")?.get("user")?.as_str(),
@@ -108,7 +108,7 @@ impl<'a> Access<'a> {
         }
     }
 
-    /// The session whose token it shows.
+    /// The session whose token the request presents.
     pub fn session(&self) -> Option<&'a str> {
         match self.f {
             "me" | "rename" | "staff_read" | "staff_write" | "refresh" => self.text("session"),
@@ -122,7 +122,7 @@ impl<'a> Access<'a> {
         matches!(self.f, "staff_read" | "staff_write") || self.asked.get("by").is_some()
     }
 
-    /// Whether it gives the user back what a revocation took; if so, given which version.
+    /// If this request restores `right` to a user, returns that user and the version it names.
     fn gives_back(&self, right: Right) -> Option<(&'a str, u64)> {
         let gives = match right {
             Right::Role => self.text("role").is_some_and(|role| role != CUSTOMER),
@@ -133,7 +133,7 @@ impl<'a> Access<'a> {
     }
 }
 
-/// The role without any rights of staff.
+/// The role without any staff permissions.
 pub const CUSTOMER: &str = "customer";
 
 /// What staff can take from a user and give back.
@@ -148,15 +148,15 @@ enum Right {
 enum Scope<'a> {
     /// One session.
     Session(&'a str),
-    /// Every session that a user had by then.
+    /// Every session that the user had opened before the revocation.
     Sessions(&'a str),
-    /// A right of a user, until it is given back to this version of the user or a later one.
+    /// A user's right, until a change based on this or a later version of the user restores it.
     Right(Right, &'a str, u64),
-    /// The passwords of an address before this one.
+    /// All of an address's passwords before the one with this number.
     Passwords(&'a str, u64),
 }
 
-/// Something that was allowed until then.
+/// One acknowledged revocation.
 #[derive(Clone, Copy, Debug)]
 struct Revocation<'a> {
     scope: Scope<'a>,
@@ -168,16 +168,16 @@ struct Revocation<'a> {
 /// Everything that was revoked, and what was given back.
 #[derive(Debug, Default)]
 pub struct Revocations<'a> {
-    /// By the session, user or address.
+    /// The revocations, keyed by session id, user id or address.
     by_name: BTreeMap<&'a str, Vec<Revocation<'a>>>,
     /// When each session was known to be open.
     opened: BTreeMap<&'a str, u64>,
-    /// By user: what may have been given back, given which version, and when that was asked for.
+    /// The requests that may have restored a right, by user: (right, user version, request time).
     given_back: BTreeMap<&'a str, Vec<(Right, u64, u64)>>,
 }
 
 impl<'a> Revocations<'a> {
-    /// Those of a run.
+    /// Collects the revocations of a run.
     pub fn of(accesses: &[Access<'a>]) -> Self {
         let mut all = Self::default();
         for access in accesses {
@@ -186,12 +186,12 @@ impl<'a> Revocations<'a> {
         all
     }
 
-    /// How many were acknowledged.
+    /// The number of acknowledged revocations.
     pub fn len(&self) -> usize {
         self.by_name.values().map(Vec::len).sum()
     }
 
-    /// Whether none was.
+    /// Whether no revocation was acknowledged.
     pub fn is_empty(&self) -> bool {
         self.by_name.is_empty()
     }

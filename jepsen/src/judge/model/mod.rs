@@ -19,9 +19,9 @@ use serde_json::Value;
 
 /// A sequential specification.
 pub trait Specification: Clone + Default {
-    /// What is asked.
+    /// A request.
     type Call: Clone + PartialEq + Debug;
-    /// What is answered.
+    /// A response.
     type Answer: Clone + PartialEq + Debug;
 
     /// Parses a request of the history; `None` if it belongs to another specification.

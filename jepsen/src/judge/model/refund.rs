@@ -17,7 +17,8 @@ use crate::record::refund::{REFUND, Terms};
 /// The reason of a refund that returns a second charge. That money never paid for the order.
 const SECOND_CHARGE: &str = "payment_not_accepted";
 
-/// From this level on, a refund that names units leaves the others to the buyer, even without money.
+/// From this feature level on, a refund that names units leaves the buyer the other units, even if
+/// it returns all the remaining money.
 const KEEPS_UNITS: u64 = 3;
 
 /// A refund by staff.
@@ -27,11 +28,11 @@ pub struct Call {
     pub order: String,
     /// The units that were ordered.
     pub quantity: u64,
-    /// What goes back.
+    /// The money and units to refund.
     pub terms: Terms,
 }
 
-/// What is answered.
+/// The response to a refund.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer {
     /// The order after the refund.
@@ -43,11 +44,11 @@ pub enum Answer {
         /// Its refunds, oldest first.
         refunds: Vec<Refund>,
     },
-    /// A rule said no.
+    /// Refused, with this error code.
     Refused(String),
 }
 
-/// Money that goes back, or was meant to.
+/// One refund of money, which may have failed.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Refund {
     /// In KRW.
@@ -86,14 +87,14 @@ impl Order {
         if self.sold == 0 { "canceled" } else { "paid" }
     }
 
-    /// Its buyer cancels it: the rest of the money goes back, and the rest of the units on sale.
+    /// Applies the buyer's cancellation: refunds the remaining money and restocks the units.
     pub const fn cancel(&mut self) {
         if self.sold > 0 {
             (self.sold, self.earned) = (0, 0);
         }
     }
 
-    /// The money that no refund covers.
+    /// The amount that can still be refunded.
     fn refundable(&self) -> u64 {
         let refunds = self.refunds.iter().filter(|refund| !refund.has_failed);
         (self.quantity * UNIT_PRICE).saturating_sub(refunds.map(|refund| refund.amount).sum())
@@ -106,7 +107,7 @@ impl Order {
         if amount > left || units > self.sold || (amount, units) == (0, 0) {
             return Answer::Refused("refund_exceeds_payment".into());
         }
-        // With the last of the money, the last units go too.
+        // Refunding all the remaining money also takes back all the remaining units.
         let units =
             if amount == left && (units == 0 || level < KEEPS_UNITS) { self.sold } else { units };
         self.sold -= units;
@@ -114,7 +115,7 @@ impl Order {
         self.earned = if units > 0 {
             self.earned.saturating_sub(amount)
         } else {
-            // Money alone first makes up for refunds that have failed.
+            // A money-only refund first covers what is still owed from failed refunds.
             self.earned.min(left - amount)
         };
         self.refunds.extend((amount > 0).then_some(Refund { amount, has_failed: false }));

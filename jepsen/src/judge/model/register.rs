@@ -8,7 +8,7 @@ use serde_json::Value;
 
 use super::Specification;
 
-/// What is asked.
+/// A request about a product.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Call {
     /// Create a product.
@@ -27,7 +27,7 @@ pub enum Call {
     },
 }
 
-/// What is answered.
+/// A response about a product.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub enum Answer {
     /// The new product.
@@ -44,7 +44,7 @@ pub enum Answer {
         /// Its version.
         version: u64,
     },
-    /// A rule said no.
+    /// Refused, with this error code.
     Refused(String),
 }
 

@@ -10,7 +10,7 @@ use crate::record::history::Event;
 /// A fault every 5 to 10 s.
 const FAULT_EVERY_SECONDS: u64 = 10;
 
-/// A node that has lost its volume is given 15 s to replace its member, and a rest follows.
+/// A node that lost its volume gets 15 s to replace its member, followed by a pause.
 const LOST_VOLUME_EVERY_SECONDS: u64 = 20;
 
 /// In chaos one fault may keep another from taking effect: a full disk on a node that is cut off
@@ -59,7 +59,7 @@ fn judge(test: &RunMetadata, faults: &[Event], finding: &mut Finding) {
 
 /// How many faults must have taken effect in a run of this length.
 fn fewest_faults(test: &RunMetadata) -> u64 {
-    // Distant hosts have one fault, however long the run is.
+    // A run over the `wan` network has only one fault, however long it is.
     if test.network == "wan" {
         return 1;
     }
@@ -107,7 +107,7 @@ mod tests {
         check(&test, &others, &["kill/leader that took effect: 0"]);
         let few = ["faults that took effect: 1, below the floor of 2"];
         check(&test, &took[..1], &few);
-        // Clocks set forward together so that holds expire break nothing, and a step is not a
+        // Advancing all clocks to expire holds is not a fault, and neither is a single step of a
         // fault.
         let advance = fault("clock", "advance", true);
         let mut step = fault("kill", "one", true);

@@ -1,4 +1,4 @@
-//! Load coverage: did the clients do enough, and did it matter?
+//! Load coverage: did the clients complete enough operations, with enough contention?
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -14,7 +14,7 @@ struct Floors {
     workload: &'static str,
     /// Decided operations of any kind.
     decided: u64,
-    /// Kinds with their floors.
+    /// The minimum number of decided operations of each kind.
     kinds: &'static [(&'static str, u64)],
     /// Sales that ran out of units.
     sold_out: u64,
@@ -22,23 +22,25 @@ struct Floors {
     concurrency: u64,
 }
 
-/// Eight sequential clients with a response time of 100 ms, and no leader for half of the time.
+/// Operations per ten seconds for eight sequential clients with a response time of 100 ms, if there
+/// is no leader for half of the time.
 const BUSY: u64 = 400;
 
-/// The runs that gate a change, and the shortest way to them. These must reach the numbers of the
-/// test plan, 8 000 decided operations and 50 sales sold out per minute. The lowest measured under
-/// `kill` on two shared cores is 39 000 and 267. A debug build decides 2 600 to 9 000 under `chaos`,
-/// so only the common floors apply to it.
+/// The workloads and nemeses that gate a change, plus `none` as the quickest such run. They must
+/// reach the test plan's 8,000 decided operations and 50 sold-out sales per minute. The lowest
+/// rates measured under `kill` on two shared cores are 39,000 and 267. A debug build decides 2,600
+/// to 9,000 under `chaos`, so only the common floors apply to it.
 const GATE_WORKLOADS: [&str; 2] = ["flash_sale", "orders_once"];
 const GATE_NEMESES: [&str; 3] = ["none", "kill", "chaos"];
 const GATE_DECIDED_PER_MINUTE: u64 = 8_000;
 const GATE_SOLD_OUT_PER_MINUTE: u64 = 50;
 
-/// The floors. A kind that makes up at least a tenth of the requests must be decided once a second;
-/// a rarer one, or one that needs several steps before it, once in two to ten seconds. Sales have 1
-/// to 100 units, so even the slowest run sells one out every other second when nothing else is done
-/// on them. `deadline` orders every 400 ms, and `cold_start` waits for whole restarts. `accounts` hashes
-/// a password for every sign-up and login, one at a time on each node.
+/// The minimum counts per workload. A kind of operation that makes up at least a tenth of the
+/// requests must be decided once a second; a rarer one, or one that needs several earlier steps,
+/// once every two to ten seconds. Sales have 1 to 100 units, so even the slowest run sells one out
+/// every two seconds if clients only order. `deadline` orders every 400 ms, and `cold_start` waits
+/// for whole restarts. `accounts` hashes a password for every sign-up and login, one at a time on
+/// each node.
 const FLOORS: &[Floors] = &[
     Floors {
         workload: "flash_sale",
@@ -131,7 +133,7 @@ const FLOORS: &[Floors] = &[
         sold_out: 1,
         concurrency: 2,
     },
-    // Most requests are about entries, which are counted apart.
+    // Most requests are about draw entries, which are counted separately.
     Floors {
         workload: "draw",
         decided: 40,
@@ -139,7 +141,7 @@ const FLOORS: &[Floors] = &[
         sold_out: 1,
         concurrency: 0,
     },
-    // The sizes of the call-offs are counted apart.
+    // The sizes of the call-offs are counted separately.
     Floors {
         workload: "call_off",
         decided: 60,
@@ -147,7 +149,7 @@ const FLOORS: &[Floors] = &[
         sold_out: 0,
         concurrency: 2,
     },
-    // Its races are counted by the checker `withdrawal`.
+    // The `withdrawal` checker counts this workload's races.
     Floors {
         workload: "withdrawal",
         decided: 40,
@@ -155,7 +157,7 @@ const FLOORS: &[Floors] = &[
         sold_out: 0,
         concurrency: 2,
     },
-    // Its late payments are counted by the checker `other_shop`.
+    // The `other_shop` checker counts this workload's late payments.
     Floors {
         workload: "other_shop",
         decided: 40,
@@ -171,7 +173,7 @@ const FLOORS: &[Floors] = &[
         sold_out: 0,
         concurrency: 3,
     },
-    // Its buyers are counted by the checker `pages`.
+    // The `pages` checker counts this workload's buyers.
     Floors { workload: "pages", decided: 0, kinds: &[], sold_out: 0, concurrency: 0 },
     Floors {
         workload: "accounts",
@@ -253,8 +255,8 @@ fn gates(evidence: &Evidence) -> bool {
         && !is_debug_build(evidence)
 }
 
-/// A floor for this many seconds. A debug build needs half of it: beside builds on two cores it stays
-/// so close to the whole that chance would decide.
+/// Scales a floor to this many seconds. It is halved for a debug build, which on two cores shared
+/// with compile jobs would reach the full floor only by chance.
 fn wanted(evidence: &Evidence, seconds: u64, per_ten_seconds: u64) -> u64 {
     let whole = seconds * per_ten_seconds / 10;
     if is_debug_build(evidence) { whole.div_ceil(2) } else { whole }
@@ -264,7 +266,8 @@ fn is_debug_build(evidence: &Evidence) -> bool {
     evidence.metadata.version.ends_with("debug)")
 }
 
-/// How often each kind was decided. Also counts what only attempts, events or refusals show.
+/// Counts the decided operations of each kind, plus key reuses, replays, expiries and late
+/// requests.
 fn decided(evidence: &Evidence) -> BTreeMap<&str, u64> {
     let mut decided: BTreeMap<&str, u64> = BTreeMap::new();
     let mut count = |kind: &'static str| *decided.entry(kind).or_default() += 1;
@@ -298,7 +301,7 @@ fn decided(evidence: &Evidence) -> BTreeMap<&str, u64> {
     decided
 }
 
-/// The run began with an empty cluster: nothing is older than its first decision.
+/// Checks that the run began with an empty cluster: no order predates its first sale or product.
 fn began_empty(evidence: &Evidence, finding: &mut Finding) {
     let first = evidence
         .operations

@@ -1,7 +1,7 @@
 //! Coverage: did the run exercise what it claims to test? Unknown if it did not; never false.
 //!
-//! The floors are low on purpose. They tell a run that did nothing from one that did something on a
-//! slow, shared machine, and change only in review.
+//! The floors (minimum counts) are low on purpose: they only separate an idle run from one that
+//! made progress on a slow, shared machine. Changing one needs a review.
 
 mod call_off;
 mod closed_shop;

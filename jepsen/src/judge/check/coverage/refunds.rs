@@ -1,4 +1,4 @@
-//! Refund coverage: did staff refund orders in part, in every way?
+//! Refund coverage: did staff make every kind of partial refund?
 
 use std::collections::BTreeSet;
 

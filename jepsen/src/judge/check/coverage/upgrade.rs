@@ -1,12 +1,12 @@
-//! Upgrade coverage: was the upgrade finalized, and did clients write on both sides of that?
+//! Upgrade coverage: was the upgrade finalized, and did clients write before and after that?
 
 use super::{Evidence, Finding, floor};
 use crate::record::history::{Attempt, End};
 use crate::record::run_event::FINALIZED;
 
-/// Writes that must be decided in the seconds before it, and after it.
+/// The minimum number of decided writes shortly before the finalization, and again after it.
 const WRITES: u64 = 5;
-/// What counts as shortly before, in nanoseconds: every node was restarted just then.
+/// The window before the finalization, in nanoseconds. Every node has just been restarted then.
 const BEFORE_NS: u64 = 10_000_000_000;
 
 /// Judges the end of an upgrade.

@@ -18,7 +18,8 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     floor("races for two sizes through two nodes", races(evidence), 10, finding);
 }
 
-/// Orders that were sent while the same customer's last one, for another size, was open on another node.
+/// Counts the orders sent while the same customer's previous order, for another size, was still in
+/// flight on another node.
 fn races(evidence: &Evidence) -> u64 {
     let mut last: BTreeMap<(&str, &str), &Attempt> = BTreeMap::new();
     let mut races = 0;

@@ -1,4 +1,5 @@
-//! One list, one root and one order, and the list has those who entered in time and nobody else.
+//! Checks that all reads of a draw agree on its entry list, Merkle root and order, and that the
+//! list holds exactly the customers who entered in time.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -8,7 +9,8 @@ use crate::judge::model::draw as model;
 use crate::record::draw::{Draw, State};
 use crate::record::timestamp;
 
-/// Judges the list of a sale; returns the place of each index by the first read that shows a draw.
+/// Checks a sale's entry list. Returns the drawn place of each list index, computed from the first
+/// read that shows the finished draw.
 pub(super) fn check(id: &str, sale: &Record<'_>, finding: &mut Finding) -> Option<Vec<u64>> {
     let drawn = sale.reads.iter().filter(|it| it.value.state == State::Drawn);
     let drawn = drawn.min_by_key(|it| it.revision)?;
@@ -55,12 +57,12 @@ pub(super) fn check(id: &str, sale: &Record<'_>, finding: &mut Finding) -> Optio
     Some(places)
 }
 
-/// What is not hex is nothing, and equals no hash.
+/// Decodes hex. Invalid input gives an empty vector, which matches no hash.
 pub(super) fn bytes(text: &str) -> Vec<u8> {
     hex::decode(text).unwrap_or_default()
 }
 
-/// In what a read does not fit the one that shows the draw.
+/// Returns the name of the first field in which `read` contradicts `drawn`.
 fn contradiction(read: &Seen<'_, Draw>, drawn: &Seen<'_, Draw>) -> Option<&'static str> {
     let this = &read.value;
     let that = &drawn.value;
@@ -76,7 +78,8 @@ fn contradiction(read: &Seen<'_, Draw>, drawn: &Seen<'_, Draw>) -> Option<&'stat
     differences.into_iter().find_map(|(what, differs)| differs.then_some(what))
 }
 
-/// Exactly those who entered before the opening have a leaf, and each customer has one.
+/// Checks that an entry has a leaf if and only if it came before the opening, and that no customer
+/// has two leaves.
 fn check_receipts(id: &str, sale: &Record<'_>, leaves: &[String], finding: &mut Finding) {
     let mut indexes = BTreeMap::new();
     for Seen { attempt, value: receipt, .. } in &sale.receipts {
@@ -109,7 +112,8 @@ fn check_receipts(id: &str, sale: &Record<'_>, leaves: &[String], finding: &mut 
     }
 }
 
-/// A leaf without a receipt needs a request without an answer, sent before anybody saw the freeze.
+/// Checks that every leaf without a receipt is explained by an unanswered request that was sent
+/// before any client saw the list frozen.
 fn check_strangers(id: &str, sale: &Record<'_>, leaves: usize, finding: &mut Finding) {
     let lots = sale.receipts.iter().filter_map(|it| it.value.draw.as_ref());
     let known: BTreeSet<usize> = lots.map(|lot| lot.index).collect();

@@ -1,5 +1,5 @@
-//! Draws: one root and one order over all reads on all nodes, every acknowledged entry in the list,
-//! nobody served out of turn, and outcomes that say what happened.
+//! The draw checker: all reads on all nodes agree on the root and the order, every acknowledged
+//! entry is in the list, nobody is served out of turn, and the published outcomes are correct.
 
 mod list;
 mod outcome;
@@ -35,7 +35,7 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// The lines of the sales with a draw, each with the revision by which it was drawn.
+/// The waitlist of each sale with a draw, and the first revision at which it was seen as drawn.
 #[derive(Debug)]
 pub(super) struct Lines<'a>(BTreeMap<&'a str, (Option<u64>, Vec<Stay<'a>>)>);
 
@@ -57,7 +57,8 @@ impl<'a> Lines<'a> {
         })
     }
 
-    /// Whether an entry of its draw may have been in line at this revision, for free units to wait for.
+    /// Whether a draw entry may have been in line at this revision, and so may have held back the
+    /// sale's free units.
     pub(super) fn may_wait(&self, sale: &str, revision: u64) -> bool {
         self.0.get(sale).is_some_and(|(_, stays)| turns::may_wait(stays, revision))
     }

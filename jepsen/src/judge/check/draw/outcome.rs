@@ -15,7 +15,7 @@ use crate::record::history::{End, History};
 use crate::record::outcome::{FIRST_LEVEL, Fate, Place, Places};
 use crate::record::run_event::SOLD_OUT_PHASE;
 
-/// When the sell-out ended, and the highest revision that was answered by then.
+/// Returns when the sell-out phase ended, and the highest revision in any response up to then.
 pub(super) fn sold_out(history: &History) -> Option<(u64, u64)> {
     let ended = history.faults.iter().find(|it| it.f == SOLD_OUT_PHASE)?.t;
     let revisions = history.attempts.iter().filter_map(|it| match it.end {
@@ -88,7 +88,8 @@ pub(super) fn check(
     check_removals(id, sale, finding);
 }
 
-/// Whether the list was frozen at a level with outcomes; `None` if no read tells.
+/// Whether the list was frozen at a feature level that has outcomes; `None` if the reads do not
+/// show it.
 fn is_due(sale: &Record<'_>, evidence: &Evidence) -> Option<bool> {
     let (before, after): (Vec<_>, Vec<_>) =
         sale.reads.iter().partition(|it| it.value.state == State::Collecting);
@@ -100,7 +101,7 @@ fn is_due(sale: &Record<'_>, evidence: &Evidence) -> Option<bool> {
     after.any(|at| !levels::may_have(evidence, FIRST_LEVEL, at)).then_some(false)
 }
 
-/// What is wrong with an outcome, apart from its counts.
+/// Returns the first error in an outcome's signature, terms or totals, without recounting.
 fn flaw((id, sale): (&str, &Record<'_>), draw: &Draw, outcome: &Value) -> Option<String> {
     let [key, root, signature] =
         [draw.public_key.as_deref(), draw.root.as_deref(), outcome["signature"].as_str()]
@@ -130,7 +131,7 @@ fn flaw((id, sale): (&str, &Record<'_>), draw: &Draw, outcome: &Value) -> Option
     difference(outcome, &fields)
 }
 
-/// In what an outcome differs from the recount after a revision.
+/// Describes how an outcome differs from the recount after `revision`, if it does.
 fn miscount(outcome: &Value, recount: &Recount<'_>, revision: u64) -> Option<String> {
     let mut places = recount.places(revision)?;
     places.truncate(usize::try_from(outcome["reached"].as_u64()?).ok()?);
@@ -142,7 +143,7 @@ fn miscount(outcome: &Value, recount: &Recount<'_>, revision: u64) -> Option<Str
     difference.or_else(|| misfit(outcome, &places)).map(|it| format!("{it} by a recount"))
 }
 
-/// In what an outcome is not that of these places.
+/// Describes how an outcome's summary fields differ from those computed from `places`, if they do.
 fn misfit(outcome: &Value, places: &[Place]) -> Option<String> {
     let count = |fate: Fate| (fate.name(), places.iter().filter(|it| it.1 == fate).count());
     let fields = [
@@ -153,7 +154,7 @@ fn misfit(outcome: &Value, places: &[Place]) -> Option<String> {
     difference(outcome, &fields)
 }
 
-/// The first of these fields that an outcome does not have.
+/// Describes the first of `fields` whose value in the outcome is not the expected one.
 fn difference(outcome: &Value, fields: &[(&str, &Value)]) -> Option<String> {
     fields.iter().find_map(|(path, expected)| {
         let shown = outcome.pointer(path).unwrap_or(&Value::Null);

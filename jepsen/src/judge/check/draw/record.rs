@@ -10,7 +10,7 @@ use crate::record::history::{Attempt, End, History};
 use crate::record::outcome::{OUTCOME, PLACES, Places, REMOVE};
 use crate::record::timestamp;
 
-/// An answer, with its request.
+/// A response, with its request and revision.
 #[derive(Debug)]
 pub(super) struct Seen<'a, T> {
     pub(super) attempt: &'a Attempt,
@@ -27,9 +27,9 @@ pub(super) struct Record<'a> {
     pub(super) reads: Vec<Seen<'a, Draw>>,
     pub(super) lists: Vec<Seen<'a, Vec<String>>>,
     pub(super) receipts: Vec<Seen<'a, Receipt>>,
-    /// The indexes and places that owners were shown.
+    /// The list index and drawn place that customers were shown for their own entries.
     pub(super) places: Vec<Seen<'a, (usize, u64)>>,
-    /// Requests to enter, of which no attempt was answered.
+    /// Requests to enter the draw that got no response on any attempt.
     pub(super) unanswered: Vec<&'a Attempt>,
     /// Its outcomes, or the refusals to show one.
     pub(super) outcomes: Vec<Seen<'a, &'a Value>>,
@@ -78,7 +78,7 @@ pub(super) fn sales(history: &History) -> BTreeMap<&str, Record<'_>> {
     sales
 }
 
-/// The entry or order that a request of staff may have ended.
+/// The entry that a staff request may have removed, or the order that it may have canceled.
 fn target(attempt: &Attempt) -> Option<&str> {
     match &attempt.end {
         End::Fail => None,
@@ -88,7 +88,8 @@ fn target(attempt: &Attempt) -> Option<&str> {
     }
 }
 
-/// Keeps an answer; `None` if it is a refusal, or says nothing about the draw.
+/// Adds a response to the sale's record. Returns `None` if it was ignored, because it is a refusal
+/// or says nothing about the draw.
 fn take<'a>(
     sale: &mut Record<'a>,
     attempt: &'a Attempt,

@@ -1,8 +1,8 @@
 //! What the outcome of a draw must say at any revision, counted from the orders, the events of its line
 //! and the requests of staff.
 //!
-//! In this workload staff neither add nor withdraw units, and no order is asked to end by both its buyer
-//! and staff.
+//! In this workload staff neither add nor withdraw units, and no order is canceled by both its
+//! buyer and staff.
 
 use std::collections::BTreeMap;
 
@@ -14,11 +14,11 @@ use crate::judge::check::Evidence;
 use crate::record::dump::{EventRow, OrderRow};
 use crate::record::outcome::{Fate, Place};
 
-/// The rows of one sale.
+/// The entries and orders of one sale, from which its outcome is recounted.
 #[derive(Debug)]
 pub(super) struct Recount<'a> {
     sale: &'a Record<'a>,
-    /// The last stay of each place in the draw; `None` if its receipt was lost.
+    /// For each drawn place, its entry's last period in line; `None` if its receipt was lost.
     stays: Vec<Option<&'a Stay<'a>>>,
     orders: BTreeMap<&'a str, Order<'a>>,
 }
@@ -29,7 +29,7 @@ struct Order<'a> {
     /// Oldest first.
     events: Vec<&'a EventRow>,
     is_scrapped: bool,
-    /// Whether it was made for a place of the draw.
+    /// Whether the order was created for an entry of the draw.
     is_won: bool,
 }
 
@@ -61,7 +61,8 @@ impl<'a> Recount<'a> {
         Self { sale, stays, orders }
     }
 
-    /// Every place after a revision, as if it had had its turn; `None` if a receipt was lost.
+    /// The quantity and fate of every place after `revision`, including places not yet reached;
+    /// `None` if a receipt was lost.
     pub(super) fn places(&self, revision: u64) -> Option<Vec<Place>> {
         self.stays.iter().map(|stay| self.place((*stay)?, revision)).collect()
     }

@@ -1,6 +1,7 @@
-//! Nobody is served out of turn: by place, then those who came later by ticket, then direct orders.
-//! An entry may be passed over only if it wants more than is free, or while its owner has an unpaid
-//! order. From level 3 on, free units wait for an entry of the draw that wants more.
+//! Checks that nobody is served out of turn: draw entries by place, then late entries by ticket,
+//! then direct orders. An entry may be skipped only if it wants more units than are free, or while
+//! its owner has an unpaid order. From feature level 3 on, free units are held back for a draw
+//! entry that wants more.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -12,31 +13,33 @@ use crate::record::draw::State;
 use crate::record::dump::{OrderRow, WaitRow};
 use crate::record::timestamp;
 
-/// A time in line. An entry that leaves and enters again has two.
+/// One period that an entry spent in line. An entry that leaves and enters again has two.
 #[derive(Debug)]
 pub(super) struct Stay<'a> {
     pub(super) joined: &'a WaitRow,
-    /// Its end, and where that is among the events of the line.
+    /// The event that ended the stay, with its position among the line's events.
     pub(super) ended: Option<(usize, &'a WaitRow)>,
-    /// Its quantity, and its index unless it came late; `None` if the answer was lost.
+    /// The entry's quantity and, unless it joined after the opening, its list index; `None` if the
+    /// response was lost.
     pub(super) known: Option<(u64, Option<usize>)>,
     holds: OwnHolds<'a>,
 }
 
 impl Stay<'_> {
-    /// Whether it may have waited for these units when this revision began.
+    /// Whether the entry may have been in line, wanting at most `units`, when `revision` began.
     pub(super) fn may_claim(&self, units: u64, revision: u64) -> bool {
         self.joined.revision < revision
             && self.ended.is_none_or(|(_, end)| end.revision >= revision)
             && self.known.is_none_or(|(quantity, _)| quantity <= units)
     }
 
-    /// Whether it surely waited for these units when this revision was over.
+    /// Whether the entry was certainly in line, wanting at most `units`, after `revision`.
     fn claims_after(&self, units: u64, revision: u64) -> bool {
         self.known.is_some() && self.may_claim(units, revision.saturating_add(1))
     }
 
-    /// Whether its owner had an unpaid order in a revision, other than this one.
+    /// Whether the entry's owner had an unpaid order at `revision`, other than `order` and the
+    /// entry's own order.
     fn is_passed_over(&self, revision: u64, order: Option<&str>) -> bool {
         self.holds.cover(revision, [order, self.ended.and_then(|(_, end)| end.order.as_deref())])
     }
@@ -45,14 +48,14 @@ impl Stay<'_> {
         matches!(self.known, Some((_, None)))
     }
 
-    /// Lower is served first.
+    /// The entry's sort key: lower ranks are served first.
     fn rank(&self, places: &[u64]) -> Option<(bool, u64)> {
         let Some(index) = self.known?.1 else { return Some((true, self.joined.revision)) };
         Some((false, *places.get(index)?))
     }
 }
 
-/// The line of a sale, by the events of the most advanced node.
+/// Rebuilds a sale's line from the events of the node with the highest revision.
 pub(super) fn stays<'a>(
     id: &str,
     sale: &Record<'a>,
@@ -123,7 +126,7 @@ pub(super) fn check(
         let ready = || stays.iter().filter(|it| !it.is_passed_over(revision, Some(name)));
         let served = promoted.get(name.as_str());
         let passed = if let Some(served) = served {
-            // At least these were free: what the revision released may have come later.
+            // A lower bound on the free units: this revision may have released more only later.
             let later = stays.iter().filter(|it| it.ended >= served.ended);
             let later: BTreeSet<_> = later.filter_map(|it| it.ended?.1.order.as_ref()).collect();
             let together = || orders.iter().filter(|it| it.revision == revision);
@@ -156,7 +159,8 @@ pub(super) fn check(
     }
 }
 
-/// Whether the sale was drawn at a level at which units wait, and no wait could be over yet.
+/// Whether the order was placed while free units had to be held back for larger entries: the draw
+/// ran at a feature level that does so, and no such wait could have timed out yet.
 fn is_placed_while_units_wait(order: &OrderRow, sale: &Record<'_>, evidence: &Evidence) -> bool {
     let undrawn = sale.reads.iter().filter(|it| it.value.state != State::Drawn);
     let mut before = undrawn.map(|it| it.attempt).chain(sale.created);
@@ -167,7 +171,7 @@ fn is_placed_while_units_wait(order: &OrderRow, sale: &Record<'_>, evidence: &Ev
         && placed_ms.unwrap_or(sale.opens_ms) < sale.opens_ms + span * 1_000
 }
 
-/// Whether an entry has the better rank, and was still in line when the other was served.
+/// Whether `stay` ranks before `served`, and was still in line when `served` got its order.
 fn is_ahead(stay: &Stay<'_>, served: &Stay<'_>, places: &[u64]) -> bool {
     let ranks = stay.rank(places).zip(served.rank(places));
     ranks.is_some_and(|(own, other)| own < other)

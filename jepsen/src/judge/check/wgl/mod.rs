@@ -21,20 +21,20 @@ use crate::judge::operation::{Ended, OperationOf};
 use object::{Object, ObjectCall, Searchable};
 use search::{Outcome, Sequential as _, Span, Stuck, search};
 
-/// The most operations of one object.
+/// Objects with more operations than this are skipped.
 const OPERATIONS_MAX: usize = 400;
-/// The most concurrent operations of one object.
+/// Objects with more concurrent operations than this are skipped.
 const CONCURRENT_MAX: usize = 12;
 const TOO_CONCURRENT: &str = "more than 12 concurrent operations";
 /// Gives up when at least this many responses were lost: each one doubles the search.
 const LOST_MAX: usize = 10;
-/// Steps for one object. An easy one needs about three per operation.
+/// The step limit for one object. An easy search needs about three steps per operation.
 const STEPS_MAX: u64 = 5_000;
-/// Steps for a whole run, so that judging ends.
+/// The step limit for a whole run, which bounds the time of the check.
 const STEPS_ALL: u64 = 300_000;
 /// Events that release units without a request.
 const RELEASE_EVENTS: &[&str] = &["order.expired", "order.payment_failed"];
-/// How much of the prefix is shown.
+/// How many operations from the end of the longest valid prefix a report shows.
 const TAIL: usize = 12;
 
 type Spans<S> = Vec<SpanOf<S>>;
@@ -53,7 +53,7 @@ pub struct StuckObject {
     pub window: Vec<OperationText>,
 }
 
-/// One operation of it.
+/// One operation, formatted for a report.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct OperationText {
     /// When it was called, in nanoseconds.
@@ -122,7 +122,7 @@ fn judge<S: Searchable>(objects: Objects<'_, S>, effort: &mut Effort, finding: &
         let searched = search(&Object::<S>::new(id), &spans, steps_max);
         effort.steps += searched.steps;
         match searched.outcome {
-            // A creation alone shows nothing.
+            // An object that was only created does not count as checked.
             Outcome::Linearizable(_) if spans.len() < 2 => {}
             Outcome::Linearizable(_) => finding.count(),
             Outcome::GaveUp if is_right(&Object::new(id), &spans, &by_revision(&spans)) => {
@@ -296,7 +296,7 @@ fn objects<'a, S: Searchable>(
     found.into_iter().map(judged).collect()
 }
 
-/// What an operation is about. A new object is named by the answer that created it.
+/// The id of the object that an operation acts on. For a creation, it comes from the response.
 fn object_of<S: Searchable>(operation: &OperationOf<S>) -> Option<&str> {
     let created = operation.decided().and_then(|(_, answer)| S::created(answer));
     created.or(operation.pool.as_deref())
@@ -390,8 +390,9 @@ mod tests {
         spans
     }
 
-    /// Reads of the first price beside price changes whose responses were lost. That none of them
-    /// happened explains everything, but a search first tries those that may have happened.
+    /// A hard search: reads of the initial price, concurrent with price changes whose responses
+    /// were lost. It is valid only if no change took effect, but the search tries the changes
+    /// first.
     fn puzzle(product: &str) -> Spans<Model> {
         let created = Answer::Created { product: product.into(), version: 1 };
         let mut spans = vec![asked(Call::Create { price: 1 }, Some(created), (0, Some(1)))];

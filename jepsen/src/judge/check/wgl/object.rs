@@ -12,9 +12,9 @@ pub(super) trait Searchable: Specification + Eq + Hash {
     fn creates(call: &Self::Call) -> bool;
     /// The object that this answer created.
     fn created(answer: &Self::Answer) -> Option<&str>;
-    /// Whether this depends on what the customer does elsewhere.
+    /// Whether this answer depends on the customer's orders in other sales.
     fn depends_on_other_sales(answer: &Self::Answer) -> bool;
-    /// An answer that nobody received, with ids that nobody knows.
+    /// A placeholder, with made-up ids, for an answer that was lost.
     fn unseen(at: usize) -> Self::Answer;
     /// The state of one object, as text.
     fn show(&self, id: &str) -> String;

@@ -14,11 +14,11 @@ use std::hash::{DefaultHasher, Hash, Hasher};
 
 /// A sequential specification of one object.
 pub trait Sequential {
-    /// What is remembered between two operations.
+    /// The object's state between two operations.
     type State: Clone + Eq + Hash;
-    /// What is asked.
+    /// A request.
     type Call;
-    /// What is answered.
+    /// A response.
     type Answer;
     /// The state before the first operation.
     fn start(&self) -> Self::State;
@@ -70,7 +70,7 @@ pub struct Stuck {
 pub struct Searched {
     /// What was found.
     pub outcome: Outcome,
-    /// Tries.
+    /// How many steps the search took.
     pub steps: u64,
 }
 
@@ -99,7 +99,7 @@ struct Search<'a, M: Sequential> {
     model: &'a M,
     spans: &'a [Span<M::Call, M::Answer>],
     list: List,
-    /// One bit for each operation.
+    /// A bitset of the operations that are placed so far.
     placed: Vec<u64>,
     /// Sets of operations with the hash of the state they led to.
     seen: HashSet<(Vec<u64>, u64)>,
@@ -186,7 +186,7 @@ fn flip(bits: &mut [u64], at: usize) {
     }
 }
 
-/// The same for equal states in every run, so that a search can be repeated.
+/// A deterministic hash of a state, so that a search is reproducible.
 fn hash_of(state: &impl Hash) -> u64 {
     let mut hasher = DefaultHasher::new();
     state.hash(&mut hasher);
@@ -202,10 +202,10 @@ enum Entry {
 /// Calls and returns by time, with a sentinel at either end.
 struct List {
     entries: Vec<Entry>,
-    /// Places are indexes of entries plus one; 0 is before the first.
+    /// The successor of each list position. Entry `i` is at position `i + 1`; 0 is the head.
     next: Vec<usize>,
     previous: Vec<usize>,
-    /// The places of the call and the return of each operation.
+    /// The list positions of each operation's call and return.
     places: Vec<(usize, Option<usize>)>,
 }
 
@@ -268,7 +268,7 @@ impl List {
         (self.previous.get(place).copied().unwrap_or_default(), self.after(place))
     }
 
-    /// Removes both ends of an operation. What is removed keeps its neighbours.
+    /// Unlinks an operation's call and return. They keep their own links, so they can be put back.
     fn lift(&mut self, operation: usize) {
         let Some((call, returned)) = self.places.get(operation).copied() else { return };
         for place in [Some(call), returned].into_iter().flatten() {

@@ -43,7 +43,7 @@ enum Rank {
 type Change<'a, S> = Box<dyn Fn(&mut S) -> Result<(), String> + 'a>;
 
 enum EntryKind<'a, S: Specification> {
-    /// Requested by nobody.
+    /// A change that no client requested, such as an expiry.
     Given(Change<'a, S>),
     Asked {
         operation: &'a OperationOf<S>,
@@ -101,7 +101,8 @@ fn entries<'a, S: Specification>(
     entries
 }
 
-/// Steps 4 and 5; returns the final state if the replay got that far.
+/// Runs steps 4 and 5 of the module documentation. Returns the model's final state, or `None` if
+/// the replay failed.
 fn replayed<S: Specification>(mut entries: Vec<Entry<'_, S>>, finding: &mut Finding) -> Option<S> {
     entries.sort_by_key(|entry| (entry.revision, entry.rank));
     finding.checked += entries.len() as u64;
@@ -111,7 +112,7 @@ fn replayed<S: Specification>(mut entries: Vec<Entry<'_, S>>, finding: &mut Find
     state
 }
 
-/// One log entry carries one command.
+/// Checks that no two writes share a revision, since a log entry carries one command.
 fn one_write_each<S: Specification>(entries: &[Entry<'_, S>], finding: &mut Finding) {
     let writes: Vec<u64> =
         entries.iter().filter(|e| e.rank == Rank::Write).map(|e| e.revision).collect();
@@ -124,8 +125,8 @@ fn one_write_each<S: Specification>(entries: &[Entry<'_, S>], finding: &mut Find
     }
 }
 
-/// Replays in the order of the revisions; stops at the first wrong answer, as nothing after it
-/// counts.
+/// Replays the entries in revision order. Stops at the first wrong answer, because the model's
+/// state is unreliable after it.
 fn replay<S: Specification>(entries: &[Entry<'_, S>], finding: &mut Finding) -> Option<S> {
     let mut model = S::default();
     for entry in entries {

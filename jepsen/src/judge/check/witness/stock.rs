@@ -42,7 +42,7 @@ fn expiry(event: &EventRow) -> Entry<'_, Model> {
     }
 }
 
-/// Why the lost responses cannot be placed, if they cannot.
+/// Returns the reason if writes with lost responses cannot be assigned a revision.
 fn unplaced(evidence: &Evidence) -> Option<String> {
     let lost = |is: fn(&Operation) -> bool| {
         evidence.operations.iter().find(|o| o.ended == Ended::Unknown && is(o))

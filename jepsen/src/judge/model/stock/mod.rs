@@ -1,9 +1,9 @@
 //! The stock model: products, sales, orders and keys, one operation after another.
 //!
-//! Written from the rules, not from the product: a judge must not share a mistake with what it
-//! judges. It covers products and sales with their units, a per-customer limit, one unpaid order
-//! per customer and sale and ten per customer in total, the life of an order from hold to return,
-//! expiry, corrections and allotments, closing, reads, and idempotency keys.
+//! Written from the rules, not from the product's code, so that the two do not share a bug. It
+//! covers products and sales with their units, a per-customer limit, one unpaid order per customer
+//! and sale and ten per customer in total, the life of an order from hold to return, expiry,
+//! corrections and allotments, closing, reads, and idempotency keys.
 //!
 //! A sale whose product the model does not know gets its units from outside: the general stock that
 //! the harness creates for itself is not judged.
@@ -49,7 +49,7 @@ struct Order {
     pay_by: Option<String>,
 }
 
-/// The state of its pool that a unit is in.
+/// Which of its pool's balances a unit counts toward.
 #[derive(Clone, Copy, PartialEq, Eq)]
 enum UnitState {
     Available,
@@ -232,7 +232,7 @@ impl Model {
         }
     }
 
-    /// Corrections, allotments and closing.
+    /// Returns the error code if a correction, allotment or closing must be refused.
     fn units_refusal(&self, pool: Option<&Pool>, call: &Call) -> Option<&'static str> {
         let Some(Pool { balances, terms }) = pool else { return Some("not_found") };
         let closed = terms.as_ref().is_some_and(|terms| terms.closed);
@@ -366,7 +366,7 @@ impl Model {
         }
     }
 
-    /// A closed sale keeps nothing available.
+    /// If the sale is closed, returns its available units to the product.
     fn hand_back(&mut self, sale: &str) {
         let Some(Pool { balances, terms: Some(Terms { closed: true, .. }) }) = self.pools.get(sale)
         else {
@@ -376,7 +376,7 @@ impl Model {
         self.allot(sale, left.saturating_neg(), false);
     }
 
-    /// Expires an unpaid order; returns what is wrong with that.
+    /// Expires an unpaid order. Fails if the order is unknown, not pending, or not yet due.
     pub fn expire(&mut self, id: &str, at: Option<&str>) -> Result<(), String> {
         let Some(order) = self.orders.get(id) else { return Err(format!("{id} is unknown")) };
         if order.status != Status::Pending {

@@ -1,4 +1,4 @@
-//! The rules, tried one by one.
+//! Tests of each rule of the stock model.
 
 use super::*;
 
@@ -32,7 +32,7 @@ fn refused(answer: &Answer, code: &str) {
     assert_eq!(answer, &Answer::Refused(code.into()));
 }
 
-/// stocked, available, held, sold, scrapped.
+/// Returns a pool's balances in the order stocked, available, held, sold, scrapped.
 fn stands(model: &Model, pool: &str) -> [u64; 5] {
     let read = model.balances(pool).unwrap();
     [read.stocked, read.available, read.held, read.sold, read.scrapped]

@@ -6,17 +6,17 @@ use serde_json::Value;
 
 pub use crate::record::dump::Balances;
 
-/// What is asked.
+/// A request about stock or orders.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Call {
     /// Create a product.
     Product {
-        /// Its first units.
+        /// Its initial units.
         units: u64,
     },
     /// Create a sale.
     Sale {
-        /// The product its units are cut from, where that matters.
+        /// The product that supplies its units, if the model tracks that product's stock.
         product: Option<String>,
         /// Its units.
         units: u64,
@@ -25,7 +25,7 @@ pub enum Call {
     },
     /// Order units of a sale.
     Order {
-        /// Who.
+        /// The customer's id.
         customer: String,
         /// How many.
         quantity: u64,
@@ -35,7 +35,7 @@ pub enum Call {
         /// Which order.
         order: String,
     },
-    /// Staff: the order was paid outside.
+    /// Staff records a payment that was made outside the shop.
     Settle {
         /// Which order.
         order: String,
@@ -45,40 +45,40 @@ pub enum Call {
         /// Which order.
         order: String,
     },
-    /// Staff: the parcel left.
+    /// Staff ships an order.
     Ship {
         /// Which order.
         order: String,
     },
-    /// Staff: the parcel arrived.
+    /// Staff records that an order was delivered.
     Deliver {
         /// Which order.
         order: String,
     },
-    /// The customer sends it back.
+    /// The customer requests a return.
     Return {
         /// Which order.
         order: String,
     },
-    /// Staff: it came back.
+    /// Staff receives a returned order.
     Receive {
         /// Which order.
         order: String,
         /// Whether its units can be sold again.
         restock: bool,
     },
-    /// Staff corrects a pool: units in or out, or scrapped and back.
+    /// Staff corrects a pool: adds or removes units, or scraps or restores them.
     Adjust {
-        /// How many; negative ones leave `available`.
+        /// The change in `available`.
         delta: i64,
-        /// Between `available` and `scrapped`, instead of in and out.
+        /// Whether units move between `available` and `scrapped`, rather than in or out of stock.
         scrap: bool,
     },
     /// Staff moves units between a sale and its product.
     Allot {
         /// How many; negative ones go back to the product.
         delta: i64,
-        /// They are new, instead of the product's available ones.
+        /// Whether the units are new, rather than taken from the product's available stock.
         fresh: bool,
     },
     /// Staff closes a sale; what is left goes back to the product.
@@ -94,7 +94,7 @@ pub enum Call {
     Orders,
 }
 
-/// What is answered.
+/// A response about stock or orders.
 #[derive(Clone, PartialEq, Eq, Hash, Debug)]
 pub enum Answer {
     /// The new product.
@@ -120,11 +120,11 @@ pub enum Answer {
     Stock(Balances),
     /// Orders with their status, by id.
     Orders(Vec<(String, String)>),
-    /// A rule said no.
+    /// Refused, with this error code.
     Refused(String),
 }
 
-/// Where an order is.
+/// The status of an order.
 #[derive(Clone, Copy, PartialEq, Eq, Hash, Debug)]
 pub enum Status {
     /// Holds its units.
@@ -177,7 +177,7 @@ impl Call {
         }
     }
 
-    /// The status an order enters by it.
+    /// The status that this call moves an order to, if any.
     pub const fn enters(&self) -> Option<Status> {
         Some(match self {
             Self::Settle { .. } => Status::Paid,
