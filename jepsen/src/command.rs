@@ -272,7 +272,7 @@ pub fn main() -> ExitCode {
         Ok(arguments) => arguments,
         Err(error) => {
             let wrong = error.use_stderr();
-            // The terminal may be gone; then there is nobody to tell.
+            // If printing fails, there is nowhere to report it.
             _ = error.print();
             return if wrong { ExitCode::from(USAGE) } else { ExitCode::SUCCESS };
         }
@@ -404,7 +404,7 @@ fn export(dir: &Path) -> anyhow::Result<RunVerdict> {
     Ok(RunVerdict::True)
 }
 
-/// Checks that the binaries exist, before the first of many runs fails for the lack of them.
+/// Checks up front that the binaries exist, and returns the arguments that all runs share.
 fn check_binaries(every: &SharedArguments) -> anyhow::Result<Vec<String>> {
     binary::ensure_built(&every.binary, "--binary", binary::BUILD)?;
     if let Some(binary) = &every.fault_binary {
@@ -491,7 +491,7 @@ fn print(dir: &Path, judgement: &Judgement) -> io::Result<()> {
 mod tests {
     use super::*;
 
-    /// The words of a shell line, for plain text and single quotes.
+    /// Splits a shell line into words. Supports only plain text, single quotes and comments.
     fn words(line: &str) -> Vec<String> {
         let mut words = vec![String::new()];
         let mut quoted = false;

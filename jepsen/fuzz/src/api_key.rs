@@ -4,7 +4,8 @@ use firstcome_api::fuzz;
 
 use crate::Reached;
 
-/// A key: what is accepted has one spelling, and names one id and one secret.
+/// Fuzzes API key parsing: an accepted key re-encodes to the same text, and its hash depends on its
+/// secret.
 pub fn api_key(data: &[u8]) -> Reached {
     let Ok(text) = std::str::from_utf8(data) else { return Reached::Refused };
     let Some((id, hash)) = fuzz::read_api_key(text) else { return Reached::Refused };

@@ -1,4 +1,4 @@
-//! Encoded commands: what a node proposes, what a log holds.
+//! Fuzz target for encoded commands, as nodes propose them and the log stores them.
 
 use std::sync::LazyLock;
 
@@ -24,8 +24,8 @@ static SHOPS: LazyLock<Vec<Memory>> = LazyLock::new(|| {
     shops
 });
 
-/// Decodes a command, and decides it in a small shop at each feature level. No sender is trusted, so any
-/// command that decodes must have an outcome, and every invariant must hold after it.
+/// Decodes a command, and decides it in a small shop at each feature level. No sender is trusted,
+/// so any command that decodes must have an outcome, and every invariant must hold after it.
 pub fn command_bytes(data: &[u8]) -> Reached {
     let Ok(command) = codec::decode_command(data) else { return Reached::Refused };
     assert!(codec::is_known_command(data), "decoded, but a peer's would be turned away");

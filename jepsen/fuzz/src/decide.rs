@@ -1,9 +1,9 @@
-//! Operations drawn from bytes, decided one after the other, with a naive second opinion.
+//! Fuzz target that decides a sequence of operations and compares the results with a naive model.
 //!
-//! Four bytes are one operation: what, who and which, how much, and how much time has passed.
-//! After each: the invariants hold, counting orders anew gives the same accounts, "sold out" was
-//! true, an early refusal would have said the same, and a repeat with the key gets the outcome
-//! of the first.
+//! Each operation takes four bytes: its kind, its actor and target, an amount, and the elapsed
+//! time. After each one the invariants must hold, recounting the orders must give the same
+//! balances, "sold out" must be true, an early refusal must match the outcome, and a retry with the
+//! same idempotency key must get the first outcome.
 
 use firstcome_domain::command::{Adjustment, Allotment, Settlement, Tick};
 use firstcome_domain::decide::find_receipt;
@@ -22,14 +22,14 @@ use crate::shop::{
     POOLS, STAFF, adjust, allot, cancel, close, customer, key, order, pause, resume, settle,
 };
 
-/// Operations of one input; more would only be slower.
+/// The maximum number of operations per input; more would only slow the fuzzer down.
 const STEPS_MAX: usize = 64;
 
 const HOUR: i64 = 3_600_000;
-/// Eight days are longer than receipts and facts are kept.
+/// Time jumps by eight of these, which is longer than receipts and facts are retained.
 const DAY: i64 = 24 * HOUR;
 
-/// A history of a small shop.
+/// Runs the operations encoded in `data` against a small shop, with checks after each one.
 pub fn decide_ops(data: &[u8]) -> Reached {
     let mut world = World { memory: crate::shop::memory(), orders: 3, now: 0, sold: false };
     for step in data.as_chunks::<4>().0.iter().take(STEPS_MAX) {
@@ -97,7 +97,7 @@ impl World {
         Command { actor, receipt, newcomer: None, if_version: None, action }
     }
 
-    /// The naive opinion keeps no accounts: it adds up the lines of all orders.
+    /// Recomputes each pool's held and sold units from all order lines, and checks its balances.
     fn count_anew(&self) {
         let units = |pool: PoolId, wanted: fn(Status) -> bool| -> u64 {
             let orders = self.memory.orders().filter(|order| wanted(order.status));
@@ -150,7 +150,7 @@ const ALLOTMENTS: [Allotment; 3] =
     [Allotment::UpFromGeneral, Allotment::UpFromNew, Allotment::Down];
 
 fn captured(amount: u8) -> Settlement {
-    // Mostly what one or two units cost, sometimes a won too much.
+    // Usually the price of one or two units, and sometimes 1 KRW too much.
     let amount = i64::from(1 + amount % 2) * 15_000 + i64::from(amount >= 240);
     let provider = Provider::Sandbox;
     Settlement::Captured { provider, provider_ref: format!("cap_{amount}"), amount }

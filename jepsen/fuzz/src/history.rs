@@ -1,12 +1,12 @@
-//! `history.jsonl`: what a run wrote, or a stranger sends as evidence.
+//! Fuzz target for `history.jsonl`, which may come from a run or from an untrusted source.
 
 use firstcome_jepsen::record::history::{Event, read, write_event, write_header};
 use serde_json::Value;
 
 use crate::Reached;
 
-/// A history: an error names a line that is there, what is read can be written and read again,
-/// and its beginning is a history, too.
+/// Fuzzes the history parser: an error names an existing line, a parsed history survives a round
+/// trip, and it is still valid without its last line.
 pub fn history_jsonl(data: &[u8]) -> Reached {
     let lines = data.split(|byte| *byte == b'\n').count();
     let history = match read(data) {
@@ -33,7 +33,7 @@ pub fn history_jsonl(data: &[u8]) -> Reached {
         write_event(&mut again, event).expect("memory is writable");
     }
     let reread = read(again.as_slice()).expect("what was written can be read");
-    // Text of a float may be read one bit off, and no history of ours has one.
+    // A float may be parsed one bit off, and our own histories contain no floats.
     if !events.iter().any(|event| has_float(&event.value)) {
         assert_eq!(reread, history);
     }

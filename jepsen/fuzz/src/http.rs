@@ -1,7 +1,7 @@
 //! Requests as bytes on the REST port of a real node.
 //!
-//! `$CUSTOMER`, `$OPERATOR`, `$ADMIN`, `$PRODUCT` and `$SALE` in the input become tokens and ids
-//! of this process, so that mutations of good requests get past the door.
+//! `$CUSTOMER`, `$OPERATOR`, `$ADMIN`, `$PRODUCT` and `$SALE` in the input are replaced with valid
+//! tokens and ids, so that mutated requests get past authentication and lookups.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -19,13 +19,14 @@ use tokio::runtime::Runtime;
 
 use crate::{Reached, shop};
 
-/// A node that takes longer hangs.
+/// The response timeout. A node that takes longer counts as hung.
 const ANSWER_MAX: Duration = Duration::from_secs(20);
 
-/// How long a request that is not complete is given before this side stops sending.
+/// How long to wait for a response to an incomplete request before closing the write half.
 const INCOMPLETE: Duration = Duration::from_millis(10);
 
-/// A request of a client: never a 500, and every problem document says what it must.
+/// Sends `data` as an HTTP request: the status is never 500, and every problem document has its
+/// required members.
 pub fn http_request(data: &[u8]) -> Reached {
     static SITE: OnceLock<Site> = OnceLock::new();
     let site = SITE.get_or_init(Site::start);
@@ -51,7 +52,7 @@ struct Site {
 }
 
 impl Site {
-    /// A node of its own, on files that are gone with the process.
+    /// Starts a single node on temporary files that disappear when the process exits.
     fn start() -> Self {
         let runtime = tokio::runtime::Builder::new_multi_thread()
             .worker_threads(1)
@@ -65,7 +66,7 @@ impl Site {
             options.state_cache_bytes = 16 << 20;
             let node =
                 Node::start(options, firstcome_services::application::Shop).await.expect("a node");
-            // The open files live on without their names, and nothing is left behind.
+            // Unlinks the files, so nothing is left behind. The node keeps using its open handles.
             drop(folder);
             let keys = Keys::new(&MasterKey::generate().expect("random bytes")).expect("keys");
             let words = words(&node, &keys).await;
@@ -91,7 +92,8 @@ impl Site {
         request
     }
 
-    /// Sends all of it, and reads the first answer; empty when the node just closed.
+    /// Sends the request and returns the raw response, which is empty if the node just closed the
+    /// connection.
     fn exchange(&self, request: &[u8]) -> Vec<u8> {
         let mut stream = TcpStream::connect(self.address).expect("the node listens");
         stream.set_write_timeout(Some(ANSWER_MAX)).expect("a limit");
@@ -120,7 +122,7 @@ impl Site {
     }
 }
 
-/// A product, a sale and tokens for requests to name.
+/// Creates a product, a sale and tokens, and returns each placeholder with its value.
 async fn words(node: &Node, keys: &Keys) -> Vec<(&'static str, String)> {
     for action in [shop::product(1_000_000), shop::sale(1, 1000, 0, None)] {
         let command = shop::by(shop::STAFF, action);
@@ -149,7 +151,7 @@ async fn words(node: &Node, keys: &Keys) -> Vec<(&'static str, String)> {
     ]
 }
 
-/// Whether a whole request is there, so that an answer must come.
+/// Returns whether `request` is a complete HTTP request, which the node must respond to.
 fn is_complete(request: &[u8]) -> bool {
     let mut headers = [httparse::EMPTY_HEADER; 100];
     let mut parsed = httparse::Request::new(&mut headers);
@@ -182,7 +184,7 @@ fn parse(answer: &[u8]) -> Option<(u16, String, Vec<u8>)> {
     };
     let length: usize = named("content-length").and_then(|text| text.parse().ok()).unwrap_or(0);
     let media = named("content-type").unwrap_or_default();
-    // The answer to a HEAD has the length of a body that does not come.
+    // A response to HEAD has a content length but no body.
     let body = answer[head..].get(..length).unwrap_or_default().to_vec();
     let media = if body.len() < length { String::new() } else { media };
     Some((parsed.code?, media, body))

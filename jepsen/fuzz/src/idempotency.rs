@@ -1,6 +1,6 @@
 //! The `Idempotency-Key` header, and what makes two requests the same.
 //!
-//! Header values by line; after the first zero byte, a body.
+//! The input is one header value per line, then a zero byte and a body.
 
 use firstcome_api::fuzz::{idempotency_key, receipt_key};
 use serde_json::Value;
@@ -9,8 +9,8 @@ use crate::Reached;
 
 const KEY_BYTES_MAX: usize = 255;
 
-/// Headers and a body: exactly one key of 1 to 255 visible characters is taken, as it is; the
-/// spelling of a body does not matter, its content does.
+/// Checks that only a single key of 1 to 255 visible characters is accepted, unchanged, and that
+/// the fingerprint depends on the body's content but not on its formatting.
 pub fn idempotency_header(data: &[u8]) -> Reached {
     let mut parts = data.splitn(2, |byte| *byte == 0);
     let header = parts.next().unwrap_or_default();

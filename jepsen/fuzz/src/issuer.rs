@@ -11,11 +11,11 @@ use serde_json::{Value, json};
 
 use crate::Reached;
 
-/// When the tokens are judged.
+/// The Unix time at which tokens are validated.
 const NOW: u64 = 1_800_000_000;
 const ISSUER: &str = "shop";
 const AUDIENCE: &str = "firstcome";
-/// Two more issuers, whose tokens name this client instead of an audience.
+/// Two more issuers, whose tokens name `CLIENT` instead of an audience.
 const COGNITO: &str = "cognito";
 const CLERK: &str = "clerk";
 const CLIENT: &str = "web";
@@ -24,9 +24,9 @@ const LEEWAY_SECONDS: u64 = 5;
 const DAY_SECONDS: u64 = 86_400;
 const TOKEN_BYTES_MAX: usize = 8192;
 
-/// A token; or a header, a zero byte and claims, which are signed here, so that a fuzzer reaches
-/// what comes after the signature. What is accepted keeps every rule of `docs/reference/issuers.md`, and what
-/// keeps them is accepted.
+/// Checks that a token is accepted if and only if it follows `docs/reference/issuers.md`. The input
+/// is either a token, or a header, a zero byte and claims, which are signed here so that the fuzzer
+/// gets past the signature check.
 pub fn issuer_token(data: &[u8]) -> Reached {
     let mut parts = data.splitn(2, |byte| *byte == 0);
     let (Some(header), Some(claims)) = (parts.next(), parts.next()) else {
@@ -40,13 +40,13 @@ pub fn issuer_token(data: &[u8]) -> Reached {
         assert_eq!(accepted, None, "claims are JSON");
         return Reached::Refused;
     };
-    // Fields of the header without a meaning are skipped, and numbers in them may be out of range.
+    // The product skips unknown header fields, even with numbers that are too large to parse here.
     let Ok(header) = serde_json::from_slice::<Value>(header) else {
         return reached(accepted.is_some());
     };
     let fits = fits(&header, &claims);
     assert!(accepted.is_none() || fits, "{header} {claims}");
-    // The same without doubled members and spaces.
+    // Tries the token again in normalized form, without duplicate members or whitespace.
     let token = fuzz::signed(SECRET, header.to_string().as_bytes(), claims.to_string().as_bytes());
     let again = fuzz::issuer_token(issuers(), &token, NOW);
     assert_eq!(again.is_some(), fits && token.len() <= TOKEN_BYTES_MAX, "{header} {claims}");
@@ -92,7 +92,7 @@ const fn reached(accepted: bool) -> Reached {
     if accepted { Reached::Accepted } else { Reached::Refused }
 }
 
-/// Header and claims of a token.
+/// Decodes the header and the claims of a token.
 fn written(token: &str) -> Option<(Value, Value)> {
     let mut parts = token
         .split('.')
@@ -100,7 +100,7 @@ fn written(token: &str) -> Option<(Value, Value)> {
     Some((parts.next()??, parts.next()??))
 }
 
-/// The rules of `docs/reference/issuers.md`, for a token that is signed properly.
+/// Returns whether a correctly signed token follows the rules of `docs/reference/issuers.md`.
 fn fits(header: &Value, claims: &Value) -> bool {
     let is_text_or_nothing = |name: &str| header[name].is_null() || header[name].is_string();
     let typ = header["typ"].as_str().unwrap_or("JWT").to_ascii_lowercase();
@@ -137,7 +137,7 @@ fn seconds(value: &Value) -> Option<u64> {
     value.as_u64().or_else(|| fraction(value.as_f64()?))
 }
 
-/// A key set: never more keys than there are of the right kind, and never a secret.
+/// Fuzzes JWKS parsing: it never loads more keys than the set has supported public keys.
 pub fn jwks(data: &[u8]) -> Reached {
     let Some(count) = fuzz::jwks(data) else { return Reached::Refused };
     let set: Value = serde_json::from_slice(data).expect("what is accepted is JSON");

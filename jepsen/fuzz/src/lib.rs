@@ -1,12 +1,12 @@
-//! Fuzz targets as plain functions: any bytes in, a promise checked, never a panic.
+//! Fuzz targets as plain functions. Each takes arbitrary bytes and panics only on a bug.
 //!
-//! Each target takes what a stranger, a peer, a damaged file or an operator may hand to the
-//! program, and asserts more than that it survives: what is decoded is encoded and decoded to the
-//! same, limits hold, a second and simpler opinion agrees. It says which side it reached, so that
-//! the replay of the corpus (`tests/replay`) can show that both were.
+//! Each target takes input that could come from a client, a peer, a damaged file or an operator. It
+//! checks more than the absence of crashes: values survive a round trip, limits hold, and a simpler
+//! model agrees. It returns whether the input was accepted or refused, so that the corpus replay
+//! (`tests/replay`) can check that both cases are covered.
 //!
-//! The programs under `fuzz_targets/` run these under libFuzzer; `docs/internals/testing.md` has the
-//! commands. `examples/seeds.rs` writes the corpus anew when a format changes.
+//! The programs under `fuzz_targets/` run these under libFuzzer; `docs/internals/testing.md` has
+//! the commands. `examples/seeds.rs` writes the corpus anew when a format changes.
 
 #![cfg(feature = "sim")]
 
@@ -45,12 +45,12 @@ pub use storage::storage_ops;
 pub use toml::cluster_toml;
 pub use value::typed_value;
 
-/// Which side of a target an input reached.
+/// Whether a fuzz target accepted or refused an input.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Reached {
-    /// It was taken for what it claims to be.
+    /// The input was valid.
     Accepted,
-    /// It was refused.
+    /// The input was refused.
     Refused,
 }
 

@@ -1,6 +1,6 @@
 //! Frames of the log and the entries in them, as a damaged file may hold them.
 //!
-//! An even first byte: one entry. An odd one: the payload of a frame.
+//! If the first byte is even, the rest is one entry. If it is odd, the rest is a frame's payload.
 
 use firstcome_raft::describe_entry;
 use firstcome_raft::fuzz::reencode;
@@ -8,7 +8,7 @@ use firstcome_storage::fuzz::reencode_frame;
 
 use crate::Reached;
 
-/// An entry or a frame, as opening and `inspect log` read it.
+/// Decodes an entry or a frame, as opening the log and `inspect log` do, and checks the round trip.
 pub fn log_entry_bytes(data: &[u8]) -> Reached {
     match data.split_first() {
         None => Reached::Refused,

@@ -1,14 +1,14 @@
-//! What arrives on the peer port.
+//! Fuzz target for bytes that arrive on the peer port.
 //!
-//! The first byte says what the rest is: the body of one kind of frame, or, beyond the kinds, a
-//! whole stream of frames with heads, which mutation alone would hardly ever get
-//! right.
+//! The first byte is an index into `KINDS`, and the rest is the body of a frame of that kind. The
+//! target adds the frame header, which mutation alone would rarely get right. If the index is out
+//! of range, the rest is a whole stream of frames with headers.
 
 use firstcome_raft::fuzz::{KINDS, frame, reencode, split};
 
 use crate::Reached;
 
-/// A frame is at most so long; nothing may be allocated beyond it for a forged length.
+/// The maximum frame size. A forged length must not cause a larger allocation.
 const FRAME_BYTES_MAX: usize = 16 << 20;
 
 /// Frames of a peer, as the node reads them.

@@ -1,10 +1,10 @@
-//! A picture whose location is removed.
+//! Fuzz target for stripping location metadata from a picture.
 
 use firstcome_input::location;
 
 use crate::Reached;
 
-/// A cleaned file keeps its format, and nothing moves in it, except that a PNG may lose chunks.
+/// Checks that a stripped file keeps its format and length, except that a PNG may lose chunks.
 pub fn picture_location(data: &[u8]) -> Reached {
     let Some(clean) = location::removed(data) else { return Reached::Refused };
     assert!(clean != data && clean[..4] == data[..4]);

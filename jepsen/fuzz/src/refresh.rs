@@ -4,8 +4,8 @@ use firstcome_api::fuzz;
 
 use crate::Reached;
 
-/// A token: what is accepted is what the key made, letter by letter, and counts for one session and
-/// one generation.
+/// Fuzzes refresh token parsing: an accepted token is exactly what the key would generate, and is
+/// valid for only one session and generation.
 pub fn refresh_token(data: &[u8]) -> Reached {
     let Ok(text) = std::str::from_utf8(data) else { return Reached::Refused };
     let Some((session, generation)) = fuzz::read_refresh_token(text) else {

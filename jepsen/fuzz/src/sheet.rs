@@ -19,7 +19,7 @@ const PRODUCTS: Layout = Layout {
     ignored: &[],
     ignores_others: true,
 };
-/// The same without any guess about what its cells hold.
+/// The columns of `PRODUCTS`, all read as plain text.
 const TEXTS: Layout = Layout {
     required: &[
         Column::words("name", &[]),
@@ -31,8 +31,8 @@ const TEXTS: Layout = Layout {
     ..PRODUCTS
 };
 
-/// A file: a refusal has a reason, lines are in order and within the limits, and what was read is
-/// written and read again as the same.
+/// Fuzzes file import: a refusal has a reason, lines are in order and within the limits, and each
+/// line survives a round trip.
 pub fn sheet_file(data: &[u8]) -> Reached {
     let table = match sheet::read(data, &[PRODUCTS]) {
         Ok(table) => table,

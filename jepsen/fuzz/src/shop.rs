@@ -1,4 +1,4 @@
-//! A small shop: one product, two sales, a few customers, and commands that meet in it.
+//! A small shop for fuzz targets: one product, two sales, a few customers, and command builders.
 
 use std::sync::OnceLock;
 
@@ -24,7 +24,7 @@ pub const PRODUCT: ProductId = ProductId::new(1);
 pub const POOLS: [PoolId; 3] =
     [PoolId::Product(PRODUCT), PoolId::Sale(SaleId::new(1)), PoolId::Sale(SaleId::new(2))];
 
-/// Who runs the shop.
+/// The admin who runs the shop.
 pub const STAFF: Actor = Actor::User { id: UserId::new(1), role: Role::Admin };
 
 /// A customer by number.
@@ -32,12 +32,12 @@ pub const fn customer(n: u8) -> Actor {
     Actor::User { id: UserId::new(1000 + n as u128), role: Role::Customer }
 }
 
-/// A command without a key.
+/// Builds a command without an idempotency key.
 pub const fn by(actor: Actor, action: Action) -> Command {
     Command::new(actor, action)
 }
 
-/// A receipt key by number, with a fingerprint by number.
+/// Builds a receipt key whose scope repeats the byte `name` and whose fingerprint repeats `body`.
 pub const fn key(name: u8, body: u8) -> ReceiptKey {
     ReceiptKey { scope: ReceiptScope([name; 32]), fingerprint: [body; 32] }
 }
@@ -83,7 +83,7 @@ pub fn sale(n: u8, units: u64, opens_at: i64, closes_at: Option<i64>) -> Action 
     })
 }
 
-/// Wants units of pools.
+/// Orders the given quantity from each pool.
 pub fn order(id: u32, lines: &[(PoolId, u32)]) -> Action {
     Action::OrderCreate(OrderCreate {
         id: OrderId::new(id.into()),
@@ -107,7 +107,7 @@ pub fn settle(id: u32, settlement: Settlement) -> Action {
     Action::PaymentSettle(PaymentSettle { order: OrderId::new(id.into()), settlement })
 }
 
-/// Corrects a pool.
+/// Adjusts the stock of a pool.
 pub fn adjust(pool: PoolId, adjustment: Adjustment, quantity: u64) -> Action {
     Action::StockAdjust(StockAdjust { pool, adjustment, quantity, note: None })
 }
@@ -132,7 +132,7 @@ pub fn close(n: u8) -> Action {
     Action::SaleClose(SaleClose { id: SaleId::new(n.into()), if_version: None })
 }
 
-/// The shop on its first day: nine units, two orders waiting for payment, one paid.
+/// Returns the initial shop: nine units, two orders awaiting payment, and one paid order.
 pub fn memory() -> Memory {
     static SHOP: OnceLock<Memory> = OnceLock::new();
     let open = || {

@@ -1,9 +1,9 @@
 //! Snapshots as a peer streams them.
 //!
-//! An even first byte: the chunks are taken as they are. An odd one: each gets its checksum, so
-//! that mutations reach the records behind it. Its second bit: the first chunk is made to agree
-//! with itself (row counts, state hash, checksum over its records), so that mutations reach the
-//! rows. Then chunks, each after its length (two bytes, little endian).
+//! The input is a flags byte, then chunks, each prefixed with its length (two bytes, little
+//! endian). Bit 0 appends a valid checksum to each chunk, so that mutations reach the records. Bit
+//! 1 recomputes the first chunk's row counts, state hash and record checksum, so that mutations
+//! reach the rows.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -17,11 +17,11 @@ use xxhash_rust::xxh3::{xxh3_64, xxh3_128};
 
 use crate::{Reached, shop};
 
-/// Chunks of one input; a real snapshot of a small shop is one.
+/// The maximum number of chunks per input. A real snapshot of a small shop has one.
 const CHUNKS_MAX: usize = 16;
 
-/// A snapshot coming in: refused and nothing has changed, or installed and given out again as
-/// the same bytes, apart from the name of the release.
+/// Fuzzes snapshot install: either the snapshot is refused and nothing changes, or it is installed
+/// and exports as the same bytes, apart from the release name.
 pub fn snapshot_bytes(data: &[u8]) -> Reached {
     let Some((&selector, rest)) = data.split_first() else { return Reached::Refused };
     let mut chunks = split(rest);
@@ -44,7 +44,8 @@ pub fn snapshot_bytes(data: &[u8]) -> Reached {
         Ok(()) => {
             let again = snapshot_of(&state);
             if is_resealed {
-                // It may lack indexes, which were made, or have others, which were left out.
+                // Installing builds missing indexes and drops unknown ones, so the bytes may differ
+                // from the input.
                 let further = empty_state();
                 install(&further, &again).expect("what was installed can be given out");
                 assert_eq!(further.applied(), state.applied());
@@ -67,14 +68,14 @@ pub fn snapshot_bytes(data: &[u8]) -> Reached {
             );
             assert!(refused, "{error:?} is no fault of the bytes");
             assert_eq!(state.applied(), before, "refused, and yet something has changed");
-            // A refusal is the sender's problem: this node goes on.
+            // A refused snapshot must leave this node's state usable.
             state.apply(&[first_entry()], Bytes::new()).expect("the state still works");
             Reached::Refused
         }
     }
 }
 
-/// A snapshot names the release that wrote it, which need not be the one that sent it here.
+/// Clears the release name in a chunk, because it differs between sender and receiver.
 fn without_release(chunk: Vec<u8>) -> Vec<u8> {
     let Some(mut records) = Records::read(&chunk) else { return chunk };
     records.meta.0.clear();
@@ -95,16 +96,16 @@ fn split(mut rest: &[u8]) -> Vec<Vec<u8>> {
     chunks
 }
 
-/// Format and sequence of a chunk, before its records.
+/// The size of a chunk's header: its format and sequence number.
 const HEAD_BYTES: usize = 9;
-/// Tables of rows have lower numbers, indexes this one and higher ones.
+/// The lowest table number of an index. Row tables have lower numbers.
 const FIRST_INDEX: u16 = 1000;
 
-/// What the first record says: release, feature level, revision, log time, Raft's part, state hash,
-/// rows per table, indexes.
+/// The first record of a snapshot: release, feature level, revision, log time, Raft metadata, state
+/// hash, row count per table, and indexes.
 type Meta = (String, u16, Option<u64>, i64, Vec<u8>, u128, BTreeMap<u16, u64>, Vec<u16>);
 
-/// A whole snapshot in one chunk, taken apart.
+/// The parsed records of a snapshot that fits in one chunk.
 pub struct Records {
     head: Vec<u8>,
     meta: Meta,
@@ -113,8 +114,8 @@ pub struct Records {
 }
 
 impl Records {
-    /// Reads a chunk without its checksum; `None` if it does not begin like a snapshot. What follows
-    /// the rows is left out.
+    /// Reads a chunk without its checksum; `None` if it does not begin like a snapshot. What
+    /// follows the rows is left out.
     pub fn read(chunk: &[u8]) -> Option<Self> {
         let (head, records) = chunk.split_at_checked(HEAD_BYTES)?;
         let (b'H', records) = records.split_first().map(|(tag, rest)| (*tag, rest))? else {
@@ -137,13 +138,13 @@ impl Records {
         Some(Self { head: head.to_vec(), meta: codec::decode(meta).ok()?, rows })
     }
 
-    /// Leaves out an index, as a release does that does not have it.
+    /// Removes an index, to imitate a snapshot from a release without that index.
     pub fn leave_out(&mut self, index: u16) {
         self.rows.retain(|(table, ..)| *table != index);
         self.meta.7.retain(|table| *table != index);
     }
 
-    /// The chunk, with the counts, the hash and the checksum that these rows ask for.
+    /// Encodes the records as a chunk, with the row counts, hash and checksum recomputed.
     pub fn chunk(&self) -> Vec<u8> {
         let mut rows = Vec::new();
         let mut counts = BTreeMap::<u16, u64>::new();
@@ -183,7 +184,7 @@ fn install(state: &State, chunks: &[impl AsRef<[u8]>]) -> Result<(), Error> {
     state.install(writer).map(drop)
 }
 
-/// A state without rows on a disk of its own.
+/// Creates an empty state on a new simulated disk.
 fn empty_state() -> State {
     let identity = Identity {
         format: 1,
@@ -220,7 +221,8 @@ pub fn snapshot_of(state: &State) -> Vec<Bytes> {
     chunks
 }
 
-/// The whole snapshot of a shop with these entries, as this target's input without checksums.
+/// Applies `entries` to an empty state, and encodes its snapshot as input for `snapshot_bytes`,
+/// which adds the checksums.
 pub fn checked_chunks(entries: &[Committed]) -> Vec<u8> {
     let state = empty_state();
     state.apply(entries, Bytes::from_static(b"meta")).expect("applied");

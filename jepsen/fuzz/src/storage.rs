@@ -1,11 +1,12 @@
-//! Operations and faults drawn from bytes, on a simulated disk, against maps that forget nothing.
+//! Fuzz target that runs storage operations and faults on a simulated disk, and compares the
+//! results with an in-memory model.
 //!
-//! Two bytes are one operation: what, and how much. The log queues and writes on demand, so what
-//! is acknowledged is known exactly. After a crash, under any policy, the log, the vote and the
-//! purged mark are those of the last acknowledgement, or of the write that failed under way; the
-//! state is one that was, and not before the last checkpoint. Its rows are those of
-//! [`Memory`] at that revision, and so are the rows of a view that was taken earlier, whatever
-//! was applied or saved meanwhile.
+//! Each operation takes two bytes: its kind and an amount. The log writes only on demand, so the
+//! model knows exactly what was acknowledged. After a crash with any policy, the log, the vote and
+//! the purge mark must match the last acknowledged write or the write that failed. The state must
+//! be at a revision that was applied, no older than the last checkpoint, and have the rows of
+//! [`Memory`] at that revision. A view must keep showing the rows of its own revision, whatever is
+//! applied or saved later.
 
 use std::collections::BTreeMap;
 use std::ops::ControlFlow;
@@ -31,12 +32,12 @@ use firstcome_testing::memory::Memory;
 
 use crate::{Reached, shop};
 
-/// Operations of one input: a crash replays the whole journal.
+/// The maximum number of operations per input. It is low because a crash replays the whole journal.
 const STEPS_MAX: usize = 40;
 
 const PATH: &str = "/data";
 
-/// What a log holds, as simply as it can be said.
+/// A minimal model of the log's contents.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 struct Model {
     entries: BTreeMap<u64, Bytes>,
@@ -45,7 +46,8 @@ struct Model {
     vote: Option<Bytes>,
 }
 
-/// Appends, truncations, purges, votes, applies, checkpoints, crashes and failing calls.
+/// Runs the appends, truncations, purges, votes, applies, checkpoints, crashes and disk errors
+/// encoded in `data`.
 pub fn storage_ops(data: &[u8]) -> Reached {
     let mut world = World::new();
     for step in data.as_chunks::<2>().0.iter().take(STEPS_MAX) {
@@ -65,13 +67,13 @@ struct World {
     queued: Model,
     /// Everything acknowledged.
     durable: Model,
-    /// What was applied, by revision; the state may be found at any of them from `saved` on.
+    /// The expected state at each applied revision. Recovery may return any one from `saved` on.
     states: BTreeMap<u64, Expected>,
     /// A view, and the revision at which it was taken.
     view: Option<(ReadView, u64)>,
     saved: u64,
     acknowledged: u64,
-    /// A callback has heard of an error since the last opening.
+    /// Whether a durability callback has received an error since the log was last opened.
     failed: Arc<AtomicBool>,
 }
 
@@ -171,7 +173,7 @@ impl World {
         self.log().append(entries, self.done());
     }
 
-    /// Raft never truncates what is purged or applied.
+    /// Truncates the log, but like Raft never removes purged or applied entries.
     fn truncate(&mut self, amount: u8) {
         let floor = self.queued.purged.max(self.states.keys().next_back().copied());
         let Some(last) = self.queued.last else { return };
@@ -184,7 +186,7 @@ impl World {
         self.log().truncate_after(Some(keep), self.done());
     }
 
-    /// Raft purges only what a checkpoint holds.
+    /// Purges the log, but like Raft only up to the last checkpoint.
     fn purge(&mut self, amount: u8) {
         let index = self.saved.saturating_sub(u64::from(amount % 4));
         if self.queued.purged.is_some_and(|purged| index <= purged) || self.saved == 0 {
@@ -215,7 +217,7 @@ impl World {
         self.failed.load(Ordering::Relaxed)
     }
 
-    /// Applies what the log holds and the state does not, as Raft would.
+    /// Applies up to three log entries that the state has not applied yet, as Raft would.
     fn apply(&mut self, amount: u8) {
         let applied = self.state().applied().revision.map_or(0, Revision::get);
         let last = self.queued.last.unwrap_or(0).min(applied + u64::from(amount % 4));
@@ -242,7 +244,7 @@ impl World {
         match self.state().checkpoint() {
             Ok(applied) => {
                 self.saved = applied.revision.map_or(0, Revision::get);
-                // The barrier has written the log, too, unless there was nothing to save.
+                // The checkpoint has flushed the log too, unless there was nothing to save.
                 if !self.has_failed() {
                     return self.work();
                 }
@@ -252,7 +254,7 @@ impl World {
         }
     }
 
-    /// The power goes, and comes back.
+    /// Simulates a power loss, reopens the storage, and checks what survived.
     fn crash(&mut self, policy: Policy) {
         self.view = None;
         let mut point = self.disk.crash_points();
@@ -280,7 +282,7 @@ impl World {
         self.saved = revision;
     }
 
-    /// The view that was taken last time shows what it showed then; takes another one.
+    /// Checks that the previous view still shows the rows of its revision, then takes a new view.
     fn check_view(&mut self) {
         if let Some((view, revision)) = self.view.take() {
             assert_same(&view, &self.states[&revision].rows);
@@ -292,7 +294,7 @@ impl World {
         self.view = Some((view, revision));
     }
 
-    /// Nothing is wrong offline, either: indexes follow from rows, counts and hash are right.
+    /// Runs the offline inspection: indexes must match the rows, and counts and hash must be right.
     fn inspect(&mut self) {
         self.open = None;
         let disk = Arc::new(self.disk.clone());
@@ -311,7 +313,7 @@ impl World {
         }
     }
 
-    /// Readers see what is queued; a vote only once it is durable.
+    /// Checks that reads return queued entries, but only a durable vote.
     fn check_reads(&self) {
         if self.has_failed() {
             return;
@@ -329,8 +331,8 @@ fn stamp(revision: u64) -> Stamp {
     Stamp { revision: Revision::new(revision), now }
 }
 
-/// What an entry asks for: first there is something to buy, then somebody buys, cancels, repeats
-/// a key, or lets time pass.
+/// Returns the command of a log entry. The first two create a product and a sale; later ones order
+/// (sometimes with a reused key), cancel, add stock, tick, pause or resume.
 fn command(revision: u64) -> Command {
     let number = |divisor: u64| u8::try_from(revision / divisor % 5).unwrap_or(0);
     let id = u32::try_from(revision).unwrap_or(u32::MAX);
@@ -355,7 +357,8 @@ fn command(revision: u64) -> Command {
     }
 }
 
-/// All rows are equal, one by one and as a list, and so are indexes that live in memory.
+/// Asserts that `view` and `rows` have the same rows, by scan and by key, and the same in-memory
+/// indexes.
 fn assert_same(view: &ReadView, rows: &Memory) {
     struct Compare<'a>(&'a ReadView, &'a Memory);
     impl KindVisitor for Compare<'_> {

@@ -1,4 +1,4 @@
-//! `cluster.toml` as an operator may leave it.
+//! Fuzz target for `cluster.toml`.
 
 use std::path::Path;
 
@@ -8,8 +8,8 @@ use firstcome_terminal::exit::Exit;
 
 use crate::Reached;
 
-/// A settings file: a complaint names a line that is there; what is read can be shown, and read
-/// again from what is shown.
+/// Fuzzes the config parser: an error names an existing line, and printing a parsed config and
+/// parsing it again gives the same settings.
 pub fn cluster_toml(data: &[u8]) -> Reached {
     let Ok(text) = std::str::from_utf8(data) else { return Reached::Refused };
     let path = Path::new("c.toml");
@@ -34,7 +34,7 @@ pub fn cluster_toml(data: &[u8]) -> Reached {
     Reached::Accepted
 }
 
-/// What `serve --print-config` says, as a file.
+/// Renders the output of `serve --print-config` as a TOML file.
 fn shown(config: &Config) -> String {
     let mut nodes = Vec::new();
     let mut issuers = Vec::new();

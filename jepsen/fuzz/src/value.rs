@@ -1,4 +1,4 @@
-//! What people type or save as one value, through every reader of values.
+//! Fuzz target that passes one user-entered value to every value parser.
 
 use firstcome_domain::kernel::currency::format_price;
 use firstcome_domain::value::{Currency, TRACKING_CHARS_MAX};
@@ -8,10 +8,10 @@ use firstcome_input::{
 
 use crate::Reached;
 
-/// Without decimals, with two, with three, and with a sign that others share.
+/// Currencies with zero, two and three decimals, and one whose symbol other currencies share.
 const CURRENCIES: [&str; 4] = ["KRW", "EUR", "KWD", "USD"];
 
-/// A value: what a reader takes is printed and read again as the same.
+/// Runs every value parser on `data`. Accepted prices and numbers must survive a round trip.
 pub fn typed_value(data: &[u8]) -> Reached {
     assert_eq!(secret::text(data).is_ok(), text::decode(data).is_ok());
     let Ok(text) = text::decode(data) else { return Reached::Refused };

@@ -12,7 +12,7 @@ pub(crate) struct Request {
     line: String,
     pub(crate) path: String,
     pub(crate) query: BTreeMap<String, String>,
-    /// By their names in lower case.
+    /// The headers, by lower-case name.
     pub(crate) headers: BTreeMap<String, String>,
     pub(crate) body: Vec<u8>,
 }

@@ -1,8 +1,8 @@
-//! A stand-in for S3 on loopback that follows its API reference: one bucket, `shop`, with Object Lock.
-//! It can be slow, fail any request, lose a response, and return short or empty pages.
+//! A stand-in for S3 on loopback that follows its API reference: one bucket, `shop`, with Object
+//! Lock. It can be slow, fail any request, lose a response, and return short or empty pages.
 //!
-//! It does not check signatures. It can also stand in front of a real server that does, and then only
-//! adds the faults.
+//! It does not check signatures. It can also stand in front of a real server that does, and then
+//! only adds the faults.
 
 mod http;
 mod store;
@@ -16,7 +16,7 @@ use std::time::Duration;
 use self::http::{Request, exchange};
 use self::store::{Reply, document, error, reply};
 
-/// What a request asks for.
+/// The S3 operation of a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Operation {
     /// `CreateMultipartUpload`
@@ -44,7 +44,7 @@ impl Operation {
     }
 }
 
-/// What happens to one request.
+/// A fault injected into one request.
 #[derive(Clone, Copy, Debug)]
 pub enum Fault {
     /// An error document with this status and code.
@@ -55,7 +55,7 @@ pub enum Fault {
     Dropped,
     /// The connection is closed after the request takes effect.
     ResponseLost,
-    /// A bit of the body flips on its way.
+    /// One bit of the request body is flipped in transit.
     Damaged,
     /// The request is executed after this time.
     Late(Duration),
@@ -63,7 +63,8 @@ pub enum Fault {
     Held,
     /// A list returns no keys, and a token for the rest. S3 may do that at any time.
     EmptyPage,
-    /// A list claims to be complete without any key, as in a store whose lists lag behind its writes.
+    /// A list claims to be complete without any key, as in a store whose lists lag behind its
+    /// writes.
     Unlisted,
 }
 
@@ -77,11 +78,11 @@ pub struct State {
     pub objects: BTreeMap<String, Vec<u8>>,
     /// The parts of unfinished uploads, by upload id and part number.
     pub uploads: BTreeMap<String, BTreeMap<u16, Vec<u8>>>,
-    /// Each is used up by the next request of its operation.
+    /// Queued faults. The first one is consumed by the next request with its operation.
     pub faults: VecDeque<(Operation, Fault)>,
-    /// Chooses the fault of every request that uses up none of `faults`.
+    /// Chooses the fault of every request that does not consume one of `faults`.
     pub lasting_fault: fn(Operation) -> Option<Fault>,
-    /// Chooses the fault of every request that has none otherwise.
+    /// Chooses the fault of a request if neither `faults` nor `lasting_fault` gives it one.
     pub chooser: Option<Chooser>,
     /// Whether a request is waiting because of [`Fault::Held`].
     pub is_holding: bool,
@@ -109,8 +110,8 @@ impl S3 {
         Self::start_before(None)
     }
 
-    /// Starts a server that passes requests on to `upstream`, if that is given. The real server must
-    /// speak plain HTTP, and have a bucket `shop`.
+    /// Starts a server that passes requests on to `upstream`, if that is given. The real server
+    /// must speak plain HTTP, and have a bucket `shop`.
     pub fn start_before(upstream: Option<SocketAddr>) -> std::io::Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let state = State {

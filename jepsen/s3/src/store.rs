@@ -12,7 +12,7 @@ use crate::{Operation, State};
 
 const PART_BYTES_MIN: usize = 5 << 20;
 
-/// A status, an entity tag or nothing, and a body.
+/// A response: its status, its entity tag (empty if none) and its body.
 pub(crate) type Reply = (u16, String, Vec<u8>);
 
 impl Request {
@@ -109,7 +109,8 @@ impl State {
         }
     }
 
-    /// Returns one page of up to `keys` keys. With a delimiter, all keys of a folder count as one common prefix.
+    /// Returns one page of up to `keys` keys. With a delimiter, all keys of a folder count as one
+    /// common prefix.
     pub(crate) fn list(&self, query: &BTreeMap<String, String>, keys: usize) -> Reply {
         let prefix = query.get("prefix").map_or("", String::as_str);
         // A token is opaque to clients. Here it is the last key so far, after a count of the pages.

@@ -1,8 +1,8 @@
 //! Clients: the live harness's workloads, sent through each node's real router.
 //!
-//! A request crosses no socket: it is handed to the router in the node's own runtime, after a
-//! latency, and lost with that runtime. A closed endpoint is a refused connection. A client that
-//! gives up waiting sometimes hangs up, which ends the handler as hyper would end it.
+//! Requests use no sockets. After some latency, a request is passed to the router in the node's own
+//! runtime, and is lost if that runtime ends. A closed endpoint acts as a refused connection. A
+//! client that times out sometimes disconnects, which cancels the handler as hyper would.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -28,7 +28,7 @@ use crate::time::VirtualTime;
 /// A pause after a refused connection, so that a dead node does not fill the history.
 const FAIL_PAUSE: Duration = Duration::from_millis(50);
 
-/// How often one request is sent that must be answered, and the pause between.
+/// The maximum number of attempts at a request that must get a response.
 const SENDS_MAX: usize = 50;
 const PAUSE: Duration = Duration::from_millis(200);
 
@@ -40,7 +40,7 @@ pub struct ClientContext {
     pub endpoints: Endpoints,
     /// The history.
     pub recorder: Recorder,
-    /// What they do.
+    /// The workload that the clients run.
     pub workload: Mutex<Option<Box<dyn Workload>>>,
     /// Ends all clients.
     pub over: AtomicBool,
@@ -96,13 +96,13 @@ impl Client {
         Self { context: Arc::clone(context), rng, process, home, last: 0 }
     }
 
-    /// The client of this number of the workload.
+    /// Creates the workload's client with this number.
     pub fn numbered(context: &Arc<ClientContext>, seed: u64, number: usize) -> Self {
         let rng = Rng::of(seed, 10_000 + number as u64);
         Self::new(context, rng, home(number, context.endpoints.len()))
     }
 
-    /// Sends once; answers what came back.
+    /// Sends a request once to the node `at`, and returns the response or how it was lost.
     pub async fn send(&mut self, at: usize, request: &Request) -> Result<Response, Lost> {
         let ms = |rng: &mut Rng| Duration::from_millis(rng.between(0, 3));
         tokio::time::sleep(ms(&mut self.rng)).await;
@@ -142,7 +142,7 @@ impl Client {
         }
     }
 
-    /// Asks once.
+    /// Sends an invocation once, and records it and its result in the history.
     async fn invoke(&mut self, invocation: &Invocation, at: Route) -> Reply {
         self.last = self.place(at);
         let node = format!("n{}", self.last + 1);
@@ -158,7 +158,8 @@ impl Client {
         completed.reply
     }
 
-    /// Sends one key to node after node until its outcome is known, or gives up.
+    /// Retries an invocation with the same key at other nodes until its outcome is known or the
+    /// attempts run out.
     pub async fn until_known(&mut self, invocation: &Invocation) -> Reply {
         let mut reply = self.invoke(invocation, Route::Home).await;
         for _ in 1..SENDS_MAX {
@@ -193,7 +194,8 @@ impl Client {
         }
     }
 
-    /// A request outside the history that must be answered, sooner or later.
+    /// Retries a request until it succeeds, and returns the JSON body. It is not recorded in the
+    /// history.
     pub async fn retry_until_done(
         &mut self,
         at: usize,

@@ -1,7 +1,7 @@
-//! The machines of a run, each with its disk and its node, taking turns.
+//! The simulated machines, each with a disk and a node. They run in turns.
 //!
-//! A node lives in a runtime of its own, so that a crash is the end of that runtime: every task of
-//! the node is gone at once, wherever it was. Each turn lasts one tick of virtual time.
+//! Each node has its own tokio runtime. A crash drops that runtime, which ends all of the node's
+//! tasks at once, wherever they are. Each turn lasts one tick of virtual time.
 
 use std::collections::BTreeMap;
 use std::fmt;
@@ -41,21 +41,21 @@ pub struct Endpoint {
     pub handle: Handle,
     /// Its routes.
     pub router: Router,
-    /// Itself.
+    /// The node itself.
     pub node: Node,
 }
 
-/// The endpoints of all nodes; `None`: refused.
+/// The endpoints of all nodes. `None` means that the node refuses connections.
 pub type Endpoints = Arc<Vec<Mutex<Option<Endpoint>>>>;
 
-/// What a node's own tasks report.
+/// The start result and any fatal error of a node, as reported by its tasks.
 #[derive(Default)]
 struct Report {
     started: Option<Result<Node, StartError>>,
     failed: Option<(i32, String)>,
 }
 
-/// What became of a node.
+/// Why a node is not running.
 #[derive(Debug)]
 pub enum Ended {
     /// It did not start.
@@ -75,7 +75,7 @@ impl fmt::Display for Ended {
 
 /// One machine.
 pub struct Host {
-    /// `n1`...
+    /// The node's name: `n1`, `n2`, ...
     pub name: String,
     /// Its disk.
     pub disk: SimDisk,
@@ -83,18 +83,18 @@ pub struct Host {
     pub controls: Arc<FaultControls>,
     /// Its node, if it runs.
     pub node: Option<Node>,
-    /// Counts starts.
+    /// How many times the node has been started.
     pub incarnation: u64,
-    /// When it is started again, in ns; `None` while it runs, or if nobody starts it.
+    /// When the node will be restarted, in ns; `None` while it runs or if no restart is planned.
     pub start_at: Option<u64>,
-    /// Stands still until then, in ns.
+    /// The time until which the node is paused, in ns.
     pub paused_until: u64,
     /// Whether the next start may form the cluster.
     pub bootstrap: bool,
     runtime: Option<Runtime>,
     machine: Arc<dyn Machine>,
     report: Arc<Mutex<Report>>,
-    /// How far its runtime has come, in ns.
+    /// The virtual time that the node's runtime has reached, in ns.
     at: u64,
 }
 
@@ -109,15 +109,15 @@ impl Host {
 pub struct Cluster {
     /// Virtual time.
     pub time: VirtualTime,
-    /// What happened.
+    /// The event trace.
     pub trace: Arc<Trace>,
     /// The network.
     pub net: Arc<Net>,
     /// The machines.
     pub hosts: Vec<Host>,
-    /// Where clients knock.
+    /// The endpoints to which clients send requests.
     pub endpoints: Endpoints,
-    /// Whether disks only say that they sync; to see the harness fail.
+    /// Whether disks acknowledge syncs without syncing, to test that the harness detects it.
     pub disks_lie: Arc<AtomicBool>,
     config: Config,
     keys: Arc<Keys>,
@@ -125,7 +125,7 @@ pub struct Cluster {
 }
 
 impl Cluster {
-    /// Machines without power.
+    /// Creates the machines, all switched off.
     pub fn new(config: &Config, time: VirtualTime, trace: Arc<Trace>, keys: Arc<Keys>) -> Self {
         let seed = config.seed;
         let net = Net::new(
@@ -173,7 +173,7 @@ impl Cluster {
         format!("10.0.0.{}:80", at + 1)
     }
 
-    /// Where its files are, on its disk.
+    /// Returns the path of a node's data directory on its simulated disk.
     pub fn data_dir() -> &'static Path {
         Path::new("/data")
     }
@@ -249,14 +249,14 @@ impl Cluster {
         Ok(())
     }
 
-    /// Ends a node's process. `lost`: the machine loses power too, and of what was not synced
-    /// keeps only what the policy says.
+    /// Kills a node's process. With `lost`, the machine also loses power, and that policy decides
+    /// which unsynced data survives.
     pub fn stop(&mut self, at: usize, lost: Option<Policy>) {
         let Some(host) = self.hosts.get_mut(at) else { return };
         if host.runtime.is_none() && lost.is_none() {
             return;
         }
-        // First the disk: what the dying process still does to it must not count.
+        // Swaps the disk first, so that writes by the dying process have no effect.
         host.disk = match lost {
             Some(policy) => host.disk.crash_now(policy).running(),
             None => host.disk.after_kill(),
@@ -275,7 +275,7 @@ impl Cluster {
         self.trace.event(&host.name, &how);
     }
 
-    /// An empty disk in place of that of a member; its node is started as if nothing had happened.
+    /// Stops a node and gives it an empty disk. Its next start still has `bootstrap` set.
     pub fn lose_disk(&mut self, at: usize) {
         self.stop(at, None);
         if let Some(host) = self.hosts.get_mut(at) {
@@ -285,9 +285,9 @@ impl Cluster {
         }
     }
 
-    /// Flips a few bits of a member's rows while its node stands still; then it is started. The log
-    /// is left alone: damage to its last commit looks like one that was cut short, and the entries
-    /// that the member acknowledged are gone without a word.
+    /// Stops a node, flips a few bits in its state file, and restarts it. The log is left alone:
+    /// damage to its last commit looks like a torn write, so acknowledged entries would be lost
+    /// silently.
     pub fn damage_disk(&mut self, at: usize) -> anyhow::Result<()> {
         self.stop(at, None);
         let Some(host) = self.hosts.get_mut(at) else { return Ok(()) };
@@ -304,7 +304,7 @@ impl Cluster {
         self.start(at)
     }
 
-    /// An empty disk in place of the old one.
+    /// Stops a node and gives it an empty disk. Its next start does not bootstrap.
     pub fn wipe(&mut self, at: usize) {
         self.stop(at, None);
         if let Some(host) = self.hosts.get_mut(at) {
@@ -314,7 +314,7 @@ impl Cluster {
         }
     }
 
-    /// Gives every machine its turn of one tick, in an order that changes.
+    /// Runs every machine for one tick, starting with a random one.
     pub fn tick(&mut self) {
         let end = self.time.now() + ns(crate::time::TICK);
         let first = self.rng.index(self.hosts.len());
@@ -331,7 +331,7 @@ impl Cluster {
             let until = self.time.instant(end);
             runtime.block_on(async move {
                 if missed > 0 {
-                    // It stood still: its clock jumps, and every timer fires at once.
+                    // The node was paused: its clock jumps, and all overdue timers fire at once.
                     tokio::time::advance(Duration::from_nanos(missed)).await;
                 }
                 tokio::time::sleep_until(until).await;
@@ -341,7 +341,8 @@ impl Cluster {
         }
     }
 
-    /// Opens the doors of nodes that have started; answers nodes that ended by themselves.
+    /// Opens the endpoints and spawns the workers of newly started nodes. Returns the nodes that
+    /// failed to start or stopped by themselves.
     pub fn tend(&mut self) -> Vec<(usize, Ended)> {
         let mut ended = Vec::new();
         for (at, host) in self.hosts.iter_mut().enumerate() {

@@ -1,6 +1,6 @@
 //! The configuration that a seed determines: the cluster, its settings, and the kinds of faults.
 //!
-//! Not every run has every fault: a run that leaves some out gets further with the others.
+//! Each run enables a random subset of the faults, so that it explores those more deeply.
 
 use std::path::PathBuf;
 use std::time::Duration;
@@ -21,27 +21,27 @@ pub enum Fault {
     Reset,
     /// A process dies; the machine goes on.
     Kill,
-    /// Machines lose power, and what was not synced.
+    /// Machines lose power, and with it unsynced data.
     Power,
     /// A machine loses power while it receives a snapshot.
     PowerInSnapshot,
     /// A machine loses power right after it voted.
     PowerInElection,
-    /// A call of the disk fails.
+    /// A disk operation fails.
     DiskError,
     /// Syncs take long.
     SlowDisk,
-    /// A process stands still, as under SIGSTOP.
+    /// A process is paused, as by SIGSTOP.
     Pause,
-    /// A process stands still again and again for a moment.
+    /// A process is paused briefly and repeatedly.
     SlowNode,
-    /// A wall clock is wrong, or runs wrong.
+    /// A wall clock jumps or drifts.
     Clock,
     /// All clocks are set forward together, for good.
     ClockStep,
     /// Leadership is handed over.
     Transfer,
-    /// A snapshot mark is asked for.
+    /// A node is asked to take a snapshot.
     Snapshot,
     /// A member is removed, its disk wiped, and it is added again.
     Membership,
@@ -70,29 +70,29 @@ pub const FAULTS: [Fault; 16] = [
 /// The plan of a run.
 #[derive(Clone, Debug)]
 pub struct Config {
-    /// Where everything comes from.
+    /// The seed of all randomness.
     pub seed: u64,
     /// How many nodes.
     pub nodes: usize,
-    /// How long faults last.
+    /// How long the fault injection phase lasts.
     pub chaos: Duration,
-    /// The time between two faults, about, in ms.
+    /// The approximate time between two faults, in ms.
     pub gap_ms: u64,
-    /// Which faults there are.
+    /// The enabled kinds of faults.
     pub faults: Vec<Fault>,
     /// Network latency, in ms.
     pub latency_ms: (u64, u64),
     /// Time of a sync, in microseconds.
     pub sync_us: (u64, u64),
-    /// Heartbeat, and from it the election timeouts.
+    /// The heartbeat interval, from which the election timeouts are derived.
     pub heartbeat: Duration,
     /// Shortest and longest election timeout.
     pub election: (Duration, Duration),
-    /// One peer request.
+    /// The timeout of a peer request.
     pub rpc_timeout: Duration,
-    /// Entries after which the snapshot mark moves.
+    /// The number of log entries between two snapshots.
     pub snapshot_entries: u64,
-    /// Entries kept behind it.
+    /// The number of log entries kept before the latest snapshot.
     pub retain_entries: u64,
     /// Time between checkpoints.
     pub checkpoint_interval: Duration,
@@ -102,15 +102,16 @@ pub struct Config {
     pub log_cache_bytes: usize,
     /// Size of a file of the log.
     pub log_segment_bytes: u64,
-    /// Commands in flight.
+    /// The maximum number of in-flight commands.
     pub admission_queue: usize,
-    /// How long a client thinks between two requests, at most, in ms.
+    /// A client's maximum pause between two requests, in ms.
     pub think_ms: u64,
     /// What the clients do.
     pub workload: Kind,
 }
 
-/// The hot path most often, and what needs time to pass more often than the rest.
+/// Draws a workload. The flash sale (the hot path) is the most likely, followed by the workloads
+/// that need time to pass.
 fn workload(rng: &mut Rng) -> Kind {
     match rng.below(100) {
         0..24 => Kind::FlashSale,
@@ -127,7 +128,7 @@ fn workload(rng: &mut Rng) -> Kind {
 }
 
 impl Config {
-    /// Less time for faults: what a gate can afford for many seeds. Everything else stays.
+    /// Shortens the fault phase and the gaps between faults, so that CI can afford many seeds.
     pub fn shorten(&mut self) {
         self.chaos /= 4;
         self.gap_ms = self.gap_ms.min(1_500);

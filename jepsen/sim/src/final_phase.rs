@@ -18,12 +18,12 @@ use serde_json::{Value, json};
 
 use crate::client::Client;
 
-/// Time between two looks at what is left to do.
+/// The interval for polling pending payment calls.
 const PAUSE: Duration = Duration::from_millis(200);
-/// General stock that the sales are cut from.
+/// The product's initial stock, from which the sales take their units.
 const STOCK: u64 = 1_000_000;
 
-/// Creates the product; answers its id and an instant at which its sales have opened.
+/// Creates the product. Returns its id and the current time, for use as the opening time of sales.
 pub async fn set_up(client: &mut Client, staff: &str) -> anyhow::Result<(String, String)> {
     let time = client.retry_until_done(0, &Request::get("/v1/time", staff)).await?;
     let now = time.get("now").and_then(Value::as_str).context("no now in /v1/time")?;
@@ -35,7 +35,7 @@ pub async fn set_up(client: &mut Client, staff: &str) -> anyhow::Result<(String,
     Ok((id.to_owned(), now.to_owned()))
 }
 
-/// Settles what is unpaid.
+/// Settles every unpaid order.
 pub async fn settle_all(client: &mut Client, staff: &str) -> anyhow::Result<()> {
     for row in client.list(0, staff, "/v1/admin/orders?status=payment_pending").await? {
         let row = order_row(&row)?;
@@ -56,7 +56,7 @@ pub async fn settle_payments(client: &mut Client, staff: &str) -> anyhow::Result
     }
 }
 
-/// Lets fresh buyers have every unit that is left of these sales.
+/// Sells every remaining unit of `sales` to the `fresh` buyers.
 pub async fn sell_out(
     client: &mut Client,
     staff: &str,
@@ -87,7 +87,7 @@ pub async fn sell_out(
     Ok(())
 }
 
-/// Writes what every node shows in the end, without the orders of the product `left_out`.
+/// Writes each node's final state to `dir`, without the orders of the product `left_out`.
 pub async fn dump(
     client: &mut Client,
     staff: &str,
@@ -139,7 +139,7 @@ pub async fn dump(
     Ok(())
 }
 
-/// The state hash of every node at one revision, once all tell it.
+/// Polls until all nodes report their state hash. Returns the revision and the hashes by node name.
 async fn hashes(
     client: &mut Client,
     staff: &str,

@@ -11,12 +11,12 @@ use firstcome_sim_disk::SimDisk;
 use firstcome_storage::Disk;
 use firstcome_storage::disk::{DiskFile, DiskLock};
 
-/// The disk; it is honest until told to lie.
+/// A disk wrapper that skips file syncs while `lies` is set.
 #[derive(Clone, Debug)]
 pub struct LyingDisk {
-    /// The disk below.
+    /// The wrapped disk.
     pub disk: SimDisk,
-    /// Whether it lies.
+    /// Whether file syncs are skipped.
     pub lies: Arc<AtomicBool>,
 }
 

@@ -19,7 +19,7 @@ const EPOCH_MS: i64 = 1_767_225_600_000;
 /// What the nemesis can change on a machine.
 #[derive(Debug)]
 pub struct FaultControls {
-    /// By how much the time itself was moved, in microseconds; the same on all machines.
+    /// How far all machines' clocks have been set forward together, in microseconds.
     pub clock_base_us: AtomicI64,
     /// The clock's error, in microseconds.
     pub clock_error_us: AtomicI64,
@@ -30,7 +30,7 @@ pub struct FaultControls {
 }
 
 impl FaultControls {
-    /// A good clock, and a disk of this pace.
+    /// Creates controls with an accurate clock and this range of sync latency.
     pub const fn new(sync_us: (u64, u64)) -> Self {
         Self {
             clock_base_us: AtomicI64::new(0),
@@ -40,13 +40,13 @@ impl FaultControls {
         }
     }
 
-    /// Sets the pace of the disk.
+    /// Sets the range of the disk's sync latency, in microseconds.
     pub fn set_sync(&self, (low, high): (u64, u64)) {
         self.sync_us.0.store(low, Ordering::Relaxed);
         self.sync_us.1.store(high, Ordering::Relaxed);
     }
 
-    /// Lets the clock drift for so long.
+    /// Adds the drift that accumulates over `time` to the clock's error.
     pub fn drift(&self, time: Duration) {
         let ppm = self.drift_ppm.load(Ordering::Relaxed);
         if ppm != 0 {
@@ -65,7 +65,7 @@ pub struct SimMachine {
 }
 
 impl SimMachine {
-    /// The machine of this number.
+    /// Creates the machine with the index `machine`.
     pub fn new(
         time: VirtualTime,
         net: Arc<Net>,

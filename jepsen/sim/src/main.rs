@@ -1,9 +1,9 @@
 //! `sim`: the whole cluster in one process and one thread, in virtual time, replayable by seed.
 //!
-//! What makes it repeatable, from the outside in: one process per seed; one thread; time that only
-//! the driver moves (`time`); randomness from the seed alone, also where libraries ask the operating
-//! system for it; a network (`net`) and disks of our own. `README.md` says what this shows, what it
-//! cannot show, and the evidence.
+//! A run is deterministic because it has its own process and one thread, only the driver advances
+//! time (`time`), all randomness comes from the seed (even where libraries ask the operating
+//! system), and the network (`net`) and the disks are simulated. `README.md` describes what the
+//! simulation can and cannot show, and its results.
 
 #[cfg(not(all(simulation, tokio_unstable)))]
 compile_error!(
@@ -134,7 +134,8 @@ fn range(text: &str) -> Result<std::ops::Range<u64>, String> {
 fn main() -> anyhow::Result<ExitCode> {
     let held = match Cli::parse().command {
         Verb::Run(args) => {
-            // The environment a bug is armed by must be there before anything reads it.
+            // The variable that arms a bug must be set before anything reads it, so this process
+            // runs itself again with it.
             if let Some(bug) = &args.bug
                 && std::env::var_os(BUG).is_none()
             {
@@ -163,9 +164,9 @@ fn main() -> anyhow::Result<ExitCode> {
     Ok(if held { ExitCode::SUCCESS } else { ExitCode::FAILURE })
 }
 
-/// As for every wrong word on the command line.
+/// The exit code for a usage error, the same as clap's.
 const EXIT_USAGE: u8 = 2;
-/// Names the armed bug.
+/// The environment variable that names the armed bug.
 const BUG: &str = "FIRSTCOME_FAULT_BUG";
 
 fn again_with(bug: &str) -> anyhow::Result<ExitCode> {
@@ -184,7 +185,7 @@ fn simulate(
     work: impl FnOnce() -> anyhow::Result<bool> + Send + 'static,
 ) -> anyhow::Result<bool> {
     firstcome_fault::clock_from(firstcome_raft::simulation::wall_ms);
-    // A fresh thread: what this one drew from the operating system is not from the seed.
+    // Uses a new thread, because this one has already drawn random state from the operating system.
     let running = std::thread::Builder::new().stack_size(16 << 20).spawn(move || {
         mad_turmoil::rand::set_rng(rand::rngs::StdRng::seed_from_u64(seed));
         let _clocks = mad_turmoil::time::SimClocksGuard::init();
@@ -270,7 +271,8 @@ fn one(args: &RunArgs) -> anyhow::Result<bool> {
     }
 }
 
-/// Every seed twice: the same events at the same instants, and other ones under another seed.
+/// Tests determinism: runs each seed twice, and checks that both runs have the same trace digest
+/// and that different seeds have different digests.
 fn meta(first: u64, count: u64) -> anyhow::Result<bool> {
     let digest = |seed: u64| -> anyhow::Result<String> {
         let store = std::env::temp_dir();

@@ -1,7 +1,7 @@
 //! The nemesis: one fault after another, drawn from the seed, each undone after a while.
 //!
-//! Faults overlap. Disks are never destroyed but with their member removed first, so everything that
-//! was acknowledged must survive whatever happens here.
+//! Faults overlap. The nemesis never destroys a disk itself (only the operator does, when it
+//! replaces a member), so every acknowledged write must survive these faults.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -22,7 +22,7 @@ const EIO: i32 = 5;
 /// No space left on device.
 const ENOSPC: i32 = 28;
 
-/// What is to be undone, and when.
+/// An active fault that must be undone later.
 #[derive(Clone, Copy, Debug)]
 enum Undo {
     Cut(usize, usize),
@@ -46,22 +46,22 @@ impl Undo {
     }
 }
 
-/// Breaks things.
+/// The fault injector.
 pub struct Nemesis {
     config: Config,
     rng: Rng,
     next_at: u64,
     undo: Vec<(u64, Undo)>,
-    /// Stands still now and then.
+    /// The machines that are paused briefly and repeatedly.
     slow: Vec<usize>,
-    /// Until when a machine that receives a snapshot loses power.
+    /// Until this time, in ns, a machine that is receiving a snapshot may lose power.
     trap_until: u64,
-    /// Until when a machine that votes loses power, and how each voted last.
+    /// Until this time, in ns, a machine whose vote changes may lose power.
     ballot_until: u64,
     votes: Vec<Option<(u64, u64, bool)>>,
-    /// Machines that lose power soon, while their disk is behind.
+    /// Scheduled power losses of machines with a slow disk: the time in ns, and the machine.
     doomed: Vec<(u64, usize)>,
-    /// Whom to ask for another member.
+    /// The shared state through which the operator is asked to replace a member.
     replacement: Arc<ReplacementState>,
     /// Machines with a disk call that was told to fail.
     failing: Vec<usize>,
@@ -70,7 +70,7 @@ pub struct Nemesis {
 }
 
 impl Nemesis {
-    /// Begins after the first gap.
+    /// Creates a nemesis with no active faults. It injects the first one on its first tick.
     pub fn new(config: &Config, replacement: Arc<ReplacementState>) -> Self {
         Self {
             config: config.clone(),
@@ -93,7 +93,7 @@ impl Nemesis {
         *self.counts.entry(what.to_owned()).or_default() += 1;
     }
 
-    /// One tick of chaos.
+    /// Advances the active faults by one tick, and injects a new one if it is due.
     pub fn tick(&mut self, cluster: &mut Cluster) -> anyhow::Result<()> {
         let now = cluster.time.now();
         self.undo_due(cluster, now);
@@ -113,7 +113,7 @@ impl Nemesis {
         Ok(())
     }
 
-    /// Starts what is due to start, also when nothing is broken any more.
+    /// Starts the nodes whose restart is due. It is also called after the fault phase.
     pub fn restart_due(cluster: &mut Cluster, now: u64) -> anyhow::Result<()> {
         for at in 0..cluster.hosts.len() {
             let due = cluster.hosts.get(at).and_then(|host| host.start_at);
@@ -200,7 +200,7 @@ impl Nemesis {
         }
     }
 
-    /// Draws when a node that ended is started again.
+    /// Schedules the restart of a stopped node after a random delay.
     pub fn restart_later(&mut self, cluster: &mut Cluster, at: usize) {
         let delay = self.rng.time(20, 8_000);
         let now = cluster.time.now();
@@ -209,7 +209,7 @@ impl Nemesis {
         }
     }
 
-    /// Whether a machine's disk was told to fail since it was last asked.
+    /// Returns whether an injected disk error has hit the machine `at`, and forgets the injection.
     pub fn was_told_to_fail(&mut self, cluster: &Cluster, at: usize) -> bool {
         let told = self.failing.contains(&at)
             && cluster.hosts.get(at).is_some_and(|host| host.disk.has_failed());
@@ -217,7 +217,7 @@ impl Nemesis {
         told
     }
 
-    /// How much a power loss takes.
+    /// Draws the policy that decides which unsynced data survives a power loss.
     pub fn policy(&mut self) -> Policy {
         let seed = self.rng.draw();
         match self.rng.below(6) {
@@ -328,7 +328,7 @@ impl Nemesis {
         self.restart_later(cluster, at);
     }
 
-    /// The leader twice as often as others.
+    /// Draws the machine for the next fault: the leader 40% of the time, and otherwise any machine.
     fn victim(&mut self, cluster: &Cluster) -> usize {
         let leads = |host: &crate::cluster::Host| {
             host.node.as_ref().is_some_and(|node| node.observe().leads)
@@ -408,7 +408,7 @@ impl Nemesis {
                 }
                 let span = self.rng.time(200, 8_000);
                 self.undo.push((later(span), Undo::Pace(victim)));
-                // What a log owes is most when its disk is slow.
+                // The log has the most unsynced data while its disk is slow, so cut the power then.
                 if self.rng.per_mille(500) {
                     let soon = self.rng.time(50, 2_000).min(span);
                     self.doomed.push((later(soon), victim));
@@ -428,7 +428,7 @@ impl Nemesis {
             }
             Fault::Clock => self.skew_clock(cluster, victim, now),
             Fault::ClockStep => {
-                // Holds last a minute at least: this is how they end within a run.
+                // Holds last at least a minute, so they need this jump to expire within a run.
                 let ms = i64::try_from(self.rng.between(20_000, 90_000)).unwrap_or(0);
                 for host in &cluster.hosts {
                     host.controls.clock_base_us.fetch_add(ms * 1000, Ordering::Relaxed);
@@ -487,7 +487,7 @@ impl Nemesis {
         let Some(host) = cluster.hosts.get(victim) else { return };
         let sign = if self.rng.per_mille(500) { 1 } else { -1 };
         if self.rng.per_mille(700) {
-            // Small ones are believed, large ones are refused.
+            // Nodes accept small clock errors and reject large ones, so draw both.
             let most = if self.rng.per_mille(500) { 400 } else { 60_000 };
             let ms = i64::try_from(self.rng.magnitude(20, most)).unwrap_or(0) * sign;
             host.controls.clock_error_us.fetch_add(ms * 1000, Ordering::Relaxed);
@@ -500,7 +500,7 @@ impl Nemesis {
         self.undo.push((now + ns(self.rng.time(200, 15_000)), Undo::Clock(victim)));
     }
 
-    /// Asks a node for a leader transfer or a snapshot mark; what comes of it is its business.
+    /// Asks a node to transfer leadership or take a snapshot. The result is only traced.
     fn ask(cluster: &Cluster, victim: usize, fault: Fault) {
         let endpoint = cluster.endpoints.get(victim).and_then(|endpoint| endpoint.lock().clone());
         let Some(endpoint) = endpoint else { return };

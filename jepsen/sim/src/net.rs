@@ -1,10 +1,10 @@
 //! The network: byte streams between machines, with latency, partitions and everything else that
 //! TCP does to a program.
 //!
-//! A stream never loses bytes in its middle, as TCP does not: a cut link holds them back until it is
-//! healed, and what is lost for good shows as a reset. Each direction of a link is broken apart from
-//! the other. A machine without power is silent: its peers learn of it by their own deadlines, or by
-//! a reset once it is back.
+//! As in TCP, a stream never loses bytes in the middle: a cut link holds them back until it is
+//! healed, and a permanent loss shows as a reset. The two directions of a link fail independently.
+//! A machine without power sends nothing, so its peers notice only through their own timeouts, or
+//! through a reset once it is back.
 
 use std::collections::VecDeque;
 use std::io;
@@ -27,7 +27,7 @@ use crate::trace::Trace;
 /// Bytes a stream holds before its writer waits: like a socket's two buffers.
 const WINDOW_BYTES: usize = 256 << 10;
 
-/// TCP tries again about so long after a loss.
+/// The range of TCP's retransmission delay after a link is healed, in ms.
 const RETRY_MS: (u64, u64) = (1, 400);
 
 /// The largest write that passes a link with a wrong MTU.
@@ -41,13 +41,13 @@ pub struct Link {
     /// A firewall drops the connections that are dialled in this direction. Those that the other
     /// machine dials still work.
     pub port_closed: bool,
-    /// A connection stands still from its first large write on.
+    /// Large writes are dropped, so a connection stalls at its first one.
     pub drops_large: bool,
-    /// Added to every message.
+    /// Extra latency added to every message.
     pub extra: Duration,
-    /// Of a thousand writes so many break the connection.
+    /// How many writes in a thousand reset the connection.
     pub resets_per_mille: u64,
-    /// What was held back arrives from here on, in ns.
+    /// The time at which held-back data starts to arrive after healing, in ns.
     open_from: u64,
 }
 
@@ -62,16 +62,16 @@ struct Pipe {
     to: usize,
     /// The machine that dialled its connection, and the one that accepted it.
     dialled: (usize, usize),
-    /// When it arrives, and what.
+    /// The data in transit, each chunk with its arrival time in ns.
     chunks: VecDeque<(u64, Bytes)>,
     bytes: usize,
-    /// Nothing overtakes.
+    /// The arrival time of the latest chunk. Later chunks never arrive before it.
     last_at: u64,
-    /// When its end arrives.
+    /// When the end of the stream (FIN) arrives, in ns.
     fin: Option<u64>,
-    /// Broken for both ends.
+    /// Whether the connection was reset.
     reset: bool,
-    /// Its reader is gone; what is written now breaks the connection.
+    /// Whether the reader was dropped, in which case a write resets the connection.
     orphaned: bool,
     reader: Option<Waker>,
     writer: Option<Waker>,
@@ -119,7 +119,7 @@ struct Inner {
     /// `links[from][to]`
     links: Vec<Vec<Link>>,
     ports: Vec<Option<Arc<Port>>>,
-    /// Without power: sends nothing, answers nothing.
+    /// Whether each machine is without power, and so neither sends nor responds.
     dark: Vec<bool>,
     /// Every pipe that may still be open.
     pipes: Vec<Weak<Mutex<Pipe>>>,
@@ -154,7 +154,8 @@ impl Net {
         Arc::new(Self { time, trace, inner: Mutex::new(inner) })
     }
 
-    /// Changes one direction; what a healed link held back arrives a little later.
+    /// Modifies the link from `from` to `to`. If that heals it, held-back data arrives after a
+    /// short delay.
     pub fn change(&self, from: usize, to: usize, change: impl FnOnce(&mut Link)) {
         let mut inner = self.inner.lock();
         let inner = &mut *inner;
@@ -211,7 +212,7 @@ impl Net {
         }
         let port = if dark { inner.ports.get_mut(machine).and_then(Option::take) } else { None };
         drop(inner);
-        // Outside of the lock: the end of a connection nobody took needs it.
+        // Dropped outside the lock, because dropping an unaccepted connection takes the lock.
         drop(port);
     }
 
@@ -238,7 +239,7 @@ impl Net {
         inner.links.get(from).and_then(|row| row.get(to)).copied().unwrap_or_default()
     }
 
-    /// Opens a stream; hangs while nothing gets through, as a connect without answer does.
+    /// Opens a stream. Like a real connect, it hangs while the other machine is unreachable.
     async fn connect(self: Arc<Self>, from: usize, to: usize) -> io::Result<Box<dyn Duplex>> {
         loop {
             let (arrives, passes) = {
@@ -313,7 +314,7 @@ impl Drop for Bound {
             *slot = None;
         }
         drop(inner);
-        // Connections nobody took end here, outside of the lock that their end takes.
+        // Unaccepted connections are dropped outside the lock, because dropping them takes it.
         let unaccepted = std::mem::take(&mut self.port.waiting.lock().0);
         drop(unaccepted);
     }
@@ -418,7 +419,7 @@ impl AsyncWrite for Stream {
             reader.wake();
         }
         drop((pipe, inner));
-        // Only how much: the rest is encrypted with keys that differ each time.
+        // Traces only the length, because the bytes are encrypted with keys that differ per run.
         self.net.trace.note(&[now, at, from as u64, to as u64, sent.len() as u64], &[]);
         Poll::Ready(Ok(sent.len()))
     }
@@ -434,7 +435,7 @@ impl AsyncWrite for Stream {
 }
 
 impl Stream {
-    /// Says that nothing more comes.
+    /// Closes the write half (sends FIN).
     fn finish(&self) {
         let mut inner = self.net.inner.lock();
         let mut pipe = self.outgoing.lock();

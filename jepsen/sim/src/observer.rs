@@ -1,8 +1,8 @@
 //! Invariant checks, run after every tick.
 //!
-//! The observer sees all nodes at once, which no node does. It keeps what was ever true (who led a
-//! term, what was decided, which hash a revision has) and compares. What a dead node last showed
-//! still counts: it acknowledged it.
+//! The observer sees all nodes at once. It remembers everything it has seen (the leader of each
+//! term, the committed entries, the hash of each revision) and checks new observations against
+//! that. A dead node's last state still counts, because the node acknowledged it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -14,7 +14,7 @@ use firstcome_raft::observe::{Leader, Observed, Position};
 use crate::cluster::Cluster;
 use crate::trace::Trace;
 
-/// An entry: who wrote it, and hash of its bytes.
+/// A log entry: the leader that wrote it, and the hash of its bytes.
 type Written = (Leader, u64);
 
 fn index(position: Option<Position>) -> u64 {
@@ -24,34 +24,35 @@ fn index(position: Option<Position>) -> u64 {
 /// What is remembered of one machine's node.
 #[derive(Default)]
 struct NodeHistory {
-    /// The directory's history; a wiped disk begins another.
+    /// The node's last observed state. It survives restarts, and is cleared when the disk is wiped.
     last: Option<Observed>,
     incarnation: u64,
     /// The log as far as it was read, from the first entry that may still change.
     log: BTreeMap<u64, Written>,
-    /// Entries up to here were compared with what is decided.
+    /// The log index up to which entries were compared with the committed ones.
     compared: u64,
-    /// Hashes up to here were compared.
+    /// The revision up to which state hashes were compared.
     hashed: u64,
 }
 
-/// Keeps what was ever true.
+/// Remembers what all nodes have shown so far, and checks Raft's invariants against it.
 pub struct Observer {
     trace: Arc<Trace>,
     seen: Vec<NodeHistory>,
-    /// Who ever led.
+    /// Every leader seen so far, with its term.
     leaders: BTreeSet<Leader>,
-    /// What a position holds, and who wrote the entry before; equal on all nodes (log matching).
+    /// For each log position, the entry's hash and the leader that wrote the previous entry. All
+    /// nodes must agree on both (log matching).
     written: BTreeMap<Position, (u64, Option<Leader>)>,
-    /// What was decided, by index.
+    /// The committed entries, by index.
     decided: BTreeMap<u64, Written>,
     /// The state's hash at a revision.
     hashes: BTreeMap<u64, u128>,
     /// Log time at a revision, as far as it was seen.
     times: BTreeMap<u64, Millis>,
-    /// Whose an id is: the machine, and which of its disks.
+    /// For each member id, its machine and the number of that machine's disk.
     ids: BTreeMap<u64, (usize, u64)>,
-    /// How many disks a machine has had.
+    /// How many times each machine's disk has been replaced.
     disks: Vec<u64>,
     /// How often leadership changed.
     pub elections: u64,
@@ -60,7 +61,7 @@ pub struct Observer {
 }
 
 impl Observer {
-    /// Nothing seen yet.
+    /// Creates an observer that has seen nothing yet.
     pub fn new(trace: Arc<Trace>, machines: usize) -> Self {
         Self {
             trace,
@@ -82,8 +83,8 @@ impl Observer {
         self.decided.last_key_value().map_or(0, |(index, _)| *index)
     }
 
-    /// A machine gets another disk. What the member acknowledged still counts, as long as it is a
-    /// member: only a removal lets the others do without it.
+    /// Records that a machine got a new disk. The entries that its member acknowledged still count
+    /// until the member is removed.
     pub fn lose(&mut self, at: usize) {
         if let Some(disks) = self.disks.get_mut(at) {
             *disks += 1;
@@ -98,7 +99,7 @@ impl Observer {
         }
     }
 
-    /// Looks at every node: first at all logs, then at what is said to be decided.
+    /// Checks every node: first all logs, then leadership, committed entries and state.
     pub fn look(&mut self, cluster: &Cluster) {
         let mut changed = Vec::new();
         for (at, host) in cluster.hosts.iter().enumerate() {
@@ -115,7 +116,8 @@ impl Observer {
         }
     }
 
-    /// Looks at one node; `None` if nothing changed, or its log cannot be read.
+    /// Checks one node's progress and log, and returns its state. Returns `None` if nothing changed
+    /// or its log cannot be read.
     fn look_at(
         &mut self,
         at: usize,
@@ -148,7 +150,8 @@ impl Observer {
         self.read_log(at, name, &now, node).then_some(now)
     }
 
-    /// Nothing durable goes back; within one process nothing at all does.
+    /// Checks that the vote and the checkpoint never go back. Within one process (`again`), the
+    /// term and the committed, applied, snapshot and purge positions must not go back either.
     fn progress(&mut self, name: &str, before: Option<&Observed>, now: &Observed, again: bool) {
         let trace = &self.trace;
         if let Some(before) = before {
@@ -199,7 +202,7 @@ impl Observer {
         trace.note(&marks, name.as_bytes());
     }
 
-    /// purged <= snapshot <= applied <= committed <= last
+    /// Checks that `purged <= snapshot <= applied <= committed <= last`.
     fn order(trace: &Trace, name: &str, now: &Observed) {
         let chain = [
             ("purged", index(now.purged)),
@@ -218,13 +221,14 @@ impl Observer {
         }
     }
 
-    /// Reads what is new in a log: same index and term, same entry, same entry before it.
+    /// Reads a node's new log entries and checks log matching: entries with the same index and term
+    /// have the same content and predecessor. Returns whether the log was readable.
     fn read_log(&mut self, at: usize, name: &str, now: &Observed, node: &Node) -> bool {
         let Some(seen) = self.seen.get_mut(at) else { return false };
         let purged = now.purged.map_or(0, |(_, index)| index);
         seen.compared = seen.compared.max(purged);
         let first = seen.compared.max(1);
-        // A disk that fails ends the node; that is judged elsewhere.
+        // A disk error stops the node, which `Run::take_end` checks.
         let Ok(entries) = node.entries_from(first) else { return false };
         seen.log.clear();
         let mut before = None;
@@ -243,19 +247,19 @@ impl Observer {
         true
     }
 
-    /// A leader was voted for, and has everything that was decided before.
+    /// Checks that a leader was elected, and has every entry that earlier leaders committed.
     fn leadership(&mut self, at: usize, name: &str, now: &Observed) {
         if !now.leads {
             return;
         }
         let term = now.term;
         let leader = now.id;
-        // It leads in its own name; the vote is what its followers obey.
+        // Followers obey the node named in the vote, so a leader's vote must name itself.
         if now.leader != Some(leader) {
             let text = format!("{name} leads term {term}, in which {:?} was elected", now.leader);
             self.trace.violated("leader vote", text);
         }
-        // The vote that elected it was saved first. By now a later one may have been.
+        // A leader saves its vote before it leads. It may have saved a later vote since.
         if now.vote < (term, leader, true) {
             let text = format!("{name} leads term {term} under the saved vote {:?}", now.vote);
             self.trace.violated("leader vote", text);
@@ -276,7 +280,8 @@ impl Observer {
         }
     }
 
-    /// What is decided never changes, is the same everywhere, and was on a majority first.
+    /// Checks that committed entries never change, are the same on all nodes, and were stored on a
+    /// majority first.
     fn decisions(&mut self, at: usize, name: &str, now: &Observed) {
         let Some((_, committed)) = now.committed else { return };
         let Some(seen) = self.seen.get_mut(at) else { return };
@@ -331,7 +336,7 @@ impl Observer {
         }
     }
 
-    /// Log time never goes back, and is the same everywhere.
+    /// Checks that log time never goes back, and is the same on all nodes at each revision.
     fn log_time(&mut self, name: &str, node: &Node) {
         let Stamp { revision, now } = node.applied();
         let known = *self.times.entry(revision.get()).or_insert(now);
@@ -347,7 +352,7 @@ impl Observer {
         }
     }
 
-    /// Equal revision, equal state.
+    /// Checks that all nodes have the same state hash at the same revision.
     fn state(&mut self, at: usize, name: &str, node: &Node, now: &Observed) {
         let applied = node.applied().revision.get();
         if applied == 0 || now.applied.is_none() {

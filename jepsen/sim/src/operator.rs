@@ -1,10 +1,11 @@
 //! The simulated operator: replaces a member as the runbook says to after a disk was lost. Remove
 //! the old member, start an empty node, add it, promote it when it is in sync.
 //!
-//! A disk is wiped only once its member is known to be removed: the request said so, or the node
-//! itself was told. Anything else would destroy what the cluster may still rely on. But for the
-//! disk that is lost or damaged first, sometimes: one at a time, and an empty node must not come
-//! back before it was replaced.
+//! The operator wipes a disk only once its member is known to be removed, either from the response
+//! to the removal or because the node itself learned of it. Otherwise it could destroy data that
+//! the cluster still relies on. As an exception, a disk is sometimes lost or damaged before the
+//! removal. That happens to one disk at a time, and the empty node must not rejoin before it is
+//! replaced.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -18,43 +19,44 @@ use crate::cluster::{Cluster, Endpoint, Endpoints};
 use crate::rng::Rng;
 use crate::trace::Trace;
 
-/// How long one request may take before the operator looks again.
+/// The timeout of each request by the operator.
 const REQUEST_TIMEOUT: Duration = Duration::from_secs(12);
 /// Pause between two requests.
 const PAUSE: Duration = Duration::from_millis(300);
-/// How often a removal is tried before the operator lets it be.
+/// How many times the operator tries a removal before giving up.
 const REMOVALS_MAX: usize = 12;
-/// How often the operator looks at a member that did not take its identity.
+/// How many times the operator polls a new member that has not learned its id, before adding it
+/// again.
 const POLLS_MAX: usize = 20;
 /// How long, in ms, nobody notices that a disk was lost.
 const LOST_MS: (u64, u64) = (500, 4_000);
 
-/// What driver, nemesis and operator tell each other.
+/// The state of member replacement, shared by the driver, the nemesis and the operator.
 #[derive(Default)]
 pub struct ReplacementState {
     /// The machine whose member is to be replaced.
     pub wish: Mutex<Option<usize>>,
-    /// The machine that loses its disk, now, while its member is still one.
+    /// The machine whose disk the driver must now lose, before its member is removed.
     pub lose: Mutex<Option<usize>>,
-    /// The machine whose disk is damaged, now, while its member is still one.
+    /// The machine whose disk the driver must now damage, before its member is removed.
     pub damage: Mutex<Option<usize>>,
     /// The machine whose disk was damaged; its node may refuse to start until it is replaced.
     pub damaged: Mutex<Option<usize>>,
-    /// The machine that is to get an empty disk, now.
+    /// The machine whose disk the driver must now wipe.
     pub wipe: Mutex<Option<usize>>,
     /// Machines whose node was told that it is removed.
     pub gone: Mutex<Vec<usize>>,
     /// The machine whose member is being replaced.
     pub busy: Mutex<Option<usize>>,
-    /// Whether any replacement was wished for. One that was given up may still take effect.
+    /// Whether any replacement was requested. An abandoned one may still take effect.
     pub has_begun: AtomicBool,
-    /// No further replacements are wished for.
+    /// Whether new replacement requests are ignored.
     pub closed: AtomicBool,
     /// How many members were replaced.
     pub replaced: Mutex<u64>,
 }
 
-/// Works until the run ends.
+/// Replaces members on request until the run ends.
 pub struct Operator {
     replacement: Arc<ReplacementState>,
     endpoints: Endpoints,
@@ -63,7 +65,7 @@ pub struct Operator {
 }
 
 impl Operator {
-    /// Nothing to do yet.
+    /// Creates an idle operator.
     pub fn new(
         replacement: Arc<ReplacementState>,
         endpoints: Endpoints,
@@ -73,11 +75,11 @@ impl Operator {
         Self { replacement, endpoints, trace, rng }
     }
 
-    /// Fulfils one wish after the other.
+    /// Performs the requested replacements, one at a time.
     pub async fn work(mut self) {
         loop {
             tokio::time::sleep(PAUSE).await;
-            // A removal that was given up may be done late: whoever is gone is replaced, too.
+            // An abandoned removal may complete later, so removed nodes are replaced too.
             let gone = self.replacement.gone.lock().first().copied();
             let wish = self.replacement.wish.lock().take().or(gone);
             if let Some(at) = wish {
@@ -90,7 +92,7 @@ impl Operator {
         }
     }
 
-    /// Any running node but this one.
+    /// Returns the endpoint of a random running node other than `but`.
     fn endpoint(&mut self, but: usize) -> Option<Endpoint> {
         let open: Vec<Endpoint> = self
             .endpoints
@@ -103,7 +105,8 @@ impl Operator {
         open.get(index).cloned()
     }
 
-    /// Asks a node, in its own runtime; `None` if it died or took too long.
+    /// Runs `verb` on a random node other than `but`, in that node's runtime. Returns `None` if the
+    /// node died or timed out.
     async fn ask<T: Send + 'static, F>(
         &mut self,
         but: usize,
@@ -131,7 +134,8 @@ impl Operator {
     async fn replace(&mut self, at: usize) -> bool {
         if !self.is_gone(at) {
             let Some(id) = self.id_of(at) else { return false };
-            // Not more than the cluster says that it can lose: its last change may not be done.
+            // Loses a disk only if the cluster reports that it can lose a member, because the last
+            // membership change may be incomplete.
             let wished = self.rng.per_mille(400);
             let lost = wished && self.can_lose_one(at).await;
             if lost {
@@ -160,7 +164,7 @@ impl Operator {
         true
     }
 
-    /// Whether a leader has begun to take this member's vote, or has done so.
+    /// Returns whether a leader has started or finished removing this member from the voters.
     fn is_half_removed(&self, id: u64) -> bool {
         let seen = self
             .endpoints
@@ -186,7 +190,7 @@ impl Operator {
                 .await;
             match removed {
                 Some(Ok(())) => return true,
-                // An earlier try was done, and its answer lost.
+                // An earlier attempt succeeded, but its response was lost.
                 Some(Err(Failure { reason: FailureReason::Rejected(why), .. }))
                     if why == format!("there is no member {id}") =>
                 {
@@ -206,10 +210,10 @@ impl Operator {
         }
     }
 
-    /// Goes on until the machine's node is a voter.
+    /// Adds the machine's node to the cluster and promotes it, retrying until it is a voter.
     async fn add(&mut self, at: usize) {
         let name = format!("n{}", at + 1);
-        // The machine's ids grow; a node that lags may still show an earlier one.
+        // Each new member id is higher, and a lagging node may still report an older one.
         let mut newest = 0;
         let mut looks = 0;
         loop {
@@ -256,21 +260,22 @@ impl Operator {
                 looks = 0;
                 self.trace.event("operator", &format!("takes member {id} back"));
                 if self.remove(at, id).await {
-                    // It may know its id by now, and not yet whom to ask whether it is a member.
+                    // The node may have learned its id by now but no peers, so it cannot find out
+                    // that it was removed.
                     self.wipe(at).await;
                 }
             }
         }
     }
 
-    /// Whether a replacement is under way or wished for.
+    /// Returns whether a replacement is in progress or pending.
     pub fn is_needed(replacement: &ReplacementState) -> bool {
         replacement.busy.lock().is_some()
             || replacement.wish.lock().is_some()
             || !replacement.gone.lock().is_empty()
     }
 
-    /// Wishes for a replacement, unless one is under way or replacements are closed.
+    /// Requests a replacement, unless one is in progress or replacements are closed.
     pub fn wish(replacement: &ReplacementState, at: usize) {
         if !replacement.closed.load(Ordering::Relaxed) && !Self::is_needed(replacement) {
             *replacement.wish.lock() = Some(at);

@@ -1,4 +1,4 @@
-//! A panic anywhere in a node fails the seed, whoever catches it.
+//! A panic anywhere in a node fails the run, even if it is caught.
 
 use std::sync::{Arc, OnceLock};
 
@@ -6,7 +6,7 @@ use crate::trace::Trace;
 
 static TRACE: OnceLock<Arc<Trace>> = OnceLock::new();
 
-/// Reports every panic to this trace; but for those that storage expects of damaged files.
+/// Reports every panic to `trace`, except those that storage expects from damaged files.
 pub fn report_to(trace: &Arc<Trace>) {
     if TRACE.set(Arc::clone(trace)).is_err() {
         return;

@@ -46,7 +46,7 @@ impl Rng {
         self.between(floor, floor.saturating_mul(2)).clamp(low, high)
     }
 
-    /// True so many times in a thousand.
+    /// Returns true with a probability of `times` in 1000.
     pub const fn per_mille(&mut self, times: u64) -> bool {
         self.below(1000) < times
     }

@@ -12,18 +12,18 @@ use std::time::Duration;
 
 use anyhow::{Context, ensure};
 
-/// What to sweep.
+/// The options of a sweep.
 #[derive(Clone, Debug)]
 pub struct Sweep {
     /// The seeds.
     pub seeds: Range<u64>,
-    /// Processes at once.
+    /// The number of concurrent processes.
     pub jobs: usize,
     /// Real seconds a seed may take.
     pub limit_seconds: f64,
-    /// Passed on to every run.
+    /// The seeded bug to arm in every run.
     pub bug: Option<String>,
-    /// Passed on to every run, too.
+    /// Whether every run gets `--short`.
     pub short: bool,
     /// Where run directories go.
     pub store: std::path::PathBuf,
@@ -55,7 +55,8 @@ fn start(sweep: &Sweep, seed: u64) -> anyhow::Result<Job> {
     Ok(Job { seed, child, began: uptime()? })
 }
 
-/// What a finished child said; `None` while it runs.
+/// Returns whether the child process succeeded, and its stdout, or `None` if it is still running.
+/// Kills it after `limit` seconds.
 fn poll(job: &mut Job, limit: f64) -> anyhow::Result<Option<(bool, String)>> {
     if let Some(status) = job.child.try_wait()? {
         let mut said = String::new();
@@ -72,7 +73,7 @@ fn poll(job: &mut Job, limit: f64) -> anyhow::Result<Option<(bool, String)>> {
     Ok(None)
 }
 
-/// Runs all seeds; answers whether every one held.
+/// Runs all seeds, and returns whether all of them passed.
 pub fn sweep(sweep: &Sweep) -> anyhow::Result<bool> {
     ensure!(!sweep.seeds.is_empty(), "no seeds: the range is empty");
     let began = uptime()?;
@@ -119,7 +120,7 @@ pub fn sweep(sweep: &Sweep) -> anyhow::Result<bool> {
     Ok(failed.is_empty())
 }
 
-/// Keeps what a failed seed said.
+/// Saves the output of a failed seed to a file in `store`.
 fn report(store: &Path, seed: u64, said: &str) {
     let path = store.join(format!("failed-{seed}.txt"));
     let kept = fs::create_dir_all(store).and_then(|()| fs::write(&path, said));

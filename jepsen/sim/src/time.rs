@@ -1,7 +1,8 @@
-//! Virtual time: one axis for all machines, moved by the driver alone.
+//! Virtual time, which all machines share and only the driver advances.
 //!
-//! Every runtime has tokio's paused clock. They all begin at the same instant, because the clock
-//! below them is frozen outside of runtimes (see `main`), so instants of two machines compare.
+//! Every runtime uses tokio's paused clock. They all start at the same instant, because the system
+//! clock is frozen outside of runtimes (see `main`), so instants from different machines are
+//! comparable.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicU64, Ordering};
@@ -9,14 +10,14 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-/// One step of the driver; no message is faster, so machines may take their turns one by one.
+/// One step of the driver. No message arrives faster, so the machines can run one after another.
 pub const TICK: Duration = Duration::from_millis(1);
 
 /// The shared virtual time.
 #[derive(Clone, Debug)]
 pub struct VirtualTime {
     origin: Instant,
-    /// Nanoseconds; up to where every machine has come.
+    /// The time that all machines have reached, in ns.
     now: Arc<AtomicU64>,
 }
 
@@ -26,18 +27,18 @@ impl VirtualTime {
         Self { origin: Instant::now(), now: Arc::new(AtomicU64::new(0)) }
     }
 
-    /// Up to where every machine has come, in ns.
+    /// Returns the time that all machines have reached, in ns.
     pub fn now(&self) -> u64 {
         self.now.load(Ordering::Relaxed)
     }
 
-    /// One more step; answers where it ends.
+    /// Advances the time by one tick, and returns the new time in ns.
     pub fn advance(&self) -> u64 {
         let step = u64::try_from(TICK.as_nanos()).unwrap_or(1);
         self.now.fetch_add(step, Ordering::Relaxed) + step
     }
 
-    /// What the current runtime calls now, in ns.
+    /// Returns the current runtime's time in ns, which may be ahead of `now` during a tick.
     pub fn here(&self) -> u64 {
         let here = Instant::now().saturating_duration_since(self.origin);
         u64::try_from(here.as_nanos()).unwrap_or(u64::MAX)

@@ -19,10 +19,10 @@ struct Inner {
     violation: Option<Violation>,
 }
 
-/// A claim that does not hold.
+/// A failed check.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Violation {
-    /// Who says so; `jepsen prove` compares it.
+    /// The name of the check. `jepsen prove` compares it with the expected one.
     pub check: String,
     /// What was seen.
     pub text: String,
@@ -30,7 +30,7 @@ pub struct Violation {
 
 impl fmt::Display for Violation {
     fn fmt(&self, f: &mut fmt::Formatter<'_>) -> fmt::Result {
-        // One line, whatever a panic or a checker has to say.
+        // Joins the lines, because panic and checker messages may have several.
         let text: Vec<&str> = self.text.lines().map(str::trim).collect();
         write!(f, "{}: {}", self.check, text.join(" "))
     }
@@ -51,7 +51,7 @@ impl Trace {
         Self { time, verbose, inner: Mutex::new(inner) }
     }
 
-    /// An event that people want to read: who, what, and on a node its term and index.
+    /// Records a human-readable event, and adds it to the hash.
     pub fn event(&self, who: &str, what: &str) {
         let now = self.time.now();
         let mut line = String::new();
@@ -68,7 +68,7 @@ impl Trace {
         inner.last.push_back(line);
     }
 
-    /// Something too frequent to read; it only goes into the hash.
+    /// Records a frequent event in the hash only.
     pub fn note(&self, numbers: &[u64], bytes: &[u8]) {
         let mut inner = self.inner.lock();
         inner.events += 1;
@@ -78,7 +78,7 @@ impl Trace {
         inner.hash.update(bytes);
     }
 
-    /// A claim that does not hold; the first one ends the run.
+    /// Records a failed check. The first one ends the run.
     pub fn violated(&self, check: &str, text: impl Into<String>) {
         let violation = Violation { check: check.to_owned(), text: text.into() };
         self.event("VIOLATED", &violation.to_string());

@@ -38,7 +38,7 @@ impl AdminClient {
         &self.staff
     }
 
-    /// Reads until the node answers, or the time is up.
+    /// Retries a GET until it returns 200 or the time is up, and returns the JSON body.
     pub fn get(&mut self, api: SocketAddr, path: &str) -> anyhow::Result<Value> {
         let began = Instant::now();
         let mut last = String::new();
@@ -53,7 +53,7 @@ impl AdminClient {
         bail!("GET {path} at {api}: {last}")
     }
 
-    /// Reads something that may not exist: `None` as soon as the node says so.
+    /// Like `get`, but returns `None` if the first response is 404.
     pub fn find(&mut self, api: SocketAddr, path: &str) -> anyhow::Result<Option<Value>> {
         match self.client.send(api, &Request::get(path, &self.staff)) {
             Ok(answer) if answer.status == 404 => Ok(None),
@@ -61,7 +61,8 @@ impl AdminClient {
         }
     }
 
-    /// Writes until the write is done, or the time is up; with one key, so that it is done once.
+    /// Retries a POST until it succeeds or the time is up. All attempts use the idempotency key
+    /// `key`.
     pub fn post(
         &mut self,
         api: SocketAddr,
@@ -72,7 +73,7 @@ impl AdminClient {
         self.write(api, &Request::post(path, &self.staff, key, body.clone()))
     }
 
-    /// The same for any write that may be repeated.
+    /// Retries any idempotent write until it succeeds or the time is up, and returns the JSON body.
     pub fn write(&mut self, api: SocketAddr, request: &Request) -> anyhow::Result<Value> {
         let answer = self.send(api, request)?;
         let Request { method, path, .. } = request;

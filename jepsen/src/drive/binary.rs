@@ -4,9 +4,9 @@ use std::path::Path;
 
 use anyhow::ensure;
 
-/// How the product is built.
+/// The command that builds the product.
 pub const BUILD: &str = "cargo build --release";
-/// How its fault build is built, beside the plain one.
+/// The command that builds the product with fault injection, in a separate target directory.
 pub const BUILD_FAULT: &str = "cargo build --release --features fault --target-dir target/fault";
 
 /// If a file that the command line names is missing, says how to build it.

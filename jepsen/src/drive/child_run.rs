@@ -12,7 +12,7 @@ use serde::{Deserialize, Serialize};
 
 use crate::record::run_metadata;
 
-/// A run takes its seconds, the calm, and at most this long for starting, closing and judging.
+/// The extra time that a run may take for startup, shutdown and judging.
 const OVERHEAD_MAX: Duration = Duration::from_mins(15);
 const POLL_EVERY: Duration = Duration::from_millis(100);
 /// How many lines of a run's output are kept for the table.
@@ -24,11 +24,11 @@ const SAID_LINES: usize = 12;
 pub enum RunVerdict {
     /// Nothing wrong was found.
     True,
-    /// Not enough was seen.
+    /// The run gave too little evidence for a verdict.
     Unknown,
     /// The harness failed, so nothing is known.
     HarnessFailed,
-    /// Something wrong was seen.
+    /// A checker found a violation.
     False,
 }
 
@@ -119,7 +119,7 @@ pub fn run(arguments: &[String], seconds: u64, store: &Path) -> anyhow::Result<F
     })
 }
 
-/// Waits for the end; `None` if it had to be killed.
+/// Waits for the child to exit. After `limit`, kills its process group and returns `None`.
 fn wait(child: &mut Child, limit: Duration) -> anyhow::Result<Option<ExitStatus>> {
     let until = Instant::now() + limit;
     while Instant::now() < until {

@@ -17,7 +17,7 @@ use crate::seed::Seed;
 pub const CLIENT_DEADLINE: Duration = Duration::from_secs(2);
 /// A pause after a refused connection, so that a dead node does not fill the history.
 const FAIL_PAUSE: Duration = Duration::from_millis(50);
-/// How often one key is sent before its client gives up.
+/// The maximum number of attempts with one idempotency key.
 const SENDS_MAX: usize = 20;
 
 /// What all clients and the nemesis of a live run share.
@@ -87,7 +87,8 @@ impl<'a> ClientLoop<'a> {
         completed.reply
     }
 
-    /// Sends one key to node after node until its outcome is known, or gives up.
+    /// Retries an invocation with the same key at other nodes until its outcome is known or the
+    /// attempts run out.
     pub fn until_known(&mut self, invocation: &Invocation) -> Reply {
         let mut reply = self.invoke(invocation, Route::Home);
         for _ in 1..SENDS_MAX {

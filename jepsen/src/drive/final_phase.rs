@@ -24,13 +24,13 @@ use crate::record::rows::{edit_row, event_row, ledger_row, order_row, product_ro
 use crate::record::run_event::SOLD_OUT_PHASE;
 use crate::seed::Seed;
 
-/// Time limit of what is left to ask the payment provider: a few attempts, and pauses in between.
+/// The time limit for pending calls to the payment provider, including a few retries with backoff.
 const PAYMENTS_LIMIT: Duration = Duration::from_mins(5);
 /// Time limit of the sell-out; a working cluster needs a fraction of it.
 const SELL_OUT_LIMIT: Duration = Duration::from_mins(5);
-/// How often a node is asked for a final outcome, or for its places.
+/// The maximum number of attempts to read a draw's outcome or places from a node.
 const READS_MAX: usize = 5;
-/// The payments of which some money has to go back.
+/// The path that lists the payments for which a refund is owed.
 const OWED: &str = "/v1/admin/payments?attention=owed";
 
 /// Settles every unpaid order, then lets fresh buyers buy every unit that is left of every sale.
@@ -52,7 +52,8 @@ pub fn sell_out(
     let mut keys = (0..).map(|n| format!("end-{n}"));
     let mut key = || keys.next().unwrap_or_default();
     let api = live.nodes.first().context("no node")?.1;
-    // A hold that expires meanwhile may become the unpaid order of somebody in line.
+    // Repeats, because a hold that expires meanwhile may create an unpaid order for a waitlisted
+    // buyer.
     let mut seen = BTreeSet::new();
     loop {
         let seen_before = seen.len();
@@ -90,8 +91,8 @@ pub fn sell_out(
     Ok(())
 }
 
-/// Reads the outcome of every draw, and its places, from every node. Nobody has read one for more than a
-/// second, so no node has it cached.
+/// Reads the outcome of every draw, and its places, from every node. The last read was more than a
+/// second ago, so no node has it cached.
 pub fn read_outcomes(live: &LiveRun, sales: &[Sale]) {
     let mut client_loop = ClientLoop::new(live, Seed::new(1), None);
     let level = client_loop.until_known(&outcome::level(&live.staff)).number("level");
@@ -112,8 +113,8 @@ pub fn read_outcomes(live: &LiveRun, sales: &[Sale]) {
     }
 }
 
-/// Heals the provider and lets all payments come to rest. Meanwhile staff retry the failed refunds of
-/// every other payment.
+/// Heals the provider and waits until no payment calls are pending. In between, staff retry the
+/// failed refunds of every second payment.
 pub fn settle_payments(
     admin: &mut AdminClient,
     api: SocketAddr,
@@ -126,7 +127,7 @@ pub fn settle_payments(
         let text = |name: &str| payment[name].as_str().with_context(|| format!("no {name}"));
         let id = text("id")?;
         let order = text("order_id")?;
-        // For an order that goes on, a refund without a body would be one of all that is left.
+        // On an order that is still paid, a refund without a body would refund the whole remainder.
         let (path, body) = if text("order_status")? == "paid" {
             (format!("/v1/admin/payments/{id}/refund-retries"), json!({"reason": "It failed."}))
         } else {
@@ -187,11 +188,11 @@ fn wait_for_calls(admin: &mut AdminClient, api: SocketAddr) -> anyhow::Result<()
     }
 }
 
-/// Writes what every node shows at the end, and fails with the names of the nodes that show nothing.
-/// The sales and products in `left_out` do not belong to the workload, and are omitted.
+/// Writes each node's final state to `dir`, and fails with the names of the nodes that cannot be
+/// read. The sales and products in `left_out` are not the workload's, and are omitted.
 ///
-/// If the run continued on the data of an earlier run, `baseline` is that run's last revision. The dump
-/// then has only later orders and events, and only the stock ledger of `sales` and `products`.
+/// If the run continued on the data of an earlier run, `baseline` is that run's last revision. The
+/// dump then has only later orders and events, and only the stock ledger of `sales` and `products`.
 pub fn dump(
     live: &LiveRun,
     admin: &mut AdminClient,
@@ -220,7 +221,7 @@ pub fn dump(
     Ok(())
 }
 
-/// What one node shows. A sale or product that it does not know is left out.
+/// Reads one node's final state. Sales and products that the node does not know are left out.
 fn node_dump(
     admin: &mut AdminClient,
     (name, api): (&str, SocketAddr),

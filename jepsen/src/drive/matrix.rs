@@ -106,7 +106,8 @@ fn plan(grid: &Grid) -> Vec<(usize, Vec<String>)> {
         .into();
         arguments.extend(grid.further.iter().cloned());
         if !grid.alternate.is_empty() {
-            // Shifted by row, column and round, so that no nemesis always gets the same one.
+            // Shifted by row, column and round, so that no nemesis always gets the same
+            // alternative.
             let round = usize::try_from(at).unwrap_or(0) / count.max(1);
             let columns = grid.nemeses.len().max(1);
             let turn = (cell / columns + cell % columns + round) % grid.alternate.len();
@@ -227,8 +228,8 @@ mod tests {
         assert!(text[7].contains("--workload b --nemesis y") && text[7].contains("--seed 17"));
     }
 
-    /// Story: with two networks and eight nemeses, `partition` always ran over proxies and `link`
-    /// always over namespaces.
+    /// Regression test: with two networks and eight nemeses, `partition` always ran over proxies
+    /// and `link` always over namespaces.
     #[test]
     fn the_matrix_combines_every_nemesis_with_every_alternative_set_of_command_line_arguments() {
         let networks = ["proxy", "netns"];

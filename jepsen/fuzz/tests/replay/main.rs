@@ -1,4 +1,5 @@
-//! The corpus, replayed: each file once through its target, and both sides of each reached.
+//! Replays each corpus file through its fuzz target, and checks that every target both accepts and
+//! refuses some.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -12,7 +13,7 @@ use firstcome_input::location;
 use firstcome_storage::codec::decode_command;
 use image::{DynamicImage, ImageDecoder as _, ImageReader};
 
-/// Seeds without which a target is not worth its name.
+/// The minimum number of seed inputs per target.
 const FILES_MIN: usize = 6;
 
 /// Seeds are small: a large one only slows the fuzzer down.
@@ -38,7 +39,7 @@ fn the_corpus_of_every_fuzz_target_has_both_accepted_and_refused_inputs() {
                 "{} is large",
                 file.display()
             );
-            // The name is the last line that is printed when a target panics.
+            // If the target panics, the last printed line names the input file.
             println!("{}", file.display());
             reached.insert(target(&fs::read(&file).unwrap()));
         }
@@ -55,7 +56,7 @@ fn the_fuzz_corpus_has_a_seed_input_for_every_command_and_every_table() {
     let tags: BTreeSet<u16> = commands.map(|command| command.action.tag()).collect();
     assert_eq!(tags, Action::ALL.iter().map(|(tag, _)| *tag).collect());
 
-    // A chunk comes after the first byte and its length.
+    // The first chunk follows the flags byte and a two-byte length.
     let snapshots = seeds("snapshot_bytes").filter_map(|bytes| Records::read(bytes.get(3..)?));
     let tables: BTreeSet<u16> =
         snapshots.flat_map(|records| records.rows).map(|(table, ..)| table).collect();
@@ -64,7 +65,7 @@ fn the_fuzz_corpus_has_a_seed_input_for_every_command_and_every_table() {
     }
 }
 
-/// What no seed says: nothing at all, and bytes of every value.
+/// Covers inputs that the corpus lacks: empty input, and every byte value.
 #[test]
 fn no_fuzz_target_panics_on_empty_input_or_any_repeated_byte() {
     std::thread::scope(|scope| {

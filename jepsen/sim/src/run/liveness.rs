@@ -2,8 +2,8 @@
 //! good, and a buyer at each node of that majority must succeed within the promised time.
 //!
 //! Healing everything hides a cluster that needs a certain node, or that waits for a fault to end.
-//! The idea is from the liveness mode of TigerBeetle's simulator. Time is virtual, so the limits are
-//! the product's own, without any allowance for a slow machine.
+//! The idea is from the liveness mode of TigerBeetle's simulator. Time is virtual, so the limits
+//! are the product's own, without any allowance for a slow machine.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
@@ -23,7 +23,7 @@ use crate::time::ns;
 
 /// A purchase at a healthy majority succeeds within this time.
 const BOUND: Duration = Duration::from_secs(3);
-/// The same, if a fault must first be noticed by silence.
+/// The longer limit that applies if a fault can only be detected by a timeout.
 const SILENCE_BOUND: Duration = Duration::from_secs(8);
 /// The buyers' timeout, which is longer than a node's own.
 const PATIENCE: Duration = Duration::from_secs(10);
@@ -39,7 +39,7 @@ pub(super) struct Buyers {
     pub(super) tokens: Vec<String>,
 }
 
-/// How far the buyer at one node has come.
+/// The progress of the buyer at one node.
 #[derive(Default)]
 struct Progress {
     /// When the latest purchase succeeded, in ns.
@@ -105,8 +105,8 @@ impl Run {
         }
     }
 
-    /// Lets the operator finish replacing a member, so that every node is a voter. That needs a healed
-    /// cluster, and so ends the faults of the chaos.
+    /// Lets the operator finish replacing a member, so that every node is a voter. That needs a
+    /// healed cluster, and so ends the faults of the chaos.
     fn finish_replacement(&mut self) -> anyhow::Result<()> {
         self.replacement.closed.store(true, Ordering::Relaxed);
         if !self.replacement.has_begun.load(Ordering::Relaxed) {
@@ -119,8 +119,8 @@ impl Run {
         self.chaos(self.config.chaos / 4)
     }
 
-    /// Splits the machines into the smallest majority and the others. The leader is among the others more
-    /// often than by chance.
+    /// Splits the machines into the smallest majority and the others. The leader is among the
+    /// others more often than by chance.
     fn draw_majority(&self, rng: &mut Rng) -> (Vec<usize>, Vec<usize>) {
         let mut majority: Vec<usize> = (0..self.config.nodes).collect();
         let mut others = Vec::new();
@@ -146,8 +146,8 @@ impl Run {
         self.cluster.start(victim)
     }
 
-    /// Starts the stopped nodes of the majority, and waits until all have opened their data and ports,
-    /// and their links have recovered. The promised time counts from then.
+    /// Starts the stopped nodes of the majority, and waits until all have opened their data and
+    /// ports, and their links have recovered. The promised time counts from then.
     fn wait_until_talking(&mut self, majority: &[usize]) -> anyhow::Result<()> {
         let limit = self.cluster.time.now() + ns(RECOVERY_LIMIT);
         loop {

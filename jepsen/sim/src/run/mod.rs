@@ -1,5 +1,5 @@
-//! One run: form a cluster, break it while clients buy, see that a healthy majority sells, heal the
-//! rest, see that it comes back, judge.
+//! One simulated run: form a cluster, inject faults while clients buy, check that a healthy
+//! majority keeps selling, heal the rest, check that the cluster recovers, and judge the history.
 
 pub mod distance;
 mod liveness;
@@ -44,47 +44,47 @@ use crate::rng::Rng;
 use crate::time::{TICK, VirtualTime, ns};
 use crate::trace::{Trace, Violation};
 
-/// Forming a cluster without faults.
+/// The time limit for forming a cluster without faults.
 const START_LIMIT: Duration = Duration::from_secs(20);
-/// What the claim promises after the last fault.
+/// The promised time limit for recovery after the last fault.
 const RECOVERY_LIMIT: Duration = Duration::from_secs(30);
-/// Everything that has to be done afterwards, each.
+/// The time limit for each setup step and each step of the final phase.
 const CLOSE_LIMIT: Duration = Duration::from_mins(3);
-/// A node gives a request up before that.
+/// How long to wait for abandoned requests to finish. It is longer than a node's request timeout.
 const CALM: Duration = Duration::from_secs(10);
 /// The clients' timeout. It is shorter than the commit deadline, so that clients also abandon
 /// requests that commit later.
 const CLIENT_DEADLINE: Duration = Duration::from_secs(2);
-/// Customers of one client.
+/// The number of customers per client.
 const CUSTOMERS: usize = 60;
 /// Fresh buyers of the sell-out phase.
 const FRESH: usize = 100;
 /// Clients that sell what is left.
 const SELLERS: usize = 8;
-/// Rows are checked against the domain's invariants so often, one node after the other.
+/// The interval at which a random node's rows are checked against the domain's invariants.
 const INSPECT_EVERY: Duration = Duration::from_secs(4);
 /// The key all nodes share; nothing here is secret.
 const MASTER_KEY: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 
-/// Exit codes of a node that are not bugs when the disk was told to fail, or it was removed.
+/// Exit codes that are expected after injected disk damage, an injected I/O error or a removal.
 const EXIT_CORRUPT: i32 = 65;
 const EXIT_IO: i32 = 74;
 const EXIT_REMOVED: i32 = 77;
 
-/// What came of a run.
+/// The result of a run.
 #[derive(Debug)]
 pub struct Outcome {
-    /// The first claim that did not hold.
+    /// The first failed check.
     pub violation: Option<Violation>,
     /// Hash of everything that happened.
     pub digest: u64,
-    /// One line for people.
+    /// A one-line, human-readable summary.
     pub summary: String,
     /// The last events.
     pub last: Vec<String>,
 }
 
-/// The clients' machine.
+/// The runtime in which the clients and the operator run.
 struct ClientRuntime {
     runtime: Runtime,
     time: VirtualTime,
@@ -180,7 +180,7 @@ impl Run {
         })
     }
 
-    /// The phases, one after the other.
+    /// Runs all phases in order, from forming the cluster to judging the history.
     fn story(&mut self, dir: &Path, lying_disks: bool) -> anyhow::Result<()> {
         let nodes = self.config.nodes;
         let seed = self.config.seed;
@@ -269,7 +269,7 @@ impl Run {
         self.until("every client ends what it began", CLOSE_LIMIT, |_| {
             working.iter().all(tokio::task::JoinHandle::is_finished)
         })?;
-        // What its client gave up may still be done.
+        // A request that its client abandoned may still commit.
         let calm = self.cluster.time.now() + ns(CALM);
         self.until("nothing is on its way any more", CLOSE_LIMIT, |run| {
             run.cluster.time.now() >= calm
@@ -320,7 +320,7 @@ impl Run {
         self.judge(dir)
     }
 
-    /// One tick of everything, then a look at it.
+    /// Advances the clients and all machines by one tick, then checks the invariants.
     fn tick(&mut self) -> anyhow::Result<()> {
         self.client_runtime.tick();
         let lost = self.replacement.lose.lock().take();
@@ -363,7 +363,8 @@ impl Run {
         }
     }
 
-    /// A node that stopped by itself is started again, if it had a reason to stop.
+    /// Handles a node that stopped by itself: reports a violation if no fault explains it, and
+    /// schedules a restart unless the node was removed.
     fn take_end(&mut self, at: usize, ended: &Ended) {
         let reply = self.nemesis.was_told_to_fail(&self.cluster, at);
         let name = format!("n{}", at + 1);
@@ -404,7 +405,7 @@ impl Run {
         self.nemesis.restart_later(&mut self.cluster, at);
     }
 
-    /// Ticks until `done`, for `limit` at most.
+    /// Ticks until `done` returns true. Reports a violation if that takes longer than `limit`.
     fn until(
         &mut self,
         what: &str,
@@ -425,7 +426,7 @@ impl Run {
         Ok(())
     }
 
-    /// Ticks until a task of the clients' machine has its answer.
+    /// Spawns `work` on the clients' runtime, ticks until it finishes, and returns its result.
     fn job<T: Send + 'static>(
         &mut self,
         what: &str,
@@ -437,7 +438,7 @@ impl Run {
         self.client_runtime.runtime.block_on(working)?.with_context(|| what.to_owned())
     }
 
-    /// Returns what clients share whose requests are not part of the history.
+    /// Creates a context for clients whose requests are not recorded in the history.
     fn unrecorded_clients(&self, deadline: Duration) -> anyhow::Result<Arc<ClientContext>> {
         Ok(Arc::new(ClientContext {
             time: self.cluster.time.clone(),
@@ -463,7 +464,8 @@ impl Run {
         self.not_ready().is_empty()
     }
 
-    /// Why the cluster is not ready: every node up and a voter, one leader, nobody behind.
+    /// Returns the reasons why the cluster is not ready. It is ready when every node is up, is a
+    /// voter, is not lagging, and knows the same leader.
     fn not_ready(&self) -> Vec<String> {
         let mut why = Vec::new();
         let mut leaders = Vec::new();
@@ -486,7 +488,7 @@ impl Run {
                 why.push(format!("{}: {}", host.name, reasons.join(", ")));
             }
             leaders.push(node.leader_name());
-            // A removal that the operator gave up may be done late.
+            // A removal that the operator abandoned may complete later.
             if !voters.iter().all(|half| half.contains(&node.observe().id)) {
                 why.push(format!("{} does not vote", host.name));
             }
@@ -508,7 +510,7 @@ impl Run {
         let Some(host) = self.cluster.hosts.get(at).filter(|host| host.node.is_some()) else {
             return;
         };
-        // Its node runs until its check of the pages gets to the damage.
+        // Skips a deliberately damaged disk, whose node runs until its page check finds the damage.
         if *self.replacement.damaged.lock() == Some(at) {
             return;
         }
@@ -546,13 +548,13 @@ impl Run {
         let did_little = coverage.is_some_and(|it| it.verdict == Verdict::Unknown);
         for finding in &judgement.findings {
             self.trace.event("judge", &format!("{}: {:?}", finding.checker, finding.verdict));
-            // A short run shows little, and a search may be too long.
+            // A short run may cover too little, and the linearizability search may give up.
             let may_be_unsure = ["coverage", "wgl"].contains(&finding.checker.as_str());
             let notes = finding.notes.join("; ");
             match finding.verdict {
                 Verdict::True => {}
                 Verdict::Unknown if may_be_unsure => {}
-                // The summary names it, so that a sweep shows how often that happens.
+                // Counted in the summary, so that a sweep shows how often a checker had no data.
                 Verdict::Unknown if did_little && finding.checked == 0 => {
                     self.nemesis.count(&format!("nothing to check for {}", finding.checker));
                 }
@@ -566,7 +568,7 @@ impl Run {
     }
 }
 
-/// Staff's token and all customers, the fresh ones last.
+/// Returns the staff token and all customers. The last `FRESH` customers are for the sell-out.
 fn people(config: &Config) -> anyhow::Result<(String, Vec<Customer>)> {
     let keys = Keys::new(&MasterKey::parse(MASTER_KEY)?)?;
     let id =
@@ -579,7 +581,7 @@ fn people(config: &Config) -> anyhow::Result<(String, Vec<Customer>)> {
     Ok((keys.mint(id(0), Role::Admin, 7200), customers.collect()))
 }
 
-/// Where a run keeps its files: one place per process.
+/// Creates and returns the run directory, which is unique per seed and process.
 pub fn directory(store: &Path, seed: u64) -> anyhow::Result<PathBuf> {
     let dir = store.join(format!("sim-{seed}-{}", std::process::id()));
     std::fs::create_dir_all(&dir).with_context(|| format!("cannot create {}", dir.display()))?;

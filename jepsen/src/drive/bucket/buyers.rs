@@ -12,12 +12,12 @@ use crate::record::payment::UNIT_PRICE;
 
 /// The time from one buyer's arrival to the next.
 const ARRIVAL_PAUSE: Duration = Duration::from_millis(40);
-/// How often a buyer tries a card. The provider declines one in nine.
+/// The maximum number of card payment attempts per buyer. The provider declines one in nine.
 const CARDS_MAX: usize = 2;
 
 impl World {
-    /// Has `count` buyers arrive one after the other, at each of the hosts in turn, and waits for them.
-    /// Returns how many have paid.
+    /// Has `count` buyers arrive one after the other, at each of the hosts in turn, and waits for
+    /// them. Returns how many have paid.
     pub(super) fn sell_out(
         &self,
         hosts: &[&Host],

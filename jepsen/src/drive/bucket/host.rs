@@ -14,10 +14,10 @@ use serde_json::Value;
 use crate::drive::http_client::HttpClient;
 use crate::record::http::Request;
 
-/// How long a condition may take to hold.
+/// The time limit of `wait_for`.
 const WAIT_TIME: Duration = Duration::from_mins(1);
 const POLL_PERIOD: Duration = Duration::from_millis(25);
-/// Longer than a node waits for the provider and the bucket.
+/// The HTTP timeout. It is longer than a node's timeouts for the provider and the bucket.
 const RESPONSE_TIME: Duration = Duration::from_secs(20);
 
 /// The product's binary, run in a run directory.
@@ -38,7 +38,7 @@ impl Program {
         command
     }
 
-    /// Runs a line, and adds it to `commands.log` with all that it has printed.
+    /// Runs a command line, and appends it and its output to `commands.log`.
     pub(super) fn attempt(&self, line: &str) -> anyhow::Result<Output> {
         let output = self.command(line).output().context("cannot start the program")?;
         let mut log =
@@ -105,7 +105,7 @@ impl Host {
         let log = self.program.dir.join(format!("{}.log", self.name));
         let mut serve =
             self.program.command(&format!("serve --config {}/cluster.toml --form-once", self.name));
-        // A fault build refuses to start without this, and other builds ignore it.
+        // A fault build refuses to start without this variable, and other builds ignore it.
         serve.env("FIRSTCOME_FAULT_SOCKET", format!("{}.socket", self.name));
         serve.stdout(Stdio::null()).stderr(File::options().append(true).create(true).open(log)?);
         *self.process.0.lock().unwrap_or_else(PoisonError::into_inner) = Some(serve.spawn()?);

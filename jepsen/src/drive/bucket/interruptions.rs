@@ -1,5 +1,6 @@
-//! Interrupts a reopening before and after each of its requests to the bucket and the provider, runs it
-//! again, and records how it ends. Each case begins with the same data, bucket and books.
+//! Interrupts a reopening before and after each of its requests to the bucket and the provider,
+//! reruns it, and records the result. Each case starts from the same data, bucket contents and
+//! provider transactions.
 
 use std::collections::BTreeSet;
 use std::fs;
@@ -15,18 +16,19 @@ use super::world::{REOPEN, World};
 use crate::drive::provider::{self, Books};
 use crate::record::bucket::{Ending, Reopening};
 
-/// How long the leader may take to finish what a reopening has left.
+/// How long the leader may take to finish the work that a reopening leaves behind.
 const SETTLE_TIME: Duration = Duration::from_secs(10);
 const RESTORE_ALARMS: [&str; 4] = ["restored", "stale_data", "cloned", "orders_lost"];
 
 /// How one run is interrupted.
 #[derive(Clone, Copy, Debug)]
 struct Case {
-    /// The number of the request, counted from 1.
+    /// The number of the request to interrupt, counted from 1.
     request: usize,
-    /// Whether the request takes effect.
+    /// Whether the interruption comes after the request has taken effect, rather than before.
     is_after: bool,
-    /// Whether the node is killed. Otherwise that service fails for the rest of the run.
+    /// Whether the node is killed too. In any case, the request's service fails for the rest of the
+    /// run.
     kills: bool,
 }
 
@@ -46,7 +48,7 @@ struct Interrupter {
     hit: Option<(Service, String)>,
 }
 
-/// What becomes of a request.
+/// Whether a request is served, or lost before or after it takes effect.
 enum Fate {
     Served,
     LostBeforeEffect,
@@ -83,7 +85,7 @@ struct Start<'a> {
 /// Restores the lost shop, and reopens it once cleanly and once for each case.
 pub(super) fn run(world: &World, sale: &str, plan: &Plan) -> anyhow::Result<()> {
     let host = world.restore("--connections keep")?;
-    // The reconciliation is done first, so that its requests are not taken for the reopening's.
+    // Reconciles first, so that those requests are not counted as the reopening's.
     host.run("reopen --dry-run")?;
     host.process.kill();
     copy_folder(&host.folder(), &world.program.dir.join("start"))?;
@@ -111,8 +113,8 @@ pub(super) fn run(world: &World, sale: &str, plan: &Plan) -> anyhow::Result<()> 
 }
 
 impl Start<'_> {
-    /// Goes back to the start, reopens twice, and records the ending. Returns how many requests the first
-    /// run has made.
+    /// Resets the shop, runs `reopen` with the interruption and again without, and records the
+    /// result. Returns the number of requests that the first run made.
     fn reopen(&self, case: Option<Case>) -> anyhow::Result<usize> {
         let Self { world, host, .. } = self;
         self.reset()?;
@@ -153,7 +155,7 @@ impl Start<'_> {
         host.start()
     }
 
-    /// Lets the interrupter decide the fate of every request.
+    /// Installs the interrupter as the fault chooser of the bucket and the provider.
     fn connect(&self, interrupter: &Arc<Mutex<Interrupter>>) {
         let shared = Arc::clone(interrupter);
         let meet = move |service, request| {

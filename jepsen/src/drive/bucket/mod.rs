@@ -1,7 +1,8 @@
-//! Runs in which a shop with a bucket outlives its hosts. They are set up, lost, cloned, restored and
-//! reopened with the commands of the manual, while buyers pay at a provider that keeps books.
+//! Tests that a shop with a backup bucket survives the loss of its hosts. Hosts are set up, lost,
+//! cloned, restored and reopened with the documented commands, while buyers pay at a provider that
+//! records every transaction.
 //!
-//! - `host`: one host and its commands; `world`: all that outlives the hosts; `buyers`: the workload
+//! - `host`: one host and its commands; `world`: what outlives the hosts; `buyers`: the workload
 //! - `nemeses`: what happens in each run; `interruptions`: the nemesis that interrupts a reopening
 
 mod buyers;
@@ -28,7 +29,7 @@ use crate::record::{bucket as record, timestamp};
 pub struct Plan {
     /// The product's binary.
     pub binary: PathBuf,
-    /// What happens.
+    /// The failure scenario.
     pub nemesis: Nemesis,
     /// How many hosts the shop has at first.
     pub hosts: usize,

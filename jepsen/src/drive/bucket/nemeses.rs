@@ -1,4 +1,4 @@
-//! What happens to the shop in each run.
+//! The failure scenarios of the bucket tests.
 
 use std::sync::{Arc, Barrier, Mutex, PoisonError};
 use std::thread;
@@ -18,7 +18,7 @@ const UNITS: u64 = 12;
 /// More buyers than units, so that any unit which a shop believes to be free is taken.
 const BUYERS: u64 = 2 * UNITS;
 const KEEP: &str = "--connections keep";
-/// For a restore while an old host still answers.
+/// The flags for a restore while an old host is still running.
 const KEEP_BY_FORCE: &str = "--connections keep --force";
 /// How long a shop may take to raise an alarm.
 const ALARM_TIME: Duration = Duration::from_secs(30);
@@ -96,7 +96,8 @@ impl Shop<'_> {
         world.set_weather(Weather::Down);
         self.sell_some(2)?;
         world.set_weather(Weather::Flaky);
-        // The restart resets the count of unprotected calls, and the next payments await the catch-up.
+        // The restart resets the count of unprotected calls, so the next payments wait for the
+        // bucket to catch up.
         self.restart_hosts()?;
         self.sell_some(3)?;
         world.check_health(self.hosts[0], "the shop with a flaky bucket")?;
@@ -125,7 +126,7 @@ impl Shop<'_> {
         let older = self.restore_older_backup()?;
         for weather in [Weather::Throttling, Weather::Flaky, Weather::Down] {
             world.set_weather(weather);
-            // The command line refuses by itself, so the node is asked directly too.
+            // The CLI has its own check and may refuse, so also try the node's API directly.
             let choices = serde_json::json!({ "refund_unknown": true });
             if older.attempt(REOPEN)? == Some(0)
                 || older.post("/v1/cluster/reopenings", &world.admin()?, choices).is_some()
@@ -169,7 +170,7 @@ impl Shop<'_> {
         self.sell_some(3)?;
         let new = world.restore(KEEP_BY_FORCE)?;
 
-        // The reopening has found nothing, and its claim is held up on the way to the bucket.
+        // Blocks the reopening's claim upload, after its checks have found no problem.
         let meeting = Arc::new(Barrier::new(2));
         let held = Mutex::new(Some(Arc::clone(&meeting)));
         world.bucket.state().chooser = Some(Arc::new(move |operation, key: &str| {
@@ -235,7 +236,7 @@ impl Shop<'_> {
         }
         world.check_health(real, "the real shop beside a copy")?;
 
-        // This copy takes itself for the real shop, but has never touched the real folder.
+        // This copy believes that it is the real shop, but never writes to the real bucket folder.
         let trial = world.restore(KEEP_BY_FORCE)?;
         trial.run("connection remove backup")?;
         trial.run("reopen --yes --force")?;
@@ -292,7 +293,8 @@ impl Shop<'_> {
         world.restore_from("older.backup", KEEP)
     }
 
-    /// Restores the shop from the bucket, reopens it, and offers all that it believes to be free.
+    /// Restores the shop from the bucket, reopens it, and sells every unit that it considers
+    /// available.
     fn restore_and_sell_out(&self) -> anyhow::Result<()> {
         let world = self.world;
         let host = world.restore(KEEP)?;
@@ -303,8 +305,8 @@ impl Shop<'_> {
         world.finish(&host)
     }
 
-    /// Waits until a host has one of these alarms, and returns its position. The checkers judge what it
-    /// means if none has.
+    /// Waits until a host raises one of these alarms, and returns its index. Returns `None` on
+    /// timeout, and leaves the verdict to the checkers.
     fn await_alarm(&self, hosts: &[&Host], names: &[&str]) -> anyhow::Result<Option<usize>> {
         let admin = self.world.admin()?;
         let has_alarm = |host: &&Host| {

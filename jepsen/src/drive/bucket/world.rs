@@ -1,4 +1,5 @@
-//! All that outlives the hosts: the bucket, the provider, the owner's master key, and the record.
+//! Everything that outlives the hosts: the bucket, the provider, the master key, and the run's
+//! record.
 
 use std::fs::{self, File};
 use std::path::Path;
@@ -16,14 +17,14 @@ use crate::record::bucket::{BucketRun, HealthCheck};
 use crate::record::payment::UNIT_PRICE;
 use crate::seed::Seed;
 
-/// No host serves browsers or contacts the internet, and a busy machine causes no alarm. Outside
-/// production, tokens that the master key has signed need no account.
+/// Flags that keep hosts from serving browsers, contacting the internet, or raising alarms on a
+/// busy machine. Outside production, tokens signed with the master key need no account.
 const SETTINGS: &str = "--url https://localhost --accept-acme-terms --set node.production=false \
     --set tls.acme.name= --set node.listen.https= --set node.listen.http= --set beacon.relays= \
     --set autopilot.promote_after=0s --set disk.slow=1h";
 pub(super) const REOPEN: &str = "reopen --yes --refund-unknown";
 const BUCKET_KEY: &str = "--key-id jepsen --secret-file s3.secret";
-/// The secret of that key, which a real server must have too.
+/// The secret of `BUCKET_KEY`. A real S3 server must be configured with it too.
 const BUCKET_SECRET: &str = "jepsen-secret";
 /// How long a shop may take to record the payments that were under way when it was lost.
 const SETTLE_TIME: Duration = Duration::from_secs(20);
@@ -102,7 +103,8 @@ impl World {
         state.page_keys = if matches!(weather, Weather::Flaky) { 5 } else { 1000 };
     }
 
-    /// Starts a shop with the provider and the bucket, and returns its hosts once it has claimed that.
+    /// Starts a shop of `count` hosts with the provider and the bucket, and returns the hosts once
+    /// the shop has claimed the bucket.
     pub(super) fn found(&self, count: usize) -> anyhow::Result<Vec<Host>> {
         let first = Host::new(&self.program)?;
         let name = &first.name;
@@ -126,7 +128,7 @@ impl World {
         Ok(hosts)
     }
 
-    /// Adds a host to the shop of `first`, and waits until that has this many voters.
+    /// Adds a host to the cluster of `first`, and waits until the cluster has `voters` voters.
     fn join(&self, first: &Host, voters: usize) -> anyhow::Result<Host> {
         let invitation = first.run("cluster invite --json")?;
         let token = invitation.split('"').find(|word| word.starts_with("fcj_"));
@@ -146,7 +148,8 @@ impl World {
         Ok(host)
     }
 
-    /// Returns the command that connects the run's folder of the bucket, with `suffix` after its name.
+    /// Returns the command that connects the run's folder of the bucket, with `suffix` after its
+    /// name.
     pub(super) fn connect_bucket(&self, suffix: &str) -> String {
         format!("connection set backup --bucket-url {}{suffix} {BUCKET_KEY}", self.bucket_url)
     }
@@ -160,12 +163,13 @@ impl World {
         wait_for("the bucket is claimed", || (self.count_claims() >= count).then_some(()))
     }
 
-    /// Restores the shop from the bucket on a new host, and starts that. `flags` has `--connections`.
+    /// Restores the shop from the bucket on a new host, and starts it. `flags` must include
+    /// `--connections`.
     pub(super) fn restore(&self, flags: &str) -> anyhow::Result<Host> {
         self.restore_from(&format!("{} {BUCKET_KEY}", self.bucket_url), flags)
     }
 
-    /// The same from any source.
+    /// Like `restore`, but from any `source`, such as a backup file.
     pub(super) fn restore_from(&self, source: &str, flags: &str) -> anyhow::Result<Host> {
         let host = Host::new(&self.program)?;
         let name = &host.name;
@@ -194,7 +198,8 @@ impl World {
 
     /// Records whether a shop that should be healthy can open a sale, and sell from it.
     pub(super) fn check_health(&self, host: &Host, subject: &str) -> anyhow::Result<()> {
-        // A payment makes the shop look at its bucket, so any reason to close shows afterwards.
+        // A payment makes the shop check its bucket, so any alarm that would close it is raised by
+        // then.
         let sells = match self.open_sale(host, 3) {
             Ok(sale) => self.sell_out(&[host], &sale, 3)? > 0,
             Err(_) => false,
@@ -224,7 +229,8 @@ impl World {
         }
     }
 
-    /// Records the provider's books, and what `host` has of the orders. It is the shop that has survived.
+    /// Records the provider's charges, and the order statuses and alarms of `host`, the surviving
+    /// shop.
     pub(super) fn finish(&self, host: &Host) -> anyhow::Result<()> {
         self.set_weather(Weather::Calm);
         let admin = self.admin()?;

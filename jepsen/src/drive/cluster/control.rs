@@ -10,7 +10,7 @@ use std::time::Duration;
 use anyhow::{Context, bail};
 use serde_json::{Value, json};
 
-/// A thread of its own answers the socket, at once unless the process is stopped.
+/// The response timeout. A dedicated thread serves the socket, so only a stopped process is slow.
 const ANSWER_LIMIT: Duration = Duration::from_secs(2);
 
 /// Sends one request; returns the node's status afterwards.
@@ -29,7 +29,7 @@ pub fn send(socket: &Path, request: &Value) -> anyhow::Result<Value> {
     Ok(answer)
 }
 
-/// What is armed and what has fired.
+/// Returns which faults are armed on a node, and which have fired.
 pub fn status(socket: &Path) -> anyhow::Result<Value> {
     send(socket, &json!({"do": "status"}))
 }

@@ -2,8 +2,8 @@
 //!
 //! A cut drops packets at the receiver, so both ends keep half-open connections and the kernel
 //! retransmits, which a proxy cannot imitate. Loss is random per packet. There is no delay:
-//! [`wan`](super::wan) adds that. The host's address on the bridge reaches every node's REST port despite
-//! any cut, because only the addresses of other nodes are dropped.
+//! [`wan`](super::wan) adds that. The host's address on the bridge reaches every node's REST port
+//! despite any cut, because only the addresses of other nodes are dropped.
 //!
 //! Everything created here is called `fcj<process id>...`. What a crashed run left behind has the
 //! id of a process that no longer exists; the next run removes it.
@@ -19,7 +19,7 @@ use super::network::{Addresses, CutMode, Network, Shape, Traffic};
 
 /// Prefix of every name created here.
 const PREFIX: &str = "fcj";
-/// Ports inside a namespace, where nobody else can take them.
+/// Fixed ports, which are always free inside a namespace.
 const API_PORT: u16 = 8080;
 const PEER_PORT: u16 = 9090;
 /// The host's address on the bridge.
@@ -209,7 +209,8 @@ fn set_up(run: u32, nodes: usize) -> Vec<Vec<String>> {
         |line: String| commands.push(line.split(' ').map(str::to_owned).collect());
     let bridge = bridge(run);
     let host = address(run, usize::from(HOST) - 1);
-    // A bridge without an address of its own takes that of a port, and changes it when the port leaves.
+    // Without a fixed MAC address, a bridge takes one of its ports', and changes it when that port
+    // leaves.
     record_event(format!("ip link add {bridge} address 02:00:00:00:01:00 type bridge"));
     record_event(format!("ip addr add {host}/24 dev {bridge}"));
     record_event(format!("ip link set {bridge} up"));

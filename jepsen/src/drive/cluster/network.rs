@@ -5,8 +5,8 @@
 //! way and responses the other, so with a one-way cut the requests of the other direction arrive
 //! and their responses are lost. There are four back-ends: [`Direct`] (nothing can be broken), the
 //! [`proxy`](super::proxy) (no privileges), [`netns`](super::netns) (root; half-open connections
-//! and random loss) and [`wan`](super::wan) (root; distant hosts). [`NoopNetwork`] wraps any of them and breaks
-//! nothing: a run that claims faults with it must not count.
+//! and random loss) and [`wan`](super::wan) (root; distant hosts). [`NoopNetwork`] wraps any of
+//! them and breaks nothing: a run that claims faults with it must not count.
 
 use std::any::Any;
 use std::fmt;
@@ -80,7 +80,7 @@ pub struct Traffic {
 /// Where a node listens.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub struct Addresses {
-    /// REST; reachable from here under every fault.
+    /// The REST address, which the harness can reach under every fault.
     pub api: SocketAddr,
     /// For other nodes.
     pub peer: SocketAddr,
@@ -94,7 +94,7 @@ pub trait Network: Any + fmt::Debug + Send {
     /// The address that `from` must dial to reach `to`; `None`: its own address.
     fn dial(&self, from: usize, to: usize) -> Option<SocketAddr>;
 
-    /// A command that runs the program where this node lives.
+    /// Returns a command that runs `program` in the network environment of the node `at`.
     fn command(&self, at: usize, program: &Path) -> Command;
 
     /// Cuts the link: nothing from `from` reaches `to` any more.
@@ -197,8 +197,8 @@ pub(super) fn loopback(nodes: usize) -> anyhow::Result<(Vec<Addresses>, Vec<TcpL
     Ok((pairs.collect(), held))
 }
 
-/// A loopback address for this process alone. A stopped node must find its port free again, and
-/// outgoing connections of this machine only take ports of 127.0.0.1.
+/// Returns a loopback address that only this process uses. A restarted node needs its port to be
+/// free, and outgoing connections only take ports on 127.0.0.1.
 pub(super) fn own_loopback() -> IpAddr {
     let [_, high, middle, low] = std::process::id().to_be_bytes();
     // Never 127.0.0.1 itself: the second part is at least 64.

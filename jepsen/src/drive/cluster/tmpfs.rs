@@ -7,7 +7,7 @@ use std::process::{Command, Stdio};
 
 use anyhow::{Context, ensure};
 
-/// Several times what a run needs.
+/// The mount option for the disk size, which is several times what a run needs.
 const SIZE: &str = "size=192m";
 /// The file that fills the disk.
 const BALLAST: &str = "ballast";

@@ -13,7 +13,7 @@ use crate::drive::http_client::HttpClient;
 use crate::record::http::Request;
 use crate::record::timestamp;
 
-/// A running node answers these from memory.
+/// The response timeout. It is short because a node serves these requests from memory.
 const ANSWER_LIMIT: Duration = Duration::from_millis(400);
 
 /// The status of one node.

@@ -1,5 +1,6 @@
-//! The buyers of `pages`: a drop through the storefront. Ten buyers come every second, each to one node.
-//! They open the sale, click, and pay with the product's sandbox if they have won.
+//! The buyers of the `pages` workload, a drop through the storefront. Ten buyers arrive per second,
+//! each at one node. They open the sale, click Buy, and pay with the sandbox provider if they got a
+//! unit.
 
 mod browser;
 

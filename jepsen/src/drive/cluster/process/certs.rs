@@ -8,7 +8,7 @@ use super::Cluster;
 /// One certificate authority of a run.
 #[derive(Clone, Debug)]
 pub struct Authority {
-    /// Where the nodes read their files.
+    /// The directory from which the nodes read their certificates.
     shared: PathBuf,
     /// The authority's own files.
     own: PathBuf,

@@ -26,8 +26,8 @@ use crate::record::http::{Request, Response};
 
 /// How often a condition is checked while waiting for it.
 const POLL_EVERY: Duration = Duration::from_millis(50);
-/// A node that is asked to stop hands over leadership, finishes its requests and saves a
-/// checkpoint.
+/// The time limit for a graceful shutdown, in which a node transfers leadership, finishes its
+/// requests and saves a checkpoint.
 const STOP_LIMIT: Duration = Duration::from_secs(30);
 /// Marks a fault build in `--version`.
 const FAULT_MARK: &str = "+fault";
@@ -35,9 +35,9 @@ const FAULT_MARK: &str = "+fault";
 /// Which of the binaries a node runs.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug)]
 pub enum Build {
-    /// The one under test.
+    /// The build under test.
     Current,
-    /// The one before it.
+    /// The previous release.
     Previous,
 }
 
@@ -46,7 +46,7 @@ pub enum Build {
 pub struct ClusterConfig {
     /// The product's binary.
     pub binary: PathBuf,
-    /// The one before it, for upgrades. The nodes start with it.
+    /// The binary of the previous release, for upgrade tests. The nodes start with it.
     pub previous: Option<PathBuf>,
     /// How many nodes form the cluster.
     pub founders: usize,
@@ -54,7 +54,7 @@ pub struct ClusterConfig {
     pub settings: Vec<String>,
     /// Environment of every node.
     pub environment: Vec<(String, String)>,
-    /// Founders and spares.
+    /// The network, with addresses for the founders and the spares.
     pub network: Box<dyn Network>,
     /// Puts every data directory on a small disk of its own.
     pub small_disks: bool,
@@ -118,7 +118,7 @@ pub struct Cluster {
     pub advanced_ms: i64,
     /// Whether nodes start with the test clock, which lets staff move log time.
     pub has_test_clock: bool,
-    /// Who issues certificates to the nodes, if they use any.
+    /// The certificate authority of the nodes, if they use TLS.
     pub authority: Option<Authority>,
     binary: PathBuf,
     previous: Option<PathBuf>,
@@ -282,7 +282,8 @@ impl Cluster {
             command.args(["--set", setting]);
         }
         for (to, other) in self.nodes.iter().enumerate() {
-            // Also without a proxy: members may know each other by the addresses of an earlier run.
+            // Needed even without a proxy, because members may have stored the addresses of an
+            // earlier run.
             let address = self.network.dial(at, to).unwrap_or(other.peer);
             command.args(["--set", &format!("network.dial.{}={address}", other.name)]);
         }
@@ -466,7 +467,7 @@ impl Drop for Cluster {
     fn drop(&mut self) {
         for node in &mut self.nodes {
             if let Some(mut child) = node.child.take() {
-                // Errors have nowhere to go. SIGKILL also ends a stopped process.
+                // Errors cannot be reported in `drop`. SIGKILL also ends a paused process.
                 _ = child.kill();
                 _ = child.wait();
             }

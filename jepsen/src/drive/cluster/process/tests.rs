@@ -1,4 +1,4 @@
-//! A shell script plays the product: these tests are about its process.
+//! Tests of process control, with a shell script in place of the product.
 
 use super::*;
 use crate::drive::cluster::network::Direct;
@@ -6,13 +6,13 @@ use crate::drive::cluster::network::Direct;
 /// How long a signal may take.
 const LIMIT: Duration = Duration::from_secs(20);
 
-/// One node of a product whose `serve` runs this script.
+/// Prepares a one-node cluster whose `serve` command runs the given shell script.
 pub(crate) fn scripted(serve: &str, silent: bool) -> (tempfile::TempDir, Cluster) {
     let dir = tempfile::tempdir().unwrap();
     let binary = dir.path().join("product");
     let script = format!("#!/bin/sh\ncase $1 in --version) echo 1+fault;; serve) {serve};; esac\n");
-    // A shell writes the file. If this process had it open, even in a child that another test is
-    // just forking, it could not be executed.
+    // A shell writes the file. If this process opened it, a child forked by another test could
+    // inherit the handle, and executing the file would fail (ETXTBSY).
     let write = r#"printf %s "$1" > "$0" && chmod 755 "$0""#;
     let written = Command::new("sh").args(["-c", write]).arg(&binary).arg(script).status();
     assert!(written.unwrap().success());

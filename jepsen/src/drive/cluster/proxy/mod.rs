@@ -62,13 +62,13 @@ struct Shared {
 /// The two ends of a forwarded connection.
 #[derive(Debug)]
 struct Pair {
-    /// To the node that dialled.
+    /// The socket to the node that dialled.
     near: TcpStream,
-    /// To the node that was dialled.
+    /// The socket to the node that was dialled.
     far: TcpStream,
-    /// Bytes were lost, so the two ends no longer agree.
+    /// Whether bytes were dropped, which leaves a gap in the stream.
     tainted: AtomicBool,
-    /// To be closed with a reset, not in an orderly way.
+    /// Whether to close the connection with a reset instead of a FIN.
     reset: AtomicBool,
 }
 
@@ -121,7 +121,7 @@ impl Lane {
 impl Proxy {
     /// Starts a proxy for every ordered pair of nodes. `journal` records what they do.
     pub fn new(nodes: usize, journal: &Path) -> anyhow::Result<Self> {
-        // Reserved meanwhile, so that no proxy takes the port of a node that has not started.
+        // Holds the nodes' ports for now, so that no proxy takes one before its node starts.
         let (addresses, _held) = loopback(nodes)?;
         Self::between(addresses, journal)
     }
@@ -249,7 +249,8 @@ impl Link {
     }
 }
 
-/// Accepts connections until the run is over. While they are refused nobody listens.
+/// Accepts connections until the run is over. Closes the listener while the link refuses
+/// connections.
 fn listen_on(shared: &Arc<Shared>, at: SocketAddr, first: TcpListener) {
     let mut listener = Some(first);
     while !shared.there.is_closed() {

@@ -1,4 +1,4 @@
-//! Every mode, against nodes that echo. Node 0 has no listener here, it only calls.
+//! Tests every proxy mode against echo servers. The test acts as node 0 and dials node 1.
 
 use std::io::ErrorKind;
 
@@ -7,7 +7,7 @@ use crate::drive::cluster::network::NoopNetwork;
 
 /// Time limit for something that must happen.
 const LIMIT: Duration = Duration::from_secs(20);
-/// How long nothing may arrive where nothing should.
+/// How long to wait to confirm that nothing arrives.
 const SILENCE: Duration = Duration::from_millis(150);
 
 /// A node that sends back what it gets.
@@ -44,8 +44,8 @@ fn echoes(stream: &mut TcpStream, text: &[u8]) {
     assert_eq!(back, text);
 }
 
-/// Reads at most one byte, and returns the count. Unlike `read`, it retries when a signal interrupts
-/// it, which happens when another test's child process ends.
+/// Reads at most one byte, and returns the count. Unlike `read`, it retries when a signal
+/// interrupts it, which happens when another test's child process ends.
 fn read_byte(stream: &TcpStream) -> std::io::Result<usize> {
     stream.take(1).read_to_end(&mut Vec::new())
 }

@@ -2,8 +2,8 @@
 //! `ip` and a kernel with VXLAN.
 //!
 //! Each node routes what it sends to other nodes into a VXLAN tunnel that ends at the [`relay`]. So
-//! every packet pays the delay, those of TCP and TLS handshakes too, and the kernel needs no `netem`.
-//! Clients reach the nodes over the bridge, without delay.
+//! every packet pays the delay, those of TCP and TLS handshakes too, and the kernel needs no
+//! `netem`. Clients reach the nodes over the bridge, without delay.
 
 pub mod relay;
 
@@ -39,8 +39,8 @@ impl Wan {
         let port = socket.local_addr()?.port();
         let addresses: Vec<_> = hosts.addresses().iter().map(|it| it.peer.ip()).collect();
         for at in 0..nodes {
-            // The relay must see single packets, as on a wire. It gets them before anything has filled
-            // in their checksums, so the receiver does that (`remcsum`).
+            // The relay must see single packets, as on a wire. It gets them before anything has
+            // filled in their checksums, so the receiver does that (`remcsum`).
             let tunnel = format!(
                 "link add wan0 up address {} mtu 1450 gso_max_segs 1 type vxlan id 1 \
                  remote {remote} dstport {port} nolearning udpcsum remcsumtx remcsumrx",

@@ -1,5 +1,5 @@
-//! The delay line between distant hosts: it holds each packet of their tunnels for half a round trip,
-//! and drops those that a fault does not let through.
+//! The delay line between distant hosts: it holds each packet of their tunnels for half a round
+//! trip, and drops those that a fault does not let through.
 //!
 //! Packets from one node to another stay in order.
 
