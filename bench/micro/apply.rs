@@ -95,7 +95,7 @@ fn apply(c: &mut Criterion) {
         );
     });
     group.finish();
-    // What was measured was sales, not refusals.
+    // Check that the benchmark measured successful purchases, not refusals.
     let sold = state
         .read(|view| view.get::<Pool>(PoolId::Sale(SALE)))
         .expect("readable")

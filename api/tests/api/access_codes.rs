@@ -1,4 +1,4 @@
-//! Access codes: making them, their uses, and the limit on guesses.
+//! Access codes: creating and redeeming them, and the rate limit on guesses.
 
 use std::collections::BTreeSet;
 use std::time::Duration;
@@ -175,7 +175,8 @@ async fn an_access_code_stays_bound_to_its_buyer_after_they_leave_a_draw() {
     order(&site, 3, &sale, &code).send().await.is(201);
 }
 
-/// Three wrong codes for an account and five for an address, behind a proxy on this machine.
+/// Starts a site that allows three wrong codes per account and five per IP address, and trusts
+/// loopback as a proxy.
 async fn guarded() -> Site {
     let rate = |requests| Some(Rate::new(requests, Duration::from_hours(24)));
     let limits = RateLimits {
@@ -197,14 +198,14 @@ async fn wrong_access_codes_are_rate_limited_per_account_across_all_ordering_rou
     let replies = join_all((0..12).map(|_| order(&site, 1, &sale, WRONG).send())).await;
     let count = |status| replies.iter().filter(|reply| reply.status == status).count();
     assert_eq!((count(403), count(429)), (3, 9));
-    // Or else the response would still tell which code is right.
+    // The right code is refused too, or the response would reveal which code is right.
     for way in [order, order_for, enter] {
         let refused = way(&site, 1, &sale, &code).send().await;
         refused.is_problem(429, "rate_limited");
         assert!(refused.header("retry-after").unwrap().parse::<u32>().unwrap() > 1);
     }
     site.order(1, "k", &site.sale(1, 1).await, 1).send().await.is(201);
-    // Right codes do not count, and staff are not held to one customer's guesses.
+    // Correct codes do not count towards the limit, and one customer's guesses do not block staff.
     for _ in 0..4 {
         let held = order_for(&site, 2, &sale, &code).send().await.is(201);
         cancel(&site, &site.customer(2), &held).await;

@@ -1,5 +1,5 @@
-//! Crosses each change of an account with each thing that was issued before it. The expected results are
-//! read from the table in the manual.
+//! Tests each kind of account change against each session, code, key or mail issued before it. The
+//! expected results are read from the table in the manual.
 
 use serde_json::{Value, json};
 
@@ -15,7 +15,7 @@ const MOVED: &str = "moved@example.com";
 const WISHED: &str = "wished@example.com";
 const NEW_PASSWORD: &str = "quite another one";
 
-/// An account with one of everything.
+/// An account with one of each kind of session, code, key and queued mail.
 struct Account {
     site: Site,
     id: Value,
@@ -160,7 +160,7 @@ impl Account {
         if issued == "API keys" {
             return site.get("/v1/admin/orders").token(&self.api_key).send().await.status == 200;
         }
-        // What a block ends must not return when the block is lifted.
+        // Credentials that a block revoked must stay revoked after the block is lifted.
         if change == "Blocking" {
             self.manage(json!({ "blocked": false })).await.is(200);
         }

@@ -6,7 +6,7 @@ use serde_json::{Value, json};
 use crate::accounts::{PASSWORD, access, login, post};
 use crate::site::{Ask, Reply, Site};
 
-/// A route with a body that has the right shape, and the members that it cannot do without.
+/// A route, a well-formed body for it, and the body's required fields.
 struct Route {
     method: &'static str,
     path: &'static str,
@@ -214,7 +214,7 @@ async fn text_fields_are_accepted_up_to_their_maximum_length_and_refused_beyond_
             None => assert_eq!(reply.is(200)[name], json!(value)),
         }
     }
-    // Two ways to write the same letter are one.
+    // A letter with a combining accent is normalized to its composed form.
     let name = json!({ "name": " e\u{301}ric " });
     let shown = ask(&site, &token, "PATCH", "/v1/me").json(&name).send().await.is(200);
     assert_eq!(shown["name"], json!("\u{e9}ric"));

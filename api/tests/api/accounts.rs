@@ -461,7 +461,7 @@ async fn unsent_mails_are_listed_with_their_error_but_without_the_recipient() {
     customer.is_problem(403, "permission_denied");
 }
 
-/// Number and state of each key of a name.
+/// Returns the number and state of each cluster key with this name.
 async fn keys_named(site: &Site, name: &str) -> Vec<(u64, String)> {
     let ring = site.get("/v1/admin/keys").token(&site.admin()).send().await.is(200);
     let keys = ring["keys"].as_array().unwrap().iter().filter(|key| key["name"] == name);
@@ -470,7 +470,7 @@ async fn keys_named(site: &Site, name: &str) -> Vec<(u64, String)> {
     keys.map(shown).collect()
 }
 
-/// Sessions, codes and addresses from before go on while their keys are replaced.
+/// Sessions, codes and e-mail addresses from before the rotation stay valid.
 #[tokio::test(flavor = "multi_thread")]
 async fn sessions_codes_and_accounts_keep_working_while_cluster_keys_are_rotated() {
     let site = Site::start().await;
@@ -507,13 +507,13 @@ async fn sessions_codes_and_accounts_keep_working_while_cluster_keys_are_rotated
     refresh(&site, &old).send().await.is(200);
     refresh(&site, &new).send().await.is(200);
 
-    // What was mailed before is still good, and an address has one account at most.
+    // Codes mailed before the rotation still work, and an address still has at most one account.
     let typed = json!({ "email": "b@example.com", "code": sent });
     let confirmed = post(&site, "/v1/auth/email-verifications/confirm", &typed).send().await;
     let token = confirmed.is(200)["verification_token"].as_str().unwrap().to_owned();
     let body = sign_up_body("b@example.com", &token);
     post(&site, "/v1/auth/sign-up", &body).send().await.is(201);
-    // A request that crosses the move of its account to the new key would miss the account.
+    // Wait until the account has moved to the new key. A request during the move could miss it.
     let id = user["id"].as_str().unwrap().parse().unwrap();
     crate::support::shop::eventually(async || {
         let row = site.node.read(|rows| rows.get::<User>(id)).unwrap().unwrap();
@@ -550,7 +550,7 @@ async fn an_invalid_or_unauthorized_key_rotation_request_is_refused() {
     assert_eq!(keys_named(&site, "access_token").await.len(), 1);
 }
 
-/// Members are not rows, so their changes have an entry of their own.
+/// Cluster members are not stored as rows, so membership changes need a separate audit entry.
 #[tokio::test]
 async fn cluster_membership_requests_are_recorded_in_the_audit_log_even_if_refused() {
     let site = Site::start().await;
@@ -585,7 +585,7 @@ async fn in_production_a_master_key_token_can_only_create_the_first_admin() {
     site.get("/v1/cluster").token(access(&root)).send().await.is(200);
 }
 
-/// Receipts last longer than an account may: they say only whom it was about.
+/// Idempotency records can outlive an account, so they only identify the user.
 #[tokio::test(flavor = "multi_thread")]
 async fn idempotency_records_keep_no_personal_data_of_an_erased_account() {
     let site = Site::start().await;
@@ -777,7 +777,7 @@ async fn erasing_an_account_deletes_the_key_that_decrypts_its_personal_data() {
     assert_eq!(reveal_keyed().await.is(201)["email"], "a@example.com");
     assert_eq!(erase().await.status, 204);
     me(&site, &tokens).await.is_problem(403, "user_blocked");
-    // The repeat is a reveal of its own: no receipt shows the person again.
+    // A retried reveal runs again instead of being replayed, so it cannot show the erased data.
     assert_eq!(reveal_keyed().await.is(201)["email"], Value::Null);
     login(&site, "a@example.com", PASSWORD).send().await.is_problem(401, "login_refused");
     let reveal = format!("/v1/admin/orders/{}/reveals", order["id"].as_str().unwrap());
@@ -797,7 +797,7 @@ async fn erasing_an_account_deletes_the_key_that_decrypts_its_personal_data() {
     let last = site.ask("DELETE", "/v1/me").token(access(&root)).send().await;
     last.is_problem(409, "last_admin");
 
-    // The rows are gone, and with them the key of what old copies hold.
+    // Erasure also deleted the user's data key, so old copies of their data cannot be decrypted.
     site.node.snapshot().await.unwrap();
     let dir = site.stop().await;
     let files = written(&dir.path().join("n1"));

@@ -1,4 +1,4 @@
-//! Saved addresses: what customers keep, order to, and nobody else sees.
+//! Saved addresses: managing them, ordering to them, and hiding them from other users.
 
 use firstcome_api::ApiOptions;
 use firstcome_domain::Role;
@@ -8,7 +8,7 @@ use crate::site::{Ask, Reply, Site, written};
 
 const LIST: &str = "/v1/me/addresses";
 
-/// Has every field.
+/// Returns an address with every field set.
 fn whole() -> Value {
     json!({
         "label": "\u{c9d1}", "recipient": "Ren\u{e9}e O'Hara", "phone": "+82-10-1234-5678",
@@ -17,7 +17,7 @@ fn whole() -> Value {
     })
 }
 
-/// Has what is required.
+/// Returns an address with only the required fields.
 fn least(recipient: &str) -> Value {
     json!({ "recipient": recipient, "phone": "01012345678", "line1": "Sejong-daero 110" })
 }
@@ -134,7 +134,7 @@ async fn address_length_limits_count_characters_rather_than_bytes() {
     body["recipient"] = letters(51).into();
     let json = post(&site, 1, &body).send().await.is_problem(422, "validation_failed");
     assert_eq!(json["errors"][0]["pointer"], "/recipient");
-    // Letters that do not fit as they are sent, but as they are stored.
+    // The length limit applies after Unicode normalization, which shortens this name.
     let mut body = least(&"e\u{301}".repeat(50));
     body["country"] = "DE".into();
     let shown = post(&site, 1, &body).send().await.is(201);
@@ -225,7 +225,7 @@ async fn an_invalid_address_field_is_refused_with_a_json_pointer_to_it() {
     assert_eq!(kept, address);
 }
 
-/// Every field is at most as long as it may be, but sealed they are more than a row may hold.
+/// Each field is within its limit, but the encrypted address exceeds the row's size limit.
 #[tokio::test]
 async fn an_address_is_refused_if_its_total_size_is_too_large_although_each_field_fits() {
     let site = Site::start().await;
@@ -300,7 +300,7 @@ async fn a_change_with_a_stale_if_match_version_is_refused() {
     is_gone(&delete(&site, 1, &address).header("if-match", "\"3\"").send().await);
 }
 
-/// Without If-Match nobody's change is lost, and nobody is refused for somebody else's.
+/// Without `If-Match`, concurrent changes are neither lost nor refused as conflicts.
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_patches_of_different_fields_are_all_applied() {
     let site = Site::start().await;
@@ -417,7 +417,7 @@ async fn another_customers_address_is_not_found() {
     {
         site.ask(method, path).send().await.is_problem(401, "token_missing");
     }
-    // Staff have addresses of their own, like anybody.
+    // Staff have their own addresses too, and cannot see this customer's.
     for stranger in [site.customer(2), site.token(3, Role::Support), site.operator(), site.admin()]
     {
         let theirs = site.get(LIST).token(&stranger).send().await.is(200);

@@ -19,7 +19,7 @@ const NAMES: [&str; 5] = [
     "url",
 ];
 
-/// The settings that the advice would have an admin change.
+/// Returns the names of the settings that the diagnosis advises changing.
 async fn named(site: &Site) -> Vec<&'static str> {
     let found = site.get("/v1/cluster/diagnosis").token(&site.admin()).send().await.is(200);
     let advice = found["advice"].to_string();
@@ -75,7 +75,7 @@ async fn a_warning_about_orders_paid_through_the_sandbox_provider_appears_only_i
     assert_eq!(on_tests(false), None);
 }
 
-/// What the checklist misses, as `item: code code`.
+/// Returns the checklist's unfinished items, each as `item: code code`.
 async fn missing(site: &Site) -> Vec<String> {
     let list = site.get("/v1/admin/checklist").token(&site.operator()).send().await.is(200);
     let line = |item: &Value| {

@@ -1,4 +1,4 @@
-//! API keys: from their creation to their end.
+//! API keys, from creation to expiry or revocation.
 
 use std::time::Duration;
 
@@ -29,7 +29,7 @@ async fn staff(site: &Site, role: &str) -> (Value, Value) {
 
 #[tokio::test]
 async fn an_api_key_works_only_within_its_own_restrictions_and_its_owners_permissions() {
-    // This machine is a proxy, so that a test can come from anywhere.
+    // Trust loopback as a proxy, so that the test can choose its client address.
     let trusted_proxies = vec!["127.0.0.1/32".parse().unwrap()];
     let limits = RateLimits { trusted_proxies, ..RateLimits::default() };
     let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
@@ -44,7 +44,7 @@ async fn an_api_key_works_only_within_its_own_restrictions_and_its_owners_permis
         body
     };
 
-    // Scope: what the key has, and nothing else that its owner may.
+    // Scopes: the key has only its own scopes, not its owner's other permissions.
     let created = create(&site, root, &body(&["orders:read", "sales:write"], json!({}))).await;
     let location = created.header("location").unwrap().to_owned();
     let key = created.is(201);
@@ -82,7 +82,7 @@ async fn an_api_key_works_only_within_its_own_restrictions_and_its_owners_permis
     }
     get(&site, &near, "/v1/admin/orders").await.is_problem(403, "permission_denied");
 
-    // Time: after a second, the key is over.
+    // Expiry: the key expires after one second.
     let short = json!({ "ttl_seconds": 1 });
     let short = create(&site, root, &body(&["orders:read"], short)).await.is(201);
     let over = async {
@@ -96,7 +96,7 @@ async fn an_api_key_works_only_within_its_own_restrictions_and_its_owners_permis
     let over = tokio::time::timeout(Duration::from_secs(20), over).await.unwrap();
     over.is_problem(401, "token_expired");
 
-    // The owner: what they lose, the key loses.
+    // Owner: when the owner loses a permission, so does the key.
     manage(&site, root, &owner["id"], &json!({ "role": "support" })).await.is(200);
     get(&site, &key, "/v1/admin/orders").await.is(200);
     let sales = site.post("/v1/admin/sales").token(key["key"].as_str().unwrap()).json(&json!({}));
@@ -106,7 +106,7 @@ async fn an_api_key_works_only_within_its_own_restrictions_and_its_owners_permis
     manage(&site, root, &owner["id"], &json!({ "blocked": false })).await.is(200);
     get(&site, &key, "/v1/admin/orders").await.is(200);
 
-    // The end.
+    // Revocation.
     let path = format!("{KEYS}/{}", key["id"].as_str().unwrap());
     assert_eq!(site.ask("DELETE", &path).token(root).send().await.status, 204);
     let refused = get(&site, &key, "/v1/admin/orders").await.is_problem(401, "token_revoked");
@@ -158,7 +158,7 @@ async fn malformed_keys_are_rejected_and_keys_with_forbidden_scopes_cannot_be_cr
         (ask(json!(["everything"])), "/scopes/0"),
         (json!({ "name": " ", "scopes": ["orders:read"], "owner_id": owner }), "/name"),
         (json!({ "name": "x", "scopes": ["orders:read"], "owner_id": "root" }), "/owner_id"),
-        // The user of a tool has no row.
+        // The owner defaults to the caller, and a token of the master key has no user row.
         (json!({ "name": "x", "scopes": ["orders:read"] }), "/owner_id"),
         (
             json!({ "name": "x", "scopes": ["orders:read"], "owner_id": owner, "ttl_seconds": 31_536_001 }),
@@ -187,8 +187,8 @@ async fn malformed_keys_are_rejected_and_keys_with_forbidden_scopes_cannot_be_cr
     }
 }
 
-/// Story: the token that a shop's server had for a customer became one of staff when the customer
-/// did.
+/// Story: a token that a shop's server got for a customer gained staff access when that customer
+/// was promoted.
 #[tokio::test]
 async fn a_token_issued_for_a_customer_gains_no_staff_access_when_that_user_is_promoted() {
     let site = Site::start().await;

@@ -48,7 +48,7 @@ async fn send_back(site: &Site, order: &Value) {
     ask.token(&site.admin()).key(text(order, "id")).json(&body).send().await.is(201);
 }
 
-/// These columns of each line of an export.
+/// Returns the columns `names` of each data line of a CSV export.
 fn columns(file: &[String], names: &str) -> Vec<String> {
     let head: Vec<_> = file[0].split(',').collect();
     let line = |line: &String| {
@@ -64,7 +64,7 @@ async fn totals(site: &Site, token: &str, sale: &Value) -> Value {
     site.get(&path(sale, "/v1/admin/sales", "/totals")).token(token).send().await.is(200)
 }
 
-/// Paid, refunded, owed and net.
+/// Returns the paid, refunded, owed and net amounts.
 fn sums(totals: &Value) -> [i64; 4] {
     ["paid", "refunded", "owed", "net"].map(|name| totals[name]["amount"].as_i64().unwrap())
 }
@@ -173,7 +173,7 @@ async fn a_shipment_import_finds_orders_by_number_and_can_correct_a_tracking_num
     step(&site, &order, "settlements", json!({})).await;
     let id = text(&order, "id");
     let number = text(&order, "number");
-    // A correction can be taken back, and an empty carrier keeps its value.
+    // A correction can be undone, and an empty carrier cell keeps the current carrier.
     for (cells, counts, shown) in [
         ("A1,DHL", [1, 0, 0], "A1,DHL"),
         ("A1,", [0, 0, 1], "A1,DHL"),

@@ -248,12 +248,13 @@ async fn an_order_placed_before_the_sale_opens_gets_409_sale_not_open() {
     let sale = site.sale_of(&product, json!({ "opens_at": opens_at })).await;
     let json = site.order(1, "k", &sale, 1).send().await.is_problem(409, "sale_not_open");
     assert_eq!(json["opens_at"], opens_at);
-    // Answered from rows: see docs/internals/adr/0005-early-refusal-runs-the-rules-on-a-read.md.
+    // Refused early, by a read: see
+    // docs/internals/adr/0005-early-refusal-runs-the-rules-on-a-read.md.
     assert_eq!((&json["early"], &json["ticket"]), (&json!(true), &Value::Null));
     assert!(json["revision"].is_u64());
 }
 
-/// A window that is over, or opens at another time than anybody means, has to be insisted on.
+/// A sale that has closed, opened over a day ago or opens many years from now is likely a mistake.
 #[tokio::test]
 async fn creating_a_sale_with_dates_in_the_past_requires_the_allow_past_flag() {
     const DAY: i64 = 24 * 60 * 60 * 1_000;

@@ -9,7 +9,7 @@ use tokio::net::TcpStream;
 
 use crate::site::{Reply, Site, parse};
 
-/// A request of which only the head is sent so far.
+/// Sends only the head of a request, and returns the connection.
 async fn begun(site: &Site, path: &str, token: &str, length: usize) -> TcpStream {
     let mut stream = TcpStream::connect(site.address()).await.unwrap();
     let head = format!(
@@ -28,7 +28,7 @@ async fn answer(mut stream: TcpStream) -> Reply {
     parse(&answer)
 }
 
-/// Story: a stranger could have ten thousand bodies read and kept.
+/// Story: an anonymous client could make the node read and buffer ten thousand bodies.
 #[tokio::test]
 async fn a_refused_request_is_answered_without_waiting_for_its_body() {
     let site = Site::start().await;

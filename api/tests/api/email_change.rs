@@ -102,7 +102,7 @@ async fn an_email_change_requires_the_password_and_a_different_valid_address() {
     let no_account = json!({ "access_token": site.customer(1) });
     request_with(&site, &no_account, NEW, PASSWORD).await.is_problem(404, "not_found");
     confirm(&site, &no_account, NEW, "123456").await.is_problem(404, "not_found");
-    // None of that counted as a code for the address.
+    // None of the refused requests counted towards the new address's limit on codes.
     requested(&site, &tokens, NEW).await;
     assert_eq!(mails_to(&site, NEW).len(), 1);
 }
@@ -200,7 +200,7 @@ async fn an_email_change_completes_during_a_key_rotation() {
     }
     eventually(&is_rekeyed).await;
     assert_eq!(confirm(&site, &tokens, NEW, &code).await.is(200)["email"], NEW);
-    // The code was sent under the old key, so the account has to move once more.
+    // The code was sent under the old index key, so the account must be rekeyed again.
     eventually(&is_rekeyed).await;
     advance(&site, 3_600).await;
     eventually(async || {

@@ -194,7 +194,7 @@ async fn eight_digits(site: &Site, subject: &str) -> String {
     .await
 }
 
-/// Creates the buyer, and sends what concerns their account.
+/// Creates the buyer, and sends the operations on their account.
 async fn write_account(writer: &Writer<'_>) -> Value {
     let site = &writer.shop.site;
     let none = &Value::Null;
@@ -225,7 +225,7 @@ async fn write_account(writer: &Writer<'_>) -> Value {
     user
 }
 
-/// Sends what concerns the buyer's places in lines.
+/// Sends the operations on the buyer's waitlist and draw entries.
 async fn write_places(writer: &Writer<'_>, own: &str) {
     let shop = writer.shop;
     let vase = json!({ "waitlist": true, "no_shipping": false });
@@ -236,7 +236,7 @@ async fn write_places(writer: &Writer<'_>, own: &str) {
     writer.send("remove_waitlist_entry", &shop.site.admin(), &entry, json!({})).await;
 }
 
-/// Sends what concerns the buyer's orders.
+/// Sends the operations on the buyer's orders.
 async fn write_orders(writer: &Writer<'_>, own: &str) {
     let shop = writer.shop;
     let none = &Value::Null;

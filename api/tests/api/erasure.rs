@@ -1,4 +1,5 @@
-//! Erasure waits for the customer's money, and leaves the books as they are.
+//! Erasure is refused while a customer has open orders or is owed money, and keeps the financial
+//! records.
 
 use serde_json::{Value, json};
 
@@ -16,7 +17,7 @@ async fn erase(shop: &Shop, buyer: &Buyer<'_>) -> Reply {
     ask.header("if-match", shown.header("etag").unwrap()).send().await
 }
 
-/// Why neither the buyer nor an admin can erase them.
+/// Asserts that neither the buyer nor an admin can erase the account, and returns the causes.
 async fn causes(shop: &Shop, buyer: &Buyer<'_>) -> Value {
     let id: firstcome_domain::UserId =
         buyer.order["customer_id"].as_str().unwrap().parse().unwrap();
@@ -95,7 +96,7 @@ async fn erasure_waits_for_a_partial_refund_and_keeps_the_accounting_records() {
 
     let books = (shop.staff_get(&at("")).await, buyer.details().await);
     assert_eq!(erase(&shop, &buyer).await.status, 204);
-    // What staff wrote may hold the buyer's name, so it is all that the books lose.
+    // Erasure removes only the texts that staff wrote, because they may contain the buyer's name.
     let after = (shop.staff_get(&at("")).await, buyer.details().await);
     for field in ["status", "lines", "total", "tracking_no"] {
         assert_eq!(after.0[field], books.0[field], "{field}");

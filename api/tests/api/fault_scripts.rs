@@ -27,7 +27,7 @@ use crate::provider::{Fault, Operation, Provider};
 use crate::reconciliation::{morning_at, reconcile, report, seconds, text};
 use crate::site::{Reply, Site};
 
-/// Late ones count twice: they are the hardest.
+/// The faults to choose from. `Late` is listed several times, because it is the hardest to handle.
 const FAULTS: [Fault; 12] = [
     Fault::Delay(20),
     Fault::DropBefore,
@@ -81,7 +81,7 @@ struct Shop {
 }
 
 impl Shop {
-    /// Plays a script. Gives the payment, unless the sale was sold out.
+    /// Runs one buyer's script. Returns the payment's id, or `None` if the sale was sold out.
     async fn play(&self, buyer: u128, script: &Script) -> Option<String> {
         let ordered = self.site.order(buyer, "order", &self.sale, 1).send().await;
         if ordered.status == 409 {
@@ -129,7 +129,7 @@ impl Shop {
         self.ask(buyer, &path, &format!("pay{attempt}"), &body).await
     }
 
-    /// Asks again with the same key for as long as the answer is to come back later.
+    /// Sends a request, and retries it with the same idempotency key while the status is 5xx.
     async fn ask(&self, buyer: u128, path: &str, key: &str, body: &Value) -> Reply {
         loop {
             let ask = self.site.post(path).token(&self.site.customer(buyer)).key(key);
@@ -141,8 +141,9 @@ impl Shop {
         }
     }
 
-    /// Toss ends a payment that is not confirmed within 10 minutes, and the shop waits for that before
-    /// it gives up an attempt. The stand-in's clock is stopped, so the end of the order stands in.
+    /// Expires the unconfirmed Toss payments of orders that have ended. The real Toss expires a
+    /// payment after 10 minutes, and the shop waits for that before it gives up an attempt. The
+    /// stand-in's clock is stopped, so it would never do so by itself.
     fn expire_at_toss(&self) {
         let has_ended = |order_id: &str| {
             let (payment, _) = attempt_of(order_id).unwrap();
@@ -197,7 +198,7 @@ impl Shop {
         }
     }
 
-    /// What the providers have of the money for a payment, set aside or taken.
+    /// Returns how much money the providers hold for a payment, whether authorized or captured.
     fn kept(&self, payment: &str) -> i64 {
         let at_toss = self.toss.books(|books| {
             let all = books.payments.values().filter(|it| it.order_id.starts_with(payment));
@@ -272,7 +273,7 @@ async fn settles(level: Level, scripts: u32) {
         }
     }
     shop.rest().await;
-    // Money that came when nobody asked any more is found in the books.
+    // Reconciliation finds money that was captured after the shop stopped polling for it.
     shop.toss.works();
     shop.stripe.works();
     for provider in ["toss", "stripe"] {

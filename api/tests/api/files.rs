@@ -21,7 +21,7 @@ pub(crate) fn errors(reply: &Reply) -> Vec<(String, String)> {
     errors.map(|error| (text(error, "pointer"), text(error, "detail"))).collect()
 }
 
-/// The lines of a file, without the end of each.
+/// Downloads the CSV export `what`, and returns its lines without line endings.
 pub(crate) async fn export(site: &Site, what: &str, token: &str) -> Vec<String> {
     let reply = site.get(&format!("/v1/admin/exports/{what}")).token(token).send().await;
     assert_eq!(reply.status, 200, "{}", String::from_utf8_lossy(&reply.body));
@@ -40,7 +40,7 @@ pub(crate) async fn table(site: &Site, what: &str) -> Value {
     file.records().map(|row| object(row.unwrap())).collect()
 }
 
-/// The content of a chunked response (RFC 9112, 7.1), which must have its end.
+/// Decodes a chunked response body (RFC 9112, 7.1). Panics if the final chunk is missing.
 pub(crate) fn whole(reply: &Reply) -> Vec<u8> {
     assert_eq!(reply.header("transfer-encoding"), Some("chunked"));
     let mut rest = reply.body.as_slice();
@@ -107,7 +107,7 @@ async fn rerunning_a_partly_completed_import_adds_only_the_missing_products() {
     let line = |number| format!("Lamp {number},12.50EUR,{number}\r\n");
     let lines = |count| (1..=count).map(line).collect::<String>();
     let head = "\u{feff}name,price,stock\r\n";
-    // As far as it came before.
+    // Import only the first 70 lines, as if an earlier import had been interrupted.
     let some = import(&site, "products", &format!("{head}{}", lines(70))).await.is(200);
     assert_eq!((&some["imported"], &some["unchanged"]), (&json!(70), &json!(0)));
 
@@ -122,7 +122,7 @@ async fn rerunning_a_partly_completed_import_adds_only_the_missing_products() {
     let again = again.raw("text/csv", all.into_bytes()).send().await.is(200);
     assert_eq!((&again["imported"], &again["unchanged"]), (&json!(0), &json!(250)));
 
-    // More than a page.
+    // The export spans more than one page of rows.
     let products = export(&site, "products", &site.operator()).await;
     assert_eq!(products.len(), 251);
     assert!(products[0].starts_with("product_id,name,price,status,available,"));
@@ -131,7 +131,7 @@ async fn rerunning_a_partly_completed_import_adds_only_the_missing_products() {
 
 #[tokio::test]
 async fn a_shipment_import_marks_the_listed_orders_as_shipped_only_if_every_row_is_valid() {
-    // Level 1, where a timer ships.
+    // At feature level 1, a timer marks paid orders as shipped.
     let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
     let site = Site::start_at(Level::FIRST, options).await;
     let sale = site.sale(9, 1).await;
@@ -173,7 +173,7 @@ async fn a_shipment_import_marks_the_listed_orders_as_shipped_only_if_every_row_
     };
     assert_eq!(shown(early).await, ("paid".to_owned(), Value::Null), "nothing was done");
 
-    // The timer marks the other one as shipped, without a number.
+    // The timer marks the second order as shipped, without a tracking number.
     pay(late).await;
     let day = site.post("/v1/admin/test-clock/advances").token(&site.admin());
     day.json(&json!({ "seconds": 86_400 })).send().await.is(201);

@@ -17,7 +17,7 @@ use crate::site::{Site, poll_pause};
 
 /// Fewer than one address may have by `admission.connections_ip`.
 const CONNECTIONS: usize = 32;
-/// What an unread connection asks for at once.
+/// How many requests each flooding connection pipelines.
 const PIPELINED: usize = 8;
 
 struct Shop {
@@ -45,7 +45,8 @@ impl Shop {
         Self { site, sale, picture }
     }
 
-    /// The method and path of every operation that needs no token, every folder of pages, and the rest.
+    /// Returns the method and path of every operation that needs no token, of every top-level page
+    /// folder, and of some static files and other paths.
     async fn public_requests(&self) -> BTreeSet<(String, String)> {
         let id_of = |folder: &str| match folder {
             "images" => self.picture["id"].as_str().unwrap(),
@@ -184,7 +185,7 @@ async fn a_node_that_is_low_on_connections_disconnects_pollers_with_growing_retr
             (_, Some(stream)) => kept.push(stream),
             (seconds, None) => waits.push(seconds),
         }
-        // Until the node has seen the end of a connection that it closed.
+        // Wait until the node's connection count no longer includes the connections that it closed.
         let open = async || site.metric("connections").await;
         while open().await > kept.len() as u64 + 1 {
             poll_pause().await;
@@ -197,7 +198,7 @@ async fn a_node_that_is_low_on_connections_disconnects_pollers_with_growing_retr
     site.order(1, "key", &sale, 1).send().await.is(201);
 }
 
-/// Story: one connection that asked for `/livez` again and again got the pictures of all others refused.
+/// Story: one connection that flooded `/livez` made the node shed everyone else's image requests.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_flood_of_requests_from_one_client_does_not_trigger_load_shedding() {
     for (path, loopback, is_shed) in
@@ -211,7 +212,8 @@ async fn a_flood_of_requests_from_one_client_does_not_trigger_load_shedding() {
             |last| format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: {last}\r\n\r\n");
         let began = std::time::Instant::now();
         site.exchange((request("keep-alive").repeat(150) + &request("close")).as_bytes()).await;
-        // The timer is this late, so only a count above 100 is a flood. A slow machine lets more count.
+        // With a timer lag of one second, only more than 100 counted requests are a flood. On a
+        // slow machine more requests are counted, so a slow run is inconclusive.
         shedder.measured(Duration::from_secs(1));
         let is_conclusive = is_shed || began.elapsed() < Duration::from_millis(900);
         assert!((shedder.load() > 0) == is_shed || !is_conclusive, "{path}, limited: {loopback}");

@@ -1,4 +1,4 @@
-//! Nothing that a request says is accepted and then ignored.
+//! No part of a request is accepted and then silently ignored.
 
 use serde_json::{Value, json};
 
@@ -83,7 +83,8 @@ async fn null_in_a_patch_either_clears_the_field_or_is_refused_but_is_never_igno
     let mut removed = 0;
     let mut refused = 0;
     for (route, operation) in operations(&document, "patch") {
-        // Where nothing can be removed, the body is refused before the object is looked for.
+        // Routes with no clearable field refuse the body before looking up the object, so any id
+        // works.
         let (id, token) = match route {
             "/v1/admin/products/{id}" => (product["id"].as_str().unwrap(), &admin),
             "/v1/admin/sales/{id}" => (sale["id"].as_str().unwrap(), &admin),
@@ -121,7 +122,7 @@ async fn null_in_a_patch_either_clears_the_field_or_is_refused_but_is_never_igno
     assert!(removed >= 20 && refused >= 35, "{removed} removed, {refused} refused");
 }
 
-/// Story: `{"force": true}` in the body of a DELETE was dropped without a word.
+/// Story: `{"force": true}` in the body of a DELETE was silently ignored.
 #[tokio::test]
 async fn a_route_that_takes_no_body_refuses_a_request_with_json_fields() {
     let site = Site::start().await;

@@ -12,7 +12,7 @@ use crate::support::shop::eventually;
 
 const IMAGES: &str = "/v1/admin/images";
 
-/// The structure of a PNG of 3 by 2 pixels with this many bytes, which `seed` fills.
+/// Returns a structurally valid 3 by 2 PNG of `bytes` bytes, with filler data derived from `seed`.
 pub(crate) fn png(seed: u8, bytes: usize) -> Vec<u8> {
     let chunk = |kind: &[u8], data: &[u8]| {
         [&u32::try_from(data.len()).unwrap().to_be_bytes(), kind, data, &[0; 4]].concat()
@@ -22,7 +22,7 @@ pub(crate) fn png(seed: u8, bytes: usize) -> Vec<u8> {
     [b"\x89PNG\r\n\x1a\n".to_vec(), head, chunk(b"IDAT", &filling), chunk(b"IEND", &[])].concat()
 }
 
-/// The same size, with the end marker of a thumbnail in its first segment.
+/// A 3 by 2 JPEG whose first segment contains a thumbnail's end-of-image marker.
 const JPEG: &[u8] = b"\xff\xd8\xff\xe1\0\x04\xff\xd9\xff\xc0\0\x0b\x08\0\x02\0\x03\x01\x01\x11\0\
                       \xff\xda\0\x08\x01\x01\0\0\x3f\0\x7f\xff\xd9";
 const WEBP: &[u8] = b"RIFF\x12\0\0\0WEBPVP8L\x05\0\0\0\x2f\x02\x40\0\0\0";
@@ -277,7 +277,7 @@ async fn a_picture_uploaded_before_an_upgrade_gets_resized_copies_that_are_delet
     assert!(site.get(url).send().await.body == photo);
     assert_eq!(listed(&site, IMAGES).await.len(), 1);
 
-    // A program that uploads its own small size gets that one, however quick the leader was.
+    // A small version that the client uploads wins, even if the leader has already generated one.
     let own = site.post(&format!("{IMAGES}?small_of={id}")).token(&site.operator());
     assert_eq!(own.raw("image/png", png(2, 900)).send().await.is(201)["bytes"], 900);
     assert!(sized("small").await.body == png(2, 900));

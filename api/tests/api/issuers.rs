@@ -10,15 +10,15 @@ use serde_json::{Value, json};
 use crate::site::{Site, without_actions, written};
 
 const SECRET: &[u8] = b"thirty-two bytes that we all know";
-/// The same in base64.
+/// `SECRET` in base64.
 const SECRET_TEXT: &str = "dGhpcnR5LXR3byBieXRlcyB0aGF0IHdlIGFsbCBrbm93";
 
-/// A node that takes tokens of `shop`.
+/// Starts a node that accepts tokens from the issuer `shop`.
 async fn site() -> Site {
     Site::with_issuers(issuers()).await
 }
 
-/// `shop`, whose identity claim is `person`.
+/// Returns the configuration of one issuer, `shop`, whose identity claim is `person`.
 pub(crate) fn issuers() -> Issuers {
     // A temporary file is readable by its owner alone.
     let file = tempfile::NamedTempFile::new().unwrap();
@@ -81,7 +81,7 @@ async fn users_with_external_tokens_can_order_and_see_only_their_own_orders() {
     assert_eq!(list["data"].as_array().unwrap().len(), 1);
 }
 
-/// What staff see of an order, and the rows of its customer.
+/// Fetches an order from the admin API with the token `by`.
 async fn staff_order(site: &Site, order: &Value, by: &str) -> Value {
     let path = format!("/v1/admin/orders/{}", order["id"].as_str().unwrap());
     site.get(&path).token(by).send().await.is(200)
@@ -112,13 +112,13 @@ async fn staff_find_the_orders_of_an_external_user_by_their_token_subject() {
     let user = format!("/v1/admin/users/{}", bobs["customer_id"].as_str().unwrap());
     let user = site.get(&user).token(&site.admin()).send().await.is(200);
     assert_eq!((&user["external_subject"], &user["version"]), (&json!("bob"), &json!(1)));
-    // Another order of theirs writes no user: the version stays.
+    // A second order does not rewrite the user's row, so its version is unchanged.
     let cup = site.product("Cup", 3).await;
     let cup = json!({ "lines": [{ "product_id": cup["id"], "quantity": 1 }] });
     site.post("/v1/orders").token(&token("bob")).key("2").json(&cup).send().await.is(201);
     let again = format!("/v1/admin/users/{}", bobs["customer_id"].as_str().unwrap());
     assert_eq!(site.get(&again).token(&site.admin()).send().await.is(200), user);
-    // Nothing of it is on disk in the clear.
+    // The token's subject is never stored on disk in plain text.
     let dir = site.stop().await;
     for (name, bytes) in written(&dir.path().join("n1")) {
         let holds = |text: &[u8]| bytes.windows(text.len()).any(|window| window == text);
@@ -161,7 +161,8 @@ async fn erasing_an_external_user_deletes_the_key_that_decrypts_their_addresses(
     save().await.is_problem(403, "user_blocked");
 }
 
-/// Two first requests at once: each node draws a key, and one of them has to seal anew.
+/// Each concurrent request generates a data key, so all but one must encrypt again with the
+/// winner's.
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_first_requests_of_an_external_user_share_one_encryption_key() {
     let site = site().await;

@@ -1,4 +1,4 @@
-//! The master key in two steps, and nodes whose key is not that of their cluster.
+//! Two-step rotation of the master key, and nodes whose master key does not match the cluster's.
 
 use std::time::Duration;
 
@@ -14,7 +14,7 @@ use crate::site::{Site, poll_pause};
 
 pub(crate) const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 pub(crate) const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
-/// Another key under the number of [`ONE`].
+/// A different key with the same version number as [`ONE`].
 const OTHER: &str = "1:AgICAgICAgICAgICAgICAgICAgICAgICAgICAgICAgI=";
 
 const KEYS: &str = "/v1/admin/keys";
@@ -119,7 +119,7 @@ async fn a_new_master_key_version_is_used_only_after_it_is_activated() {
     assert_eq!(active["versions"][0]["wrapped_keys"], 0);
     both.post(&path).token(&both.admin()).send().await.is(201);
 
-    // The node with the first version alone is out; the other one goes on as before.
+    // The node that has only the first key version is no longer ready. The other keeps working.
     site.get("/readyz").send().await.is_problem(503, "not_ready");
     let path = format!("/v1/orders/{}", order["id"].as_str().unwrap());
     let old_token = site.customer(1);
@@ -137,7 +137,7 @@ async fn a_new_master_key_version_is_used_only_after_it_is_activated() {
     assert_eq!(reply.is_problem(409, "key_version_in_use")["active"], true);
 }
 
-/// Such mails were due for ever, and 64 of them held up all others.
+/// Story: undecryptable mails stayed due forever, and 64 of them blocked all other mail.
 #[tokio::test(flavor = "multi_thread")]
 async fn a_mail_that_the_node_has_no_key_to_decrypt_is_retried_later_and_blocks_no_other_mail() {
     let site = started(&[ONE, TWO]).await;

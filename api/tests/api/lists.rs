@@ -44,7 +44,8 @@ async fn products_are_filtered_by_status_and_name() {
     assert_eq!(read("q=").await, ["Plate", "Blue CUP", "Red cup"]);
 }
 
-/// Story: no index holds such a text, so anyone could have a thousand names compared by each call.
+/// Story: such a query cannot use the index, so anyone could make each request scan a thousand
+/// names.
 #[tokio::test]
 async fn a_search_without_a_letter_or_digit_is_refused() {
     let site = Site::start().await;
@@ -153,7 +154,8 @@ async fn orders_are_listed_in_the_sequence_they_were_placed_ascending_or_descend
     own.is_problem(400, "unknown_parameter");
 }
 
-/// Story: names typed on some systems were not found, because those send the parts of a letter apart.
+/// Story: names typed on some systems were not found, because those systems send decomposed
+/// Unicode.
 #[tokio::test]
 async fn a_search_matches_both_composed_and_decomposed_unicode() {
     let site = Site::start().await;

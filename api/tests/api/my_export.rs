@@ -22,7 +22,7 @@ async fn canceled(site: &Site, customer: u128, product: &Value, street: &str) ->
     order
 }
 
-/// Lets a month pass, and returns the number of the file that has the order then.
+/// Advances the clock by a month, and returns the number of the archive file that holds the order.
 async fn archived(site: &Site, order: &Value) -> u64 {
     advance(site, MONTH + 86_400).await;
     eventually(async || {

@@ -97,7 +97,8 @@ async fn move_to(site: &Site, token: &str, email: &str) {
     site.post("/v1/me/email-changes/confirm").token(token).json(&body).send().await.is(200);
 }
 
-/// `limit_reached`, and no word of another account or its order.
+/// Asserts that the reply is `limit_reached`, and reveals nothing about another account or its
+/// order.
 #[track_caller]
 fn assert_refused(reply: &Reply) {
     let problem = reply.is_problem(409, "limit_reached");
@@ -121,7 +122,7 @@ async fn aliases_of_one_email_address_share_a_purchase_limit_if_the_limit_is_per
         assert_eq!(site.get("/v1/me").token(&alias).send().await.is(200)["email"], email);
     }
     order(&site, &account(&site, "annlee@example.com").await, &own).await.is(201);
-    // Those without a mailbox are not one person.
+    // Users without a mailbox do not share one limit.
     for user in [1, 2] {
         order(&site, &site.customer(user), &own).await.is(201);
     }
@@ -168,7 +169,7 @@ async fn an_order_still_counts_against_the_limit_of_the_old_mailbox_after_an_ema
     assert_refused(&order(&site, &old, &sale).await);
 
     cancel(&site, &ann, &held).await;
-    // Her new mailbox has its unit, and got none back.
+    // The cancellation frees the old mailbox's limit. Ann's new mailbox is still at its limit.
     assert_refused(&order(&site, &ann, &sale).await);
     order(&site, &old, &sale).await.is(201);
 }
@@ -223,7 +224,7 @@ fn row(site: &Site, id: UserId) -> Arc<User> {
     site.node.read(|rows| rows.get::<User>(id)).unwrap().unwrap()
 }
 
-/// Runs the leader's worker until these users have their mailbox.
+/// Runs the leader's mailbox backfill until each of these users has a mailbox.
 async fn fill(site: &Site, users: &[UserId]) {
     let job = FillMailboxes::new(KeyLoader::new(site.node.clone(), &site.keys));
     let worker = leader_job::run(site.node.clone(), job);
@@ -242,9 +243,9 @@ async fn the_mailbox_backfill_after_an_upgrade_skips_a_damaged_account_and_conti
     let site = start_at(Level::FIRST).await;
     let ann = id_of(&signed_up(&site, "ann@example.com").await["id"]);
     let before = row(&site, ann);
-    // A claim is left out at level 1.
+    // At feature level 1, the identity claim is not stored.
     order(&site, &external("bo", json!("4711")), &sale(&site, json!({})).await).await.is(201);
-    // The first of all users has a key and an address that were sealed for another.
+    // Damage the user with the lowest id: its key and address were encrypted for another user.
     let id = UserId::new(1);
     let mut copied = before.account.clone().unwrap();
     copied.email_index = EmailIndex([7; 32]);

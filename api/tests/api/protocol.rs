@@ -348,7 +348,7 @@ async fn requests_over_the_rate_limit_get_a_429_with_a_retry_after_header() {
         assert_eq!(site.get("/v1/orders").token(&token).send().await.status, 200);
         let again = site.get("/v1/orders").token(&token).send().await;
         again.is_problem(429, "rate_limited");
-        // They can still pay, which has a limit of its own.
+        // A rate-limited customer can still pay, because payments have a separate limit.
         let unknown = format!("/v1/payments/pay_{}/confirmations", "0".repeat(26));
         let pay = async || {
             let ask = site.post(&unknown).token(&token).key("k").json(&json!({ "amount": 1 }));
@@ -393,7 +393,7 @@ async fn a_public_product_response_is_cacheable_for_one_second_and_revalidated_b
     let changed = site.get(&at).header("if-none-match", &tag).send().await;
     assert_eq!(changed.is(200)["stock"]["available"], 4);
 
-    // What depends on the caller is for the caller alone.
+    // A response that depends on the caller must not be cached.
     let own = site.get(&at).token(&site.operator()).send().await;
     assert_eq!(own.header("cache-control"), Some("no-store"));
     let time = site.get("/v1/time").send().await;

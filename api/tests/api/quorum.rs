@@ -1,4 +1,5 @@
-//! Without a quorum, writes fail fast with a true `executed`, and local reads still work.
+//! Without a quorum, writes fail fast with an accurate `executed` field, and local reads still
+//! work.
 
 use std::net::TcpListener;
 use std::time::{Duration, Instant};

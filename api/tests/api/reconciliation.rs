@@ -1,4 +1,5 @@
-//! Reports about the books of payment providers, when somebody changed them behind the shop's back.
+//! Reconciliation reports, when a payment provider's records have changed without the shop's
+//! knowledge.
 
 use std::collections::BTreeMap;
 use std::sync::Arc;
@@ -16,12 +17,13 @@ use crate::site::Site;
 pub(crate) use crate::support::days::{LIST, next_morning, reconcile, report, text};
 use crate::toss::{LEVELS, becomes, cancel, choose, pay, read};
 
-/// A shop whose day has just begun, so that nothing in a test happens on two days. Gives the day.
+/// Starts a shop at the beginning of a day, so that the test does not cross midnight. Also returns
+/// the day.
 pub(crate) async fn morning(payments: Providers) -> (Site, u32) {
     morning_at(Level::KNOWN, payments).await
 }
 
-/// The same at a feature level.
+/// Like `morning`, at feature level `level`.
 pub(crate) async fn morning_at(level: Level, payments: Providers) -> (Site, u32) {
     let payments = Arc::new(payments);
     let options = ApiOptions { payments, test_clock: true, ..ApiOptions::default() };
@@ -35,7 +37,7 @@ pub(crate) fn seconds(day: u32) -> i64 {
     Reconciliation::start_of(day).get() / 1000
 }
 
-/// What a report found, by payment.
+/// Returns a report's findings by payment id: the kind of difference, and the provider's amount.
 pub(crate) fn findings(report: &Value) -> BTreeMap<&str, (&str, Option<i64>)> {
     let findings = report["findings"].as_array().unwrap().iter();
     let found = findings.map(|it| {
@@ -68,7 +70,7 @@ async fn finds_each_class(level: Level) {
     for n in 0..7 {
         let order = site.order(1, &format!("o{n}"), &sale, 1).send().await.is(201);
         let payment = choose(&site, &order, &format!("c{n}")).await;
-        // Nobody may order more before they have paid.
+        // A customer must pay before ordering again. The last order stays unpaid.
         if n < 6 {
             pay(&site, &toss, &payment, &format!("p{n}")).await.is(200);
         }
@@ -88,7 +90,8 @@ async fn finds_each_class(level: Level) {
         for order_id in [format!("{}-1", id(unheard)), format!("{foreign}-1"), "invoice-7".into()] {
             books.charge(&order_id, 15_000);
         }
-        // Staff wrote down another name for this money: it must not go back as a second payment.
+        // Toss has this money under another key than the shop recorded. It must not be refunded as
+        // a duplicate payment.
         let key = key_of(books, gone);
         books.charge(&format!("{}-1", id(gone)), 15_000);
         books.payments.remove(&key);
@@ -121,11 +124,11 @@ async fn finds_each_class(level: Level) {
     assert_eq!(findings(&found), expected);
     assert_eq!((&found["compared"], &found["more_findings"]), (&json!(9), &json!(0)));
     assert_eq!(read(&site, gone).await["captures"].as_array().unwrap().len(), 1);
-    // What only Toss knew is settled, and no difference any more.
+    // The capture that only Toss knew about is now recorded, and no longer a finding.
     assert_eq!(read(&site, unheard).await["status"], "paid");
     reconcile(&site, &text(day), "toss").send().await.is(201);
     let found = report(&site, day).await;
-    // From level 2 on, neither is the refund that was made there.
+    // From feature level 2 on, the refund made in Toss's dashboard is resolved too.
     let settled = if level == Level::FIRST { 1 } else { 2 };
     assert_eq!(findings(&found).len(), expected.len() - settled);
 }
@@ -135,7 +138,7 @@ async fn each_day_is_reconciled_automatically_an_hour_after_it_ends() {
     let stripe = Provider::stripe().await;
     let (site, day) = morning(Providers::new(&stripe.options()).unwrap()).await;
     stripe.follow_clock(&site);
-    // Pages of two, and one of them fails at first.
+    // The stand-in lists two items per page. The first request for the second page fails.
     stripe.fails(Operation::List, 1, Fault::DropAfter);
     let sale = site.sale(10, 10).await;
     for n in 0..5 {
@@ -156,7 +159,8 @@ async fn each_day_is_reconciled_automatically_an_hour_after_it_ends() {
         payment
     });
     advance(&site, 24 * 60 * 60).await;
-    // When the second report is there, all days that were due with the first one have theirs.
+    // Wait for two reports in a row. By then, every day that was due with the first has been
+    // reconciled.
     for _ in 0..2 {
         reconcile(&site, &text(day + 1), "stripe").send().await.is(201);
         report(&site, day + 1).await;

@@ -1,4 +1,4 @@
-//! A restored shop leaves the outside world alone until an admin releases it.
+//! A restored shop sends no refunds, mails or webhooks until an admin reopens it.
 
 use std::sync::Arc;
 
@@ -41,7 +41,8 @@ async fn a_shop_restored_from_backup_sends_no_refund_or_notification_until_an_ad
     cancel(&site, &order).await;
     let code = json!({ "email": "kim@example.com" });
     site.post("/v1/auth/email-verifications").json(&code).send().await.is(202);
-    // The first report comes unasked. Between two of them, every runner has several turns.
+    // The first report is automatic. Waiting for a second gives every worker several chances to
+    // run.
     report(&site, day).await;
     reconcile(&site, &text(day), "toss").send().await.is(201);
     report(&site, day).await;

@@ -71,7 +71,7 @@ pub(crate) async fn has_status(shop: &Shop, order: &Value, status: &str) {
     .await;
 }
 
-/// What goes back to the buyer, in all.
+/// Returns the total amount refunded to the buyer.
 pub(crate) async fn refunded(shop: &Shop, order: &Value) -> i64 {
     let payment = shop.get(&path(&order["payment"], "/v1/admin/payments", "")).await;
     let refunds = payment["refunds"].as_array().unwrap().iter();
@@ -258,7 +258,7 @@ impl Person<'_> {
         self.send("POST", &path(order, "/v1/orders", step), body).await
     }
 
-    /// The mails that came since the last look.
+    /// Returns this customer's mails that the test has not read yet.
     pub(crate) async fn mails(&self) -> Vec<Mail> {
         self.shop.idle().await;
         let to = format!("To: {}", self.email);
@@ -269,7 +269,7 @@ impl Person<'_> {
         new.iter().map(|mail| Mail::parse(mail)).collect()
     }
 
-    /// The only one.
+    /// Asserts that this customer has exactly one unread mail, and returns it.
     pub(crate) async fn mail(&self) -> Mail {
         let mut mails = self.mails().await;
         assert_eq!(mails.len(), 1, "{}: {mails:#?}", self.email);

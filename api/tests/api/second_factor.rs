@@ -15,7 +15,7 @@ pub(crate) const ROOT: &str = "root@example.com";
 const OWN: &str = "/v1/me/second-factor";
 const RESETS: &str = "/v1/admin/second-factor-resets";
 
-/// What an app with this key shows now, or some steps later.
+/// Returns the TOTP code for `key`, `steps` periods of 30 seconds from now.
 pub(crate) fn app_code(key: &str, steps: u64) -> String {
     AppSecret::from_base32(key).unwrap().code_at(now() + 30 * steps)
 }
@@ -62,7 +62,7 @@ async fn a_login_with_a_second_factor_requires_the_password_and_an_unused_one_ti
     statuses.sort_unstable();
     assert_eq!(statuses, [200, 400]);
 
-    // The first response may have been lost.
+    // A retry with the same idempotency key works, because the first response may have been lost.
     let recover = |key| with_code(&site, PASSWORD, &codes[0]).key(key).send();
     assert_eq!(recover("k").await.is(200)["session_id"], recover("k").await.is(200)["session_id"]);
     recover("other").await.is_problem(400, "second_factor_invalid");

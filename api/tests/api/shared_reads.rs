@@ -1,4 +1,5 @@
-//! Responses that are built once for a crowd: each reader still gets what is theirs, and current.
+//! Responses shared between many readers: each reader still gets current data that is meant for
+//! them.
 
 use serde_json::{Value, json};
 

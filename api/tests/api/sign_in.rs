@@ -21,7 +21,8 @@ async fn ask(site: &Site, email: &str) -> Reply {
     post(site, "/v1/auth/sign-in-codes", &json!({ "email": email })).send().await
 }
 
-/// Asks for a code a minute from now, and returns the mail that answers.
+/// Advances the clock past the one-minute cooldown, requests a code, and returns the resulting
+/// mail.
 async fn mail(site: &Site, email: &str) -> String {
     advance(site, 61).await;
     let before = site.mails();
@@ -126,7 +127,8 @@ async fn a_sign_in_code_is_bound_to_one_email_address_and_expires_after_ten_minu
         }
         assert_eq!(enter(&site, ANN, &right).send().await.status, status, "after {tries}");
     }
-    // Using a code resets no count, and a tag is no other mailbox.
+    // Using a code does not reset the limits, and an address with a `+tag` counts as the same
+    // mailbox.
     ask(&site, "ann+2@example.com").await.is_problem(429, "code_too_soon");
     signed_in(&site, ANN).await;
     signed_in(&site, ANN).await;
@@ -142,7 +144,7 @@ async fn staff_and_blocked_customers_cannot_sign_in_with_a_mailed_code() {
     let told = mail(&site, ROOT).await;
     assert!(code_in(&told).is_none() && told.contains("with your password"), "{told}");
 
-    // What has changed since the mail counts.
+    // A block or a role change after the code was mailed still applies.
     let ann = signed_up(&site, ANN).await;
     for (change, back) in [
         (json!({ "blocked": true }), json!({ "blocked": false })),
@@ -215,7 +217,7 @@ async fn code_login_is_off_after_an_upgrade_until_staff_enable_it() {
     patch(&site, "settings", &json!({ "code_login": false })).await;
     is_refused(&site, ANN, &code).await;
 
-    // Nobody is locked out by that.
+    // Turning off sign-in by code locks nobody out, because a password reset still works.
     post(&site, "/v1/auth/password-resets", &json!({ "email": ANN })).send().await.is(202);
     let link = site.mailed(|mail| mail.contains("rst_").then(|| mail.replace("=\r\n", ""))).await;
     let token = link.split_whitespace().find(|word| word.starts_with("rst_"));

@@ -24,7 +24,8 @@ async fn staff_edits_require_if_match_with_the_current_version() {
     assert_eq!(reply.is(200)["name"], "Mug");
     assert_eq!(reply.header("etag"), Some("\"2\""));
     let shown = site.get(&path(&product, "/v1/products", "")).send().await;
-    // It shows the stock, which moves without a new version.
+    // The public product includes its stock, which changes without a new version, so the ETag is
+    // weak.
     let tag = shown.header("etag").unwrap();
     assert!(tag.starts_with("W/\"2-"), "{tag}");
     let json = ask("W/\"1\"").send().await.is_problem(412, "version_mismatch");
@@ -196,7 +197,7 @@ async fn paging_through_events_has_no_gaps_or_duplicates() {
         query = format!("limit=3&cursor={cursor}");
     }
     assert_eq!(paged, all);
-    // A cursor goes with its own filters.
+    // A cursor can be combined with the filters of the request that returned it.
     let filter = format!("limit=1&after={}:{}", all[0]["revision"], all[0]["offset"]);
     let page = read(filter.clone()).await.is(200);
     assert_eq!(page["data"][0], all[1]);

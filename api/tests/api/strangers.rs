@@ -9,8 +9,8 @@ use serde_json::json;
 use crate::accounts::{PASSWORD, access, logged_in, login, post, sign_up_body, signed_up};
 use crate::site::{Ask, Reply, Site};
 
-/// Sends a request again and again until the response is not the refusal of a wrong password.
-/// Returns how many were refused so, and that response.
+/// Repeats a request until it is no longer refused for a wrong password. Returns the number of
+/// those refusals, and the last response.
 pub(crate) async fn until_throttled<'s>(ask: impl Fn() -> Ask<'s>) -> (u32, Reply) {
     for refused in 0..30 {
         let reply = ask().send().await;
@@ -22,7 +22,7 @@ pub(crate) async fn until_throttled<'s>(ask: impl Fn() -> Ask<'s>) -> (u32, Repl
     panic!("30 wrong passwords in a row, and none had to wait");
 }
 
-/// Six wrong passwords are tried, and then one has to wait for a second.
+/// Asserts that after six wrong passwords, the next attempt is throttled for one second.
 async fn waits_after_six<'s>(ask: impl Fn() -> Ask<'s>) {
     let began = Instant::now();
     let (refused, throttled) = until_throttled(ask).await;
@@ -84,7 +84,7 @@ async fn login_throttling_does_not_block_a_known_device() {
         });
         post(&site, "/v1/auth/login", &body)
     };
-    // A wait of a second may just have ended, and then one more is tried.
+    // The one-second throttle may just have ended, which allows one more attempt.
     let (refused, _) = until_throttled(|| with(&elsewhere, "another password")).await;
     assert!(refused <= 1, "{refused}");
     let again = with(&device, PASSWORD).send().await.is(200);

@@ -46,7 +46,7 @@ async fn cancel(site: &Site, order: &Value) {
     cancel.token(&site.customer(1)).key("x").send().await.is(201);
 }
 
-/// Waits until the books are as they should be.
+/// Waits until `is_done` returns true for the Stripe stand-in's state.
 async fn until(stripe: &Provider<Stripe>, is_done: impl Fn(&Stripe) -> bool) {
     let wait = async {
         while !stripe.books(|books| is_done(books)) {
@@ -190,8 +190,8 @@ async fn stripe_webhooks_with_a_missing_wrong_or_expired_signature_get_a_401() {
             call_back(forged).await.is_problem(401, "token_invalid");
         }
         assert_eq!(stripe.seen(Operation::Look), []);
-        // Stripe repeats what it is not sure of, and anybody may who has seen it. All that comes during
-        // a look causes one more at most.
+        // Stripe retries unacknowledged webhooks, and anyone who has seen one can replay it. All
+        // webhooks that arrive during a lookup trigger at most one more lookup.
         stripe.hold(Operation::Look);
         for _ in 0..5 {
             call_back(signature(now, &body, WEBHOOK_SECRET)).await.is(200);

@@ -13,7 +13,7 @@ use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
 use crate::site::{Reply, Site, poll_pause};
 
-/// The rules differ between them, and the adapters serve both.
+/// The feature levels to test. Their payment rules differ, and the provider adapters serve both.
 pub(crate) const LEVELS: [Level; 2] = [Level::FIRST, Level::SECOND];
 
 /// A shop whose customers pay with Toss.
@@ -34,7 +34,7 @@ pub(crate) async fn choose(site: &Site, order: &Value, key: &str) -> Value {
     ask.json(&json!({ "provider": "toss" })).send().await.is(201)
 }
 
-/// What the browser does: the page of Toss, and then the confirmation.
+/// Pays as a browser does: authenticates on Toss's page, then sends the confirmation.
 pub(crate) async fn pay(site: &Site, toss: &Provider<Toss>, payment: &Value, key: &str) -> Reply {
     let order_id = payment["checkout"]["provider_order_id"].as_str().unwrap();
     let amount = payment["amount"]["amount"].as_i64().unwrap();
@@ -148,7 +148,7 @@ async fn a_buyer_can_pay_on_a_second_attempt_after_toss_declines_their_card() {
     }
 }
 
-/// Whatever happens to the reply, the buyer pays once and learns it.
+/// Whatever happens to Toss's response, the buyer is charged once and is told so.
 #[tokio::test]
 async fn a_confirmation_with_a_failed_or_lost_response_is_resolved_by_a_lookup() {
     for level in LEVELS {
@@ -279,7 +279,7 @@ async fn a_refund_still_completes_after_a_toss_error_and_a_lost_response() {
     }
 }
 
-/// Toss does not sign its callbacks: they only have it asked.
+/// Toss does not sign its callbacks, so the shop does not trust their content.
 #[tokio::test]
 async fn an_unsigned_toss_callback_only_triggers_a_lookup() {
     for level in LEVELS {
@@ -299,7 +299,8 @@ async fn an_unsigned_toss_callback_only_triggers_a_lookup() {
             poll_pause().await;
         }
         assert_eq!(read(&site, &payment).await["status"], "pending");
-        // About money that the order does not know of, Toss is asked.
+        // A callback still triggers a lookup after payment, as it may be about a capture the shop
+        // missed.
         pay(&site, &toss, &payment, "a").await.is(200);
         call_back(order_id).await.is(200);
         while toss.seen(Operation::Look).is_empty() {
@@ -309,7 +310,7 @@ async fn an_unsigned_toss_callback_only_triggers_a_lookup() {
     }
 }
 
-/// Toss answers when the order has expired.
+/// Toss responds only after the order has expired.
 #[tokio::test]
 async fn a_capture_after_the_order_expired_is_refunded() {
     for level in LEVELS {

@@ -38,7 +38,7 @@ async fn a_waitlist_entry_becomes_an_order_when_a_unit_is_released() {
     assert_eq!((&first["object"], &first["status"]), (&json!("waitlist_entry"), &json!("waiting")));
     assert_eq!((&first["position"], &first["position_exact"]), (&json!(0), &json!(true)));
     assert_eq!((&first["sale_id"], first.get("product_id")), (&sale["id"], None));
-    // A repeat with the key is the same place; without it, the customer is told of theirs.
+    // A retry with the same key is replayed. Without the key, the error names the existing entry.
     assert_eq!(join(&site, 2, &sale, 1).key("j").send().await.body, reply.body);
     let known = join(&site, 2, &sale, 1).send().await.is_problem(409, "already_waiting");
     assert_eq!(known["waitlist_entry_id"], first["id"]);
@@ -58,7 +58,7 @@ async fn a_waitlist_entry_becomes_an_order_when_a_unit_is_released() {
         (&json!("payment_pending"), &json!("waitlist"))
     );
     assert!(order["pay_by"].is_string());
-    // Nobody overtook the next one, who moved up.
+    // A new buyer cannot overtake the line, and the second entry has moved to the front.
     site.order(4, "b", &sale, 1).send().await.is_problem(409, "sold_out");
     let next = site.get(&place(&second)).token(&site.customer(3)).send().await.is(200);
     assert_eq!(next["position"], 0);

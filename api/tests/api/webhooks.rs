@@ -55,7 +55,7 @@ impl Got {
 /// The shop's own server.
 pub(crate) struct Receiver {
     address: SocketAddr,
-    /// The status line and more of its head; nothing to hang.
+    /// The response's status and any extra header lines. If empty, the receiver never responds.
     answer: Arc<Mutex<&'static str>>,
     got: Arc<Mutex<Vec<Got>>>,
 }
@@ -133,7 +133,7 @@ async fn serve(stream: TcpStream, answer: Arc<Mutex<&'static str>>, all: Arc<Mut
     }
 }
 
-/// Lets nodes send to this machine.
+/// Returns options that allow webhook deliveries to loopback.
 pub(crate) fn options() -> ApiOptions {
     let sender = WebhookSender::new(vec!["127.0.0.0/8".parse().unwrap()]);
     ApiOptions { webhooks: Arc::new(sender), test_clock: true, ..ApiOptions::default() }
@@ -152,7 +152,7 @@ async fn shown(site: &Site, hook: &Value) -> Value {
     site.get(&path(hook)).token(&site.operator()).send().await.is(200)
 }
 
-/// Waits until a webhook is as it should be.
+/// Waits until `right` returns true for the webhook, and returns the webhook.
 async fn comes_to(site: &Site, hook: &Value, right: impl Fn(&Value) -> bool) -> Value {
     let mut last = Value::Null;
     let wait = async {
@@ -204,12 +204,12 @@ async fn a_webhook_receives_only_its_subscribed_events_signed_and_in_order() {
         assert_eq!(got.json()["id"], got.id());
         assert_eq!(got.headers["content-type"], "application/json");
     }
-    // It is the event that staff see.
+    // Each delivered event is also in the admin event list.
     let events = site.get("/v1/admin/events?limit=100").token(&site.operator()).send().await;
     let events = events.is(200);
     let listed = |got: &Got| events["data"].as_array().unwrap().contains(&got.json());
     assert!(got.iter().all(listed));
-    // What was delivered is on record, and not sent again.
+    // The webhook's cursor moves past the delivered events, so they are not sent again.
     let last = got[4].json();
     let done = comes_to(&site, &hook, |hook| {
         let after = hook["after"].as_str().unwrap();
@@ -255,7 +255,7 @@ async fn a_failing_endpoint_is_retried_without_delaying_other_webhooks() {
     assert_eq!(orders(&got), [&*first, &*second]);
     assert_eq!(hanging.got.lock().len(), 1, "it still has the first");
 
-    // The same id in each attempt, and nothing behind it before it gets through.
+    // Each attempt has the same id, and later events wait until this one is delivered.
     let got = broken.got(2).await;
     assert_eq!((got[0].id(), &got[0].body), (got[1].id(), &got[1].body));
     let failing = comes_to(&site, &broken_hook, |hook| hook["failures"] != 0).await;
@@ -268,14 +268,14 @@ async fn a_failing_endpoint_is_retried_without_delaying_other_webhooks() {
     );
     broken.answers("200 OK");
     let tries = broken.got.lock().len();
-    // A change has it tried at once.
+    // Updating the webhook triggers an immediate retry.
     change(&site, &broken_hook, &json!({ "enabled": true })).await.is(200);
     let got = broken.got(tries + 2).await;
     let accepted = &got[got.len() - 2..];
     assert_eq!(orders(accepted), [&*first, &*second]);
     assert_eq!(accepted[0].id(), got[0].id());
 
-    // A server that was not there is found when it comes back.
+    // Deliveries resume when an unreachable receiver comes back.
     comes_to(&site, &closed_hook, |hook| hook["failures"] != 0).await;
     let back = Receiver::over(TcpListener::bind(address).await.unwrap(), "200 OK");
     assert_eq!(orders(&back.got(2).await), [&*first, &*second]);
@@ -292,7 +292,7 @@ async fn an_unacknowledged_event_is_redelivered_with_the_same_id_after_a_restart
     let start = async |dir: tempfile::TempDir| {
         let mut node = Options::new("n1", dir.path().join("n1"));
         node.bootstrap = true;
-        // Tasks of the stopped node end in the background, and with them its hold on the files.
+        // The stopped node's tasks end in the background, and only then release its file locks.
         let started = tokio::time::timeout(Duration::from_secs(20), async {
             loop {
                 match Node::start(node.clone(), Shop).await {
@@ -308,7 +308,7 @@ async fn an_unacknowledged_event_is_redelivered_with_the_same_id_after_a_restart
     };
     let site = start(dir).await;
     let sale = site.sale(9, 1).await;
-    // It takes the event, and the node does not get to hear of it.
+    // The receiver gets the event but never acknowledges it.
     let receiver = Receiver::start("").await;
     let hook = create(&site, &receiver.url(), &["order.created"]).await;
     order(&site, 1, &sale).await;
@@ -352,7 +352,7 @@ async fn events_are_signed_with_both_secrets_during_rotation_and_no_secret_is_st
     let newest = newest["secret"].as_str().unwrap();
     let got = test().await;
     assert!(got.is_signed_with(newest) && !got.is_signed_with(new) && !got.is_signed_with(old));
-    // Checks the check.
+    // Make sure that the test's signature check rejects a modified body.
     let forged = Got { body: got.body.replace("webhook.test", "order.paid"), ..got.clone() };
     assert!(!forged.is_signed_with(newest));
     for wrong in [-1, 604_801] {
@@ -360,7 +360,7 @@ async fn events_are_signed_with_both_secrets_during_rotation_and_no_secret_is_st
         let problem = refused.is_problem(422, "validation_failed");
         assert_eq!(problem["errors"][0]["pointer"], "/overlap_seconds");
     }
-    // No other response has it.
+    // No other response includes the secret.
     assert_eq!(shown(&site, &hook).await.get("secret"), None);
     let secrets = [old, new, newest].map(|text| text.trim_start_matches("whsec_").to_owned());
     let dir = site.stop().await;
@@ -428,7 +428,7 @@ async fn events_can_be_replayed_and_expired_ones_are_reported_as_missed() {
 
 #[tokio::test]
 async fn webhook_delivery_refuses_private_ip_addresses_and_does_not_follow_redirects() {
-    // Names are judged when they are resolved, and loopback is not allowed here.
+    // Host names are checked when they are resolved, and this site does not allow loopback.
     let site = Site::start().await;
     let receiver = Receiver::start("200 OK").await;
     let url = format!("https://localhost:{}/", receiver.address.port());
@@ -491,7 +491,7 @@ async fn a_webhook_with_an_invalid_url_or_event_name_gets_a_422_that_points_to_t
     let customer = site.post(HOOKS).token(&site.customer(1)).json(&json!({ "url": url }));
     customer.send().await.is_problem(403, "permission_denied");
 
-    // Names are kept once.
+    // Duplicate event names are removed.
     let hook = send(json!({ "url": url, "events": ["order.paid", "order.paid"] })).await.is(201);
     assert_eq!(hook["events"], json!(["order.paid"]));
     for (body, pointer) in [

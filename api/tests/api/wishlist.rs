@@ -201,7 +201,7 @@ async fn every_wishlist_route_needs_a_token_and_accesses_only_the_callers_wishli
         site.ask(method, path).send().await.is_problem(401, "token_missing");
         site.ask(method, path).token("x").send().await.is_problem(401, "token_invalid");
     }
-    // Staff have a list of their own, like anybody.
+    // Staff have their own wishlist too, and cannot see this customer's.
     for stranger in [site.customer(2), site.token(3, Role::Support), site.operator(), site.admin()]
     {
         let theirs = site.get(LIST).token(&stranger).send().await.is(200);
@@ -254,7 +254,7 @@ async fn a_retried_wishlist_order_creates_only_one_order() {
     assert_eq!((&lines[0]["product_id"], &lines[1]["sale_id"]), (&cup["id"], &sale["id"]));
     assert_eq!(list(&site, 1).await, [] as [Value; 0]);
 
-    // The repeat neither sees that the list is empty, nor that something else is on it.
+    // A retry replays the first response, whether the list is now empty or has new items.
     let again = order(&site, 1, "k").send().await;
     assert_eq!((again.status, &again.body), (201, &first.body));
     assert_eq!(again.header("idempotency-replayed"), Some("true"));
@@ -266,7 +266,7 @@ async fn a_retried_wishlist_order_creates_only_one_order() {
     assert_eq!(list(&site, 1).await.len(), 1);
     let orders = site.get("/v1/orders").token(&site.customer(1)).send().await.is(200);
     assert_eq!(orders["data"].as_array().unwrap().len(), 1);
-    // A key counts per route.
+    // Idempotency keys are scoped to a route.
     site.order(1, "k", &sale, 1).send().await.is_problem(409, "already_holding");
 }
 

@@ -34,7 +34,8 @@ pub(crate) fn reconcile<'s>(site: &'s Site, day: &str, provider: &str) -> Ask<'s
     site.post(LIST).token(&site.admin()).json(&json!({ "day": day, "provider": provider }))
 }
 
-/// Waits for the reports that were asked for, or that come by themselves. Gives the first one.
+/// Waits until all reconciliations of `day`, requested or automatic, are done. Returns the first
+/// report.
 pub(crate) async fn report(site: &Site, day: u32) -> Value {
     let path = format!("{LIST}?day={}", text(day));
     let wait = async {

@@ -45,7 +45,7 @@ impl Listener {
                     heard.data = serde_json::from_str(data).unwrap();
                     return heard;
                 }
-                // Heads, chunk sizes, heartbeats.
+                // Skip HTTP headers, chunk sizes and heartbeats.
                 _ => {}
             }
         }

@@ -27,11 +27,11 @@ pub(crate) struct Shop {
     pub(crate) site: Site,
     pub(crate) toss: Provider<Toss>,
     pub(crate) stripe: Provider<Stripe>,
-    /// The day on which it opened.
+    /// The day on which the shop started.
     pub(crate) day: u32,
-    /// Something that is shipped.
+    /// A product that needs shipping.
     product: Value,
-    /// Numbers buyers and idempotency keys.
+    /// The counter from which buyer numbers and idempotency keys are taken.
     counter: Cell<u128>,
 }
 
@@ -40,7 +40,7 @@ pub(crate) struct Buyer<'s> {
     shop: &'s Shop,
     number: u128,
     pub(crate) order: Value,
-    /// What the browser got from the last choice of a provider.
+    /// The response to the buyer's latest choice of a provider.
     pub(crate) checkout: Value,
     /// The intent at Stripe, or the payment key at Toss.
     pub(crate) reference: String,
@@ -48,7 +48,7 @@ pub(crate) struct Buyer<'s> {
     confirmation: (String, Value),
 }
 
-/// Waits until `probe` returns `Ok`. Its last error says what was there instead.
+/// Waits until `probe` returns `Ok`. On a timeout, panics with its last error.
 pub(crate) async fn eventually<T>(probe: impl AsyncFn() -> Result<T, String>) -> T {
     let deadline = Instant::now() + DEADLINE;
     loop {
@@ -67,7 +67,7 @@ pub(crate) async fn reaches(wanted: usize, count: impl Fn() -> usize) {
     eventually(probe).await;
 }
 
-/// Whether `actual` has all that `pattern` has. Arrays must be equally long.
+/// Returns whether `actual` contains every field of `pattern`. Arrays must have the same length.
 pub(crate) fn contains(actual: &Value, pattern: &Value) -> bool {
     match (actual, pattern) {
         (Value::Object(actual), Value::Object(pattern)) => {
@@ -94,7 +94,7 @@ impl Shop {
         adjust: impl FnOnce(Providers) -> Providers,
     ) -> Self {
         let mut shop = Self::open(Level::KNOWN, configure, adjust).await;
-        // So that nothing happens on two days unless a test says so.
+        // Start at the beginning of a day, so that a test does not cross midnight by accident.
         shop.day = next_morning(&shop.site).await;
         shop
     }
@@ -210,7 +210,7 @@ impl Shop {
         report(&self.site, day).await
     }
 
-    /// Waits until no call to a provider is left to be made, apart from polls of what is open there.
+    /// Waits until no provider call is pending, except polls of what is still open at a provider.
     pub(crate) async fn idle(&self) {
         let is_poll = |it: &Value| {
             let is_first = it["attempts"] == 0 && it["next_at"] != it["created_at"];
@@ -325,7 +325,7 @@ impl Buyer<'_> {
         assert!(contains(&details, pattern), "{details}, not {pattern}");
     }
 
-    /// Waits until they have.
+    /// Waits until the payment's details match `pattern`, and returns them.
     pub(crate) async fn becomes(&self, pattern: &Value) -> Value {
         eventually(async || {
             let details = self.details().await;

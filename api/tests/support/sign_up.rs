@@ -14,7 +14,7 @@ pub(crate) fn codes(site: &Site, email: &str) -> Vec<String> {
     mails.filter_map(|mail| mail.lines().map(str::trim).find(is_code).map(str::to_owned)).collect()
 }
 
-/// The code that was mailed to an address last, once `count` were.
+/// Waits until `count` codes have been mailed to `email`, and returns the latest.
 pub(crate) async fn code(site: &Site, email: &str, count: usize) -> String {
     let newest = |_: &str| codes(site, email).into_iter().skip(count - 1).last();
     site.mailed(newest).await

@@ -54,7 +54,8 @@ impl Reply {
             .unwrap_or_else(|error| panic!("{error} in {}", String::from_utf8_lossy(&self.body)))
     }
 
-    /// Checks what every problem document promises, and returns it.
+    /// Asserts that the response is a well-formed problem document with this status and code, and
+    /// returns it.
     #[track_caller]
     pub(crate) fn is_problem(&self, status: u16, code: &str) -> Value {
         let json = self.json();
@@ -127,7 +128,7 @@ impl Ask<'_> {
     }
 }
 
-/// Takes a response apart.
+/// Parses a raw HTTP response.
 pub(crate) fn parse(bytes: &[u8]) -> Reply {
     let end = bytes.windows(4).position(|four| four == b"\r\n\r\n").expect("a whole head");
     let head = String::from_utf8(bytes[..end].to_vec()).unwrap();
@@ -193,7 +194,7 @@ impl Site {
         Self::serving_faces(node, master, dir, options, Faces { store: true, console: true }).await
     }
 
-    /// The same, with only some of the pages.
+    /// Like `serving_with`, but serves only the groups of pages that `faces` enables.
     pub(crate) async fn serving_faces(
         node: Node,
         master: &MasterKey,
@@ -250,7 +251,7 @@ impl Site {
         self.dir.path().join("n1")
     }
 
-    /// Leaves users with the keys that they have.
+    /// Stops the key rotation worker, so that users keep their current keys.
     pub(crate) fn keep_old_keys(&self) {
         self.workers.stop(|name| name == "key rotation");
     }
@@ -260,7 +261,7 @@ impl Site {
         self.workers.stop(|name| name == "mail");
     }
 
-    /// Waits until there is a leader, and the keyring.
+    /// Waits until a leader is elected and the keyring is loaded.
     pub(crate) async fn led(&self) {
         let led = tokio::time::timeout(Duration::from_secs(20), async {
             while self.node.linearize().await.is_err() || !self.has_keyring() {
@@ -293,7 +294,7 @@ impl Site {
         files.iter().map(|path| std::fs::read_to_string(path).unwrap()).collect()
     }
 
-    /// Waits until a mail is there that this finds something in.
+    /// Waits until `found` returns a value for a sent mail, newest first, and returns that value.
     pub(crate) async fn mailed<T>(&self, found: impl Fn(&str) -> Option<T>) -> T {
         let wait = async {
             loop {
@@ -400,7 +401,7 @@ impl Site {
     }
 }
 
-/// Everything that is written: files of the log and the state, and a snapshot as it is sent.
+/// Returns the name and bytes of each file in the data directory, and of a snapshot as it is sent.
 pub(crate) fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
     // The server still holds the lock of the directory, so a copy is opened.
     let mut all = Vec::new();
@@ -424,7 +425,7 @@ pub(crate) fn written(dir: &Path) -> Vec<(String, Vec<u8>)> {
     all
 }
 
-/// The path of an object in a list, and what follows it.
+/// Returns the path `{list}/{id}{rest}` for `object`.
 pub(crate) fn path(object: &Value, list: &str, rest: &str) -> String {
     format!("{list}/{}{rest}", object["id"].as_str().unwrap())
 }

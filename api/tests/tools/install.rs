@@ -3,7 +3,7 @@
 use std::path::Path;
 use std::process::Command;
 
-/// Runs a command line whose words have no spaces. The error has all that it printed.
+/// Runs a command line, split at spaces. On failure, returns the command's output.
 pub(super) fn run(directory: &Path, line: &str) -> Result<(), String> {
     let mut words = line.split_whitespace();
     let mut command = Command::new(words.next().unwrap());
@@ -14,7 +14,7 @@ pub(super) fn run(directory: &Path, line: &str) -> Result<(), String> {
     output.status.success().then_some(()).ok_or_else(failure)
 }
 
-/// Runs a command line that installs something. `needs` names what it takes.
+/// Runs an install command. On failure, panics with a hint to install the prerequisite `needs`.
 #[track_caller]
 pub(super) fn install(directory: &Path, line: &str, needs: &str) {
     if let Err(failure) = run(directory, line) {

@@ -58,7 +58,7 @@ async fn payments_are_captured_refunded_and_voided_against_the_localstripe_emula
     for line in ["python3 -m venv venv", pip] {
         install(here.path(), line, "python3 and python3-venv");
     }
-    // It ends when its standard input is closed, also if this test fails.
+    // The server exits when its standard input is closed, even if this test fails.
     let mut command = Command::new(python);
     let command = command.arg(SERVER).current_dir(here.path());
     let mut server = command.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().unwrap();

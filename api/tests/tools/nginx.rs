@@ -15,7 +15,7 @@ struct Nginx {
 }
 
 impl Nginx {
-    /// Starts it on a free port. Another test may take the port first; then it tries the next.
+    /// Starts nginx on a free port, and retries on another port if another test takes it first.
     async fn start(program: &str, folder: &Path, upstream: &str) -> Self {
         loop {
             let free = TcpListener::bind("127.0.0.1:0").await.unwrap().local_addr().unwrap();
@@ -31,7 +31,7 @@ impl Nginx {
             command.args(["-e", "stderr", "-c", "nginx.conf", "-p"]).arg(folder);
             let mut nginx = Self { process: command.spawn().unwrap(), address: free.to_string() };
             while nginx.process.try_wait().unwrap().is_none() {
-                // It writes this file once it has the port.
+                // nginx writes its pid file once it has bound the port.
                 if folder.join("nginx.pid").exists() && TcpStream::connect(free).await.is_ok() {
                     return nginx;
                 }

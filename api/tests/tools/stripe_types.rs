@@ -19,7 +19,8 @@ const COMPILE: &str = "node node_modules/typescript/bin/tsc --strict --skipLibCh
 /// What the package adds to every enum, to allow for later values.
 const OPEN_ENUM: &str = "export type OtherString = string & Record<never, never>;";
 
-/// The second half shows that the compiler refuses what this test is there to find.
+/// The start of the generated TypeScript program. Its `@ts-expect-error` lines prove that the
+/// compiler rejects the mistakes that this test looks for.
 const PRELUDE: &str = r#"
 import assert from "node:assert";
 import Stripe from "stripe";

@@ -20,7 +20,7 @@ pub(super) fn sha(parts: &[&[u8]]) -> Vec<u8> {
     Sha256::digest(parts.concat()).to_vec()
 }
 
-/// RFC 9162, 2.1.1.
+/// Returns the Merkle tree hash of `leaves` (RFC 9162, 2.1.1).
 pub(super) fn root(leaves: &[Vec<u8>]) -> Vec<u8> {
     match leaves {
         [] => sha(&[]),
@@ -32,7 +32,7 @@ pub(super) fn root(leaves: &[Vec<u8>]) -> Vec<u8> {
     }
 }
 
-/// RFC 9162, 2.1.3.1.
+/// Returns the Merkle inclusion proof of the leaf at `index` (RFC 9162, 2.1.3.1).
 pub(super) fn path(index: usize, leaves: &[Vec<u8>]) -> Vec<Vec<u8>> {
     if leaves.len() == 1 {
         return Vec::new();
@@ -44,7 +44,7 @@ pub(super) fn path(index: usize, leaves: &[Vec<u8>]) -> Vec<Vec<u8>> {
     }
 }
 
-/// The place of an index in a drawn line.
+/// Returns the place in line that the draw's shuffle gives to the entry at `index`.
 pub(super) fn place(draw: &Value, index: u32) -> u32 {
     let root = bytes(&draw["root"]);
     let randomness = bytes(&draw["randomness"]);

@@ -1,4 +1,5 @@
-//! What a crowd reads is built once and reaches pages without JSON. Neither may change what it says.
+//! Heavily read responses are cached, and passed to pages as structs instead of JSON. Neither
+//! optimization may change their content.
 
 use std::sync::Arc;
 

@@ -1,4 +1,4 @@
-//! Draws: entering, the freeze, the order, and what anybody can read of them.
+//! Draws: entering, freezing the entries, the drawn order, and the public routes.
 
 mod by_hand;
 mod crowd;
@@ -58,13 +58,13 @@ async fn becomes(site: &Site, sale: &Value, rest: &str, pattern: &Value) -> Valu
     .await
 }
 
-/// Lets the hour pass, and gives the draw once it is in this state.
+/// Advances the clock to the opening, waits for the draw to reach `state`, and returns the draw.
 async fn open(site: &Site, sale: &Value, state: &str) -> Value {
     advance(site, 3_600).await;
     becomes(site, sale, "/draw", &json!({ "state": state })).await
 }
 
-/// The leaves of all pages, which must be those of the file.
+/// Returns the Merkle leaves from all pages of the list, and asserts that `leaves.txt` matches.
 async fn leaves(site: &Site, sale: &Value, limit: u32) -> Vec<Vec<u8>> {
     let mut all = Vec::new();
     let mut cursor = Some(String::new());
@@ -151,7 +151,7 @@ async fn a_buyer_who_reenters_a_draw_keeps_their_entry_hash_only_before_the_sale
     assert_eq!(own(&site, "DELETE", 1, &first).send().await.status, 204);
     has(&enter(&site, 1, &sale).send().await.is(201), &json!({ "draw": first["draw"] }));
 
-    // No relay is set, so the round never comes.
+    // No beacon relay is configured, so the beacon round never arrives.
     let frozen = open(&site, &sale, "frozen").await;
     has(&frozen, &json!({ "entries": 2, "randomness": null, "round": sale["opening"]["round"] }));
     assert!(by_hand::signs_root(&frozen));

@@ -22,7 +22,7 @@ async fn entered(shop: &Shop, units: u64, entrants: u128) -> Value {
     sale
 }
 
-/// The entries by place, once it is drawn.
+/// Opens the sale, waits for the draw, and returns the entries sorted by place.
 async fn open(shop: &Shop, sale: &Value) -> Vec<Value> {
     advance(&shop.site, 3_600).await;
     drawn(shop, sale).await;

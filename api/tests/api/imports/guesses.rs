@@ -1,4 +1,4 @@
-//! No guess puts something on sale or ships it.
+//! An import never puts a product on sale or ships an order based on a guess.
 
 use serde_json::json;
 

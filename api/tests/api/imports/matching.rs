@@ -1,4 +1,4 @@
-//! Which product a line means, and what it may change.
+//! How import lines are matched to existing products, and what they may change.
 
 use firstcome_api::ApiOptions;
 use firstcome_domain::kernel::version::Level;
@@ -8,7 +8,7 @@ use super::{catalogue, counts, imported, notes, patch, shop_in};
 use crate::files::{errors, import};
 use crate::site::Site;
 
-/// Story: a file with a typo mended was sent again, and the shop had each unit twice.
+/// Story: a file was imported again with a typo fixed, which doubled the stock.
 #[tokio::test]
 async fn changing_a_product_matched_only_by_name_requires_the_same_name_query_parameter() {
     let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;

@@ -1,4 +1,4 @@
-//! What the lines of an import mean.
+//! How imports interpret the lines of a file.
 
 mod damage;
 mod doubts;
@@ -16,7 +16,7 @@ use serde_json::{Value, json};
 use crate::files::{export, import};
 use crate::site::Site;
 
-/// The report of a file that was imported, which its dry run must have foretold.
+/// Imports a file and returns the report. Asserts that a dry run predicts the same report.
 pub(crate) async fn imported(site: &Site, route: &str, file: &str) -> Value {
     let joint = if route.contains('?') { '&' } else { '?' };
     let mut foretold = import(site, &format!("{route}{joint}dry_run=true"), file).await.is(200);
@@ -31,7 +31,7 @@ pub(crate) async fn imported(site: &Site, route: &str, file: &str) -> Value {
     done
 }
 
-/// Imported, unchanged and skipped lines.
+/// Returns the numbers of imported, unchanged and skipped lines.
 fn counts(report: &Value) -> [u64; 3] {
     ["imported", "unchanged", "skipped"].map(|name| report[name].as_u64().unwrap())
 }

@@ -38,7 +38,7 @@ guide,Guide,,Knit,TRUE,Title,Default Title,,,,,3.00,FALSE,,draft
     let file = format!("{current}{lines}");
     assert_eq!(counts(&imported(&site, "products", &file).await), [0, 3, 1]);
 
-    // The SKUs of its variants name a product.
+    // A product is matched by the SKUs of its variants, so it can be renamed.
     let done = imported(&site, "products", &file.replace("Sock", "Stocking")).await;
     assert_eq!((counts(&done), &done["lines"][0]["changed"]), ([1, 2, 1], &json!(["name"])));
     let dearer = import(&site, "products", &file.replace("3.00", "4.00")).await;

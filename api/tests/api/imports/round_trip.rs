@@ -9,10 +9,10 @@ use crate::back_office::step;
 use crate::files::{errors, export, import};
 use crate::site::Site;
 
-/// All but `created_at`.
+/// All columns of the product export except `created_at`.
 const COLUMNS: &str = "product_id,name,price,status,available,no_shipping,waitlist,description,\
     image_url,returnable,ships_from,sku,parent_id,options,draft,sale_only,tax_basis_points";
-/// What means something to a spreadsheet, to CSV or to the cell of options.
+/// Text fragments with a special meaning in spreadsheets, in CSV or in the `options` column.
 const PIECES: [&str; 22] = [
     "a", "컵", "é", "0", "000", "1.5", " ", ",", ";", ": ", "\"", "'", "=", "-", "+", "@", "\\",
     "|", "=\"7\"", "<b>", "&amp;", "#N/A",

@@ -19,7 +19,7 @@ use crate::buying::path;
 use crate::clock::advance;
 use crate::site::{Reply, Site};
 
-/// Who gets the notices.
+/// The recipient of the notices.
 const OWNER: &str = "owner@example.com";
 const DAY: u32 = 24 * 60 * 60;
 
@@ -261,7 +261,8 @@ async fn notices_are_still_delivered_after_mail_was_held_for_more_than_a_day() {
     tokio::join!(hold(Level::FIRST), hold(Level::SECOND));
 }
 
-/// In its sandbox, Amazon SES refuses one recipient with the words that it has for the sender.
+/// In its sandbox, Amazon SES rejects an unverified recipient with the same reply as an unverified
+/// sender.
 #[tokio::test]
 async fn a_rejected_recipient_fails_only_its_own_mail() {
     let (site, relay) = start().await;
@@ -290,7 +291,7 @@ async fn a_mail_is_not_sent_twice_if_the_smtp_server_is_slow_to_acknowledge_it()
     relay.stalls.send_replace(true);
     ask_for_code(&site, "ann").await;
     until("it has arrived", async || !relay.received.lock().is_empty()).await;
-    // Time is what is tested: long enough for the timeout and the first retry.
+    // Sleep in real time, long enough for the timeout and the first retry.
     tokio::time::sleep(3 * timeout).await;
     relay.stalls.send_replace(false);
     none_waits(&site).await;

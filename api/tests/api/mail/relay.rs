@@ -8,7 +8,7 @@ use tokio::io::{AsyncBufReadExt as _, AsyncWriteExt as _, BufReader};
 use tokio::net::{TcpListener, TcpStream};
 use tokio::sync::watch;
 
-/// From a step (`MAIL`, `RCPT`, or `.` for the content) and the recipient to a refusal.
+/// Maps a step (`MAIL`, `RCPT`, or `.` for the content) and the recipient to an optional refusal.
 type Policy = Box<dyn Fn(&str, &str) -> Option<&'static str> + Send>;
 
 pub(crate) struct Relay {
@@ -21,7 +21,7 @@ pub(crate) struct Relay {
     pub(crate) accepted: Mutex<Vec<String>>,
     /// The recipient and the subject of each accepted mail.
     pub(crate) subjects: Mutex<Vec<(String, String)>>,
-    /// While it is true, no content is answered.
+    /// While true, the server does not acknowledge the content of any mail.
     pub(crate) stalls: watch::Sender<bool>,
     open: AtomicUsize,
     policy: Mutex<Policy>,

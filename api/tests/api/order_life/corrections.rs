@@ -88,7 +88,7 @@ async fn an_order_created_from_a_waitlist_entry_uses_the_address_as_edited_after
     let third = promoted(&shop.site.customer(3), 2).await;
     assert_eq!(second["address"]["recipient"], "Bo");
     assert_eq!(third["address_required"], true);
-    // One log entry made both, and each has a number of its own.
+    // One log entry created both orders, and each still has its own order number.
     let by_number = format!("/v1/admin/orders/{}", third["number"].as_str().unwrap());
     assert_eq!(shop.get(&shop.site.admin(), &by_number).await["id"], third["id"]);
 }

@@ -115,7 +115,7 @@ impl Lamps {
         self.get(&self.site.customer(ANN), &path(order, "/v1/orders", "")).await
     }
 
-    /// Changes what `read` shows, with its current version.
+    /// Patches the path `write`, with `If-Match` set to the version read from the path `read`.
     async fn patch(&self, read: &str, write: &str, body: Value) -> Reply {
         let version = self.get(&self.site.admin(), read).await["version"].take();
         let ask = self.site.ask("PATCH", write).token(&self.site.admin());
@@ -126,7 +126,7 @@ impl Lamps {
         self.patch("/v1/admin/settings", "/v1/admin/settings", settings).await
     }
 
-    /// The status of an order after some more days.
+    /// Advances the clock by `days`, and returns the order's status.
     async fn after(&self, days: u32, order: &Value) -> Value {
         advance(&self.site, days * DAY).await;
         self.read(order).await["status"].take()

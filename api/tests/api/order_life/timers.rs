@@ -1,4 +1,4 @@
-//! What happens by itself, and what does not.
+//! Which changes of an order's status timers make, and which they do not.
 
 use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};

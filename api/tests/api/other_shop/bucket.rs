@@ -40,7 +40,8 @@ async fn all_buyers_get_their_payment_links_even_if_the_backup_bucket_is_slow() 
     assert!(!advice.contains("without the bucket"), "{advice}");
 }
 
-/// Story: nothing opened the gate, so each call waited seven seconds, and no alarm rose.
+/// Story: the backup gate never opened, so each call to the other shop waited seven seconds, and no
+/// alarm was raised.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unusable_stored_bucket_settings_raise_an_alarm_but_do_not_block_checkout() {
     let pair = Pair::start().await;

@@ -340,7 +340,8 @@ async fn a_payment_link_with_a_wrong_total_is_withheld_from_the_buyer_and_the_un
     let id = pair.form_of(&ann, &order).await;
     assert_eq!(pair.woo.books().orders[id - 1]["total"], "134.80");
     assert!(pair.woo.books().orders.iter().all(|it| it["line_items"][0]["product_id"] == 5_000));
-    // Its buyer waits for a link, and gets up to two hours back.
+    // The order with the unknown SKU has no link yet, so its deadline is extended by up to two
+    // hours.
     advance(&shop.site, 301).await;
     has_status(shop, &unknown, "payment_pending").await;
     advance(&shop.site, 2 * 3_600).await;

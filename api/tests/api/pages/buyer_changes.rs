@@ -40,7 +40,7 @@ async fn an_entrant_can_lower_the_quantity_in_the_waiting_room_and_on_the_accoun
     buyer.lacks(&action);
     assert_eq!(receipt(&mut buyer).await, before);
 
-    // From an old page, and from somebody else.
+    // Resubmit the stale form after the entry is removed, as its owner and as another customer.
     buyer.open(&room).await;
     buyer.submit(&format!("{room}/removal"), &[]).await;
     for (user, status) in [(1, 200), (2, 404)] {

@@ -14,7 +14,8 @@ use crate::order_mails::Mail;
 use crate::site::{Site, path};
 
 const BUYERS: usize = 300;
-/// Enough to exceed every former limit, without overloading a debug build.
+/// The number of concurrent buyers: enough to exceed every former limit, without overloading a
+/// debug build.
 const AT_ONCE: usize = 30;
 
 async fn shop(limits: RateLimits) -> (Site, Value) {
@@ -39,7 +40,7 @@ fn codes(site: &Site) -> BTreeMap<String, String> {
     site.mails().iter().filter_map(code_of).collect()
 }
 
-/// Regression test: 38 of 300 got their click through, and typing errors locked others out.
+/// Regression test: only 38 of 300 buyers could order, and typing errors locked others out.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_hundred_buyers_on_one_ip_can_sign_in_and_buy_although_some_mistype_their_code() {
     let (site, sale) = shop(RateLimits::default()).await;

@@ -60,7 +60,7 @@ pub(super) async fn draw_of(site: &Site, product: &Value) -> Value {
     .await
 }
 
-/// Takes a place in a sale, and returns the path of its waiting room.
+/// Joins a sale's line, and returns the path of the waiting room.
 pub(super) async fn join(site: &Site, user: u128, sale: &Value, quantity: u32) -> String {
     let ask = site.post(&path(sale, "/v1/sales", "/waitlist-entries")).token(&site.customer(user));
     let body = json!({ "quantity": quantity, "address_later": true });

@@ -19,7 +19,7 @@ pub(super) fn staff(site: &Site, role: Role) -> Browser<'_> {
     browser
 }
 
-/// What the API shows an admin.
+/// Reads `path` from the API as an admin.
 pub(super) async fn read(site: &Site, path: &str) -> Value {
     site.get(path).token(&site.admin()).send().await.is(200)
 }
@@ -122,7 +122,7 @@ async fn an_edit_is_previewed_and_a_conflicting_edit_is_refused() {
     assert_eq!(first.page.matches("<ins>").count(), 1, "the limit stays");
     let shown = site.get(&path(&sale, "/v1/sales", "")).send().await.is(200);
     assert_eq!(shown["title"], sale["title"]);
-    // An order in between is not a conflict.
+    // An order placed between the preview and the save does not cause an edit conflict.
     site.order(7, "k", &sale, 1).send().await.is(201);
     first.submit(&edit, &[]).await;
     first.shows("<h1>Autumn</h1>");
@@ -262,7 +262,7 @@ async fn a_failed_mail_is_resent_from_the_outbox() {
 #[test]
 fn every_audited_staff_command_has_an_english_description() {
     for action in samples::all_actions() {
-        // An upload has one entry, for its last command.
+        // An image upload gets one audit entry, for its last command, so chunks are not audited.
         let is_audited = matches!(action.needs(), Needs::Staff(_) | Needs::OwnerOr(_))
             && action.name() != "ImageChunkPut";
         let text = Locale::ENGLISH.lookup(&format!("word-done-{}", action.name()), None);

@@ -107,7 +107,7 @@ async fn showing_customer_data_on_a_page_of_orders_writes_one_audit_log_entry() 
     admin.shows(&format!("{page}\""));
     admin.shows("<summary>Orders (2)</summary>");
 
-    // Nobody has looked at these, or they reload by themselves.
+    // Prefetches, pages that reload by themselves and empty lists add no audit entry.
     let cookie = format!("__Host-fc_at={}", site.token(1 << 72, Role::Support));
     let prefetch = site.get(&page).header("cookie", &cookie).header("sec-purpose", "prefetch");
     assert_eq!(prefetch.send().await.status, 503);

@@ -160,7 +160,7 @@ async fn a_product_cannot_be_bought_if_the_drop_form_created_it_but_failed_to_cr
     let site = shop().await;
     let mut browser = in_berlin(&site).await;
     let form = drop_form(&mut browser, &[]).await;
-    // The request for the sale will find its key taken.
+    // Use up the form's idempotency key, so that its request to create the sale fails.
     let other = json!({ "product_id": site.product("Lamp", 1).await["id"], "title": "Lamp", "units": 1, "opens_at": site.instant(0) });
     let ask = site.post("/v1/admin/sales").token(&site.token(1 << 72, Role::Admin));
     ask.key(&browser.after("name=\"key\" value=\"")).json(&other).send().await.is(201);

@@ -39,7 +39,7 @@ async fn an_edit_preview_shows_how_many_entrants_will_be_mailed_about_the_change
         (&product, "cancel_until", &end, true),
         (&product, "draft", "true", true),
         (&product, "status", "discontinued", true),
-        // Nobody waits for its general stock.
+        // No mail is sent, because nobody is waiting for the product's general stock.
         (&product, "sale_only", "true", false),
         (&product, "name", "Other", false),
         ("/console/settings", "pay_within_seconds", "600", true),
@@ -58,7 +58,7 @@ async fn an_edit_preview_shows_how_many_entrants_will_be_mailed_about_the_change
     admin.fill_in(&sale, &[("price", "129")]).await;
     admin.shows("대기 중인 2명에게 메일이 발송됩니다.");
 
-    // A sale with a time to pay and a price of its own takes neither.
+    // A sale with its own payment deadline and price is unaffected by the shop's and the product's.
     admin.language = "en";
     change(&site, "sales", &draw, json!({ "pay_within_seconds": 600, "price": eur(1000) })).await;
     change(&site, "products", &lamp, json!({ "sale_only": true })).await;

@@ -109,7 +109,7 @@ async fn a_refund_is_refused_if_the_order_changed_after_its_confirmation_page_wa
     browser.open(&page).await;
     browser.submit(&refunds, &[("units0", "1")]).await;
     browser.shows("<h1>Refund €12.50?</h1>");
-    // A colleague is faster, so the unit on the page becomes the last one.
+    // A colleague refunds a unit first, so the unit in the preview is now the order's last one.
     let other = json!({ "lines": [{ "sale_id": sale["id"], "quantity": 1 }], "amount": 100 });
     step(&site, &order, "refunds", other).await;
     browser.submit(&refunds, &[]).await;

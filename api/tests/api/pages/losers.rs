@@ -1,4 +1,5 @@
-//! Those who find no units share a page, and each of them is still judged alone.
+//! Buyers who lose out share a cached "Sold out" page, but each purchase is still decided
+//! separately.
 
 use std::time::{Duration, Instant};
 
@@ -34,8 +35,9 @@ impl Browser<'_> {
         self.request(Some(format!("target={id}&price={price}&currency=KRW&key={key}"))).await;
     }
 
-    /// Loses until it gets one page twice, and returns how often. A page that is made anew has
-    /// another key in its form.
+    /// Clicks buy until the same "Sold out" page comes twice in a row, and returns the number of
+    /// clicks. Only a cached page repeats, because each rendering has a new idempotency key in its
+    /// form.
     async fn lose(&mut self, sale: &Value) -> usize {
         let deadline = Instant::now() + Duration::from_secs(30);
         let mut clicks = 0;

@@ -126,7 +126,7 @@ impl<'s> Browser<'s> {
         self.shows(text);
     }
 
-    /// What the form with this action would send, with these fields filled in.
+    /// Returns the encoded body of the form with this action, with the `entered` fields filled in.
     #[track_caller]
     fn form(&self, action: &str, entered: &[(&str, &str)]) -> String {
         let start = format!("action=\"{action}\"");
@@ -160,7 +160,7 @@ impl<'s> Browser<'s> {
         assert!(self.page.contains(text), "{text}: {} {}: {}", self.status, self.path, self.page);
     }
 
-    /// What follows this text, up to the next quote or tag.
+    /// Returns the part of the page that follows `text`, up to the next quote or tag.
     #[track_caller]
     fn after(&self, text: &str) -> String {
         self.shows(text);
@@ -185,7 +185,7 @@ impl<'s> Browser<'s> {
     }
 }
 
-/// From the first look to the parcel, on pages alone.
+/// The whole purchase, from browsing to delivery, using only the pages.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_buyer_signs_up_buys_and_pays_without_script() {
     let site = shop().await;

@@ -20,7 +20,7 @@ const CHANGES: &str = "It changed the price, the limit, the time to pay or the s
 struct Draw<'s> {
     site: &'s Site,
     sale: Value,
-    /// The numbers of the buyers with their entries; by place, once it is drawn.
+    /// Each buyer's user number and entry. Sorted by place after the draw.
     entrants: Vec<(u128, Value)>,
     staff: Browser<'s>,
     console: String,
@@ -54,7 +54,7 @@ impl<'s> Draw<'s> {
         self
     }
 
-    /// Of one unit.
+    /// Creates a sale of one unit with four entrants, and runs its draw.
     async fn drawn(site: &'s Site) -> Self {
         Self::entered(site, &site.product("Lamp", 5).await, json!({ "units": 1 }))
             .await
@@ -94,7 +94,7 @@ impl<'s> Draw<'s> {
         assert_eq!(self.staff.status, 200, "{}", self.staff.page);
     }
 
-    /// Waits for the turn of a place, and returns the console's page of its order.
+    /// Waits until the entrant at `place` wins, and returns the console path of their order.
     async fn order_of(&mut self, place: usize) -> String {
         let mut buyer = self.room(place, "You won!").await;
         buyer.open(&buyer.after("class=\"button big\" href=\"")).await;
@@ -113,7 +113,8 @@ impl<'s> Draw<'s> {
         buyer
     }
 
-    /// Waits until anybody reads this on the check page, and staff on the sale's.
+    /// Waits until `text` is on both the console's sale page and the public draw page. Returns the
+    /// anonymous browser.
     async fn says(&mut self, text: &str) -> Browser<'s> {
         self.staff.open_until(&self.console, text).await;
         let mut anybody = Browser::new(self.site);
@@ -205,7 +206,7 @@ async fn the_draw_report_shows_that_staff_removed_winners_by_canceling_or_refund
         }
         draw.on_order(&order, step, &[("restock", "true")]).await;
         if place > 0 {
-            // How much goes back is asked first.
+            // The console first asks to confirm the refund amount.
             draw.staff.submit(&format!("{order}/{step}"), &[]).await;
         }
         draw.go_ahead(REMOVES).await;

@@ -7,7 +7,7 @@ use super::shop;
 use crate::images::png;
 use crate::site::Site;
 
-/// The page that shows a field named `uploaded` again.
+/// The path that takes uploads for the picture field `uploaded`, and renders that field again.
 const FIELD: &str = "/console/pictures/uploads/list";
 
 async fn send(

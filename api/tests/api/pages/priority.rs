@@ -27,7 +27,8 @@ async fn shop() -> (Site, Arc<LoadShedder>) {
     shop_with(ApiOptions::default()).await
 }
 
-/// Nothing else measures the threads of a test site, so it stays overloaded.
+/// Puts the shedder into overload. It stays there, because a test site does not measure its own
+/// load.
 fn overload(shedder: &LoadShedder) {
     (0..500).for_each(|_| shedder.count());
     shedder.give_way();
@@ -58,7 +59,7 @@ impl Browser<'_> {
         are_served(&ask_often(self.site, path, &self.cookie_line(), TRIES).await, path);
     }
 
-    /// The same for the page that it shows, with its pictures, scripts and styles.
+    /// Asserts that the current page and its pictures, scripts and styles are never shed.
     async fn page_is_always_served(&self) {
         assert_eq!(self.status, 200, "{}: {}", self.path, self.page);
         let is_file = |it: &&str| it.starts_with("/assets/") || it.starts_with("/v1/images/");

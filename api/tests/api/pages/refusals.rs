@@ -16,8 +16,8 @@ const WRONG_PASSWORD: &str = "not the password";
 const ADDRESS: &str =
     "recipient=Kim|line1=Road 1|country=KR|postcode=04524|city=Seoul|region=Seoul";
 
-/// A form's action; what is typed, with the wrong field last; and a part of its error in English and in
-/// Korean. `LONG` is 300 letters, and other capitals are ids.
+/// A form's action, the typed values (the invalid field last), and part of the expected error in
+/// English and in Korean. `LONG` stands for 300 letters, and other upper-case words for ids.
 type Case = (&'static str, &'static str, &'static str, &'static str);
 
 const OF_BUYERS: &[Case] = &[
@@ -74,7 +74,7 @@ const OF_STAFF: &[Case] = &[
     ("checklist", "to=nobody", "ann@example.com", "이메일 주소를"),
 ];
 
-/// What a person reads of a page.
+/// Returns the visible text of a page.
 fn visible(page: &str) -> String {
     let main = page.split_once("<main").unwrap().1;
     main.split('<').filter_map(|part| Some(part.split_once('>')?.1)).collect::<Vec<_>>().join(" ")
@@ -139,7 +139,7 @@ async fn version(site: &Site, path: &str) -> String {
     format!("version={}", reply.header("etag").unwrap())
 }
 
-/// The proof that an address has received its code.
+/// Verifies an e-mail address with its mailed code, and returns the verification token.
 async fn verified(site: &Site, email: &str) -> String {
     let asked = site.post("/v1/auth/email-verifications").json(&json!({ "email": email }));
     asked.send().await.is(202);

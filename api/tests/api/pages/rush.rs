@@ -30,7 +30,7 @@ fn allowing(requests: u32) -> RateLimits {
 }
 
 impl Browser<'_> {
-    /// The page has a form that can be sent as it is, and no password.
+    /// Asserts that the page has a form that can be resubmitted as it is, and contains no password.
     #[track_caller]
     fn is_waiting(&self, password: &str) {
         self.shows("data-pending=");
@@ -42,7 +42,8 @@ impl Browser<'_> {
 /// Story: five tries at a busy node locked the buyer out for a minute.
 #[tokio::test]
 async fn logins_refused_by_a_busy_node_count_towards_neither_the_rate_limit_nor_the_lockout() {
-    // Three for signing up; the other eight are more than the six wrong passwords that are free.
+    // Signing up takes three requests. The other eight exceed the six wrong passwords allowed
+    // before the lockout.
     let (site, passwords) = shop(allowing(11)).await;
     signed_up(&site, EMAIL).await;
     let busy = passwords.occupy().await;

@@ -1,4 +1,4 @@
-//! What providers do besides the ordinary: it is understood, or an alarm names it.
+//! Unusual provider behaviour: the shop either handles it or raises an alarm that names it.
 
 use serde_json::{Value, json};
 

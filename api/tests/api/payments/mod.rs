@@ -94,7 +94,7 @@ async fn an_order_fails_after_its_third_declined_payment() {
     assert_eq!(read(&site, 1, &order).await["payment"]["status"], "failed");
 }
 
-/// The call timed out, but the money was taken: the buyer hears about it from the look-up.
+/// The call timed out after the money was taken, so a status lookup must report the payment.
 #[tokio::test]
 async fn a_payment_whose_provider_call_timed_out_is_confirmed_by_a_status_lookup() {
     let site = Site::start().await;
@@ -146,7 +146,7 @@ async fn duplicate_provider_webhooks_record_only_one_capture() {
     assert_eq!(paid["captures"].as_array().unwrap().len(), 1);
 }
 
-/// A callback only has the provider asked, so a forged one does no harm.
+/// A callback only triggers a lookup at the provider, so a forged one does no harm.
 #[tokio::test]
 async fn a_forged_callback_triggers_only_a_lookup_and_does_not_mark_the_order_paid() {
     let site = Site::start().await;

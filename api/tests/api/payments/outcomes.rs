@@ -9,7 +9,7 @@ use crate::provider::{Fault, Operation};
 use crate::site::path;
 use crate::support::shop::{Buyer, PRICE, Shop, eventually, reaches};
 
-/// A shop that gives up on a call after a moment.
+/// Starts a shop with a very short timeout for provider calls.
 async fn impatient() -> Shop {
     Shop::start_with(
         |_| {},
@@ -26,7 +26,8 @@ async fn stays_confirming(shop: &Shop, buyer: &Buyer<'_>, minutes: u32) {
     }
 }
 
-/// Lets time pass until `count` has grown by `more`, but much less than a confirmation may take.
+/// Advances the clock until `count` has grown by `more`. Adds at most 200 s, which is much less
+/// than a confirmation may take.
 async fn retried(shop: &Shop, more: usize, count: impl Fn() -> usize) {
     let wanted = count() + more;
     for _ in 0..20 {
@@ -93,13 +94,13 @@ async fn an_order_expires_without_a_decline_if_the_provider_never_answers() {
         eventually(async || {
             advance(&shop.site, 60).await;
             let details = buyer.details().await;
-            // With a lookup next, no request for the money is on its way any more.
+            // Once the next call is no longer `confirm`, no capture request is in flight.
             let is_over = details["order_status"] == "expired" && details["next_call"] != "confirm";
             is_over.then_some(()).ok_or_else(|| details.to_string())
         })
         .await;
 
-        // When the provider is back, it is not asked for the money of an order that is over.
+        // When the provider recovers, the shop does not capture the payment of the expired order.
         if provider == "toss" {
             // Toss waits 10 minutes for a confirmation.
             shop.toss.books(|books| books.set_status(&buyer.reference, "EXPIRED"));
@@ -150,7 +151,8 @@ async fn canceling_a_sale_during_a_payment_confirmation_is_not_reported_as_a_dec
     assert_eq!(problem["order_status"], "canceled");
 }
 
-/// Both providers replay a 500 for the same key, so that one needs a new key.
+/// Both providers replay a 500 for the same idempotency key, so a retry after a 500 needs a new
+/// key.
 #[tokio::test]
 async fn a_confirmation_that_the_provider_did_not_process_is_retried_as_the_same_attempt() {
     let toss_error = |status, code| ("toss", Fault::Refuse(status, code));

@@ -19,7 +19,7 @@ async fn all_pay(buyers: &[Buyer<'_>]) {
     }
 }
 
-/// With 32 calls at a time, a provider that took 1 s took 30 payments a second.
+/// Story: with at most 32 calls in flight and 1 s per call, only 30 payments a second completed.
 #[tokio::test]
 async fn over_a_hundred_confirmations_can_be_in_flight_at_a_slow_provider() {
     let shop = Shop::start().await;
@@ -57,7 +57,7 @@ async fn a_stripe_outage_does_not_block_toss_payments() {
     shop.stripe.always_fails(Fault::Refuse(503, "lock_timeout"));
     join_all(stuck.iter().map(Buyer::confirm_and_leave)).await;
     reaches(stuck.len() + 3, || shop.stripe.calls().len()).await;
-    // Now all of them are due, and older than any call to Toss.
+    // Now all the Stripe retries are due, and older than any call to Toss.
     advance(&shop.site, 60).await;
     shop.paid("toss").await;
 }
@@ -105,11 +105,12 @@ async fn provider_calls_stay_within_the_configured_rate_limit() {
     let buyers = authorized(&shop, "toss", 16).await;
     let start = Instant::now();
     all_pay(&buyers).await;
-    // Even with a burst of one second's calls. A slow machine only takes longer.
+    // This minimum allows for an initial burst of one second's calls. A slow machine only takes
+    // longer.
     assert!(start.elapsed() >= Duration::from_secs(2), "{:?}", start.elapsed());
 }
 
-/// The account allows less than the settings say.
+/// The provider's real rate limit is lower than the configured one.
 #[tokio::test]
 async fn provider_calls_slow_down_after_a_429_and_every_payment_still_succeeds() {
     let shop = Shop::start().await;

@@ -15,14 +15,15 @@ use crate::support::shop::{Buyer, PRICE, Shop, eventually, reaches, won};
 #[derive(Clone, Copy, Debug)]
 enum Channel {
     Webhook,
-    /// Of the day on which it happened, which is later than that of the payment.
+    /// Reconciliation of the day of the change, which is later than the day of the payment.
     Reconciliation,
 }
 
 const CHANNELS: [Channel; 2] = [Channel::Webhook, Channel::Reconciliation];
 
 impl Channel {
-    /// Has something happen at a provider on the next day, and the shop learn of it.
+    /// Runs `happen` to change something at the provider, and lets the shop learn of it through
+    /// this channel. For reconciliation, the change happens on the next day.
     async fn reports(self, shop: &Shop, provider: &str, happen: impl FnOnce()) {
         shop.idle().await;
         shop.deliver().await;
@@ -74,7 +75,7 @@ async fn is_held_until_reviewed(shop: &Shop, buyer: &Buyer<'_>) {
 
     assert_eq!(buyer.staff_payment("/reviews").await.is(201)["review"], Value::Null);
     shop.review_alarm(false).await;
-    // The same facts do not open it again.
+    // Another lookup with the same result does not reopen the review.
     buyer.staff_payment("/lookups").await.is(201);
     shop.idle().await;
     assert_eq!(shop.listed("review").await, [""; 0]);
@@ -170,7 +171,8 @@ async fn a_dispute_holds_back_shipping_until_staff_decide() {
         is_held_until_reviewed(&shop, &buyer).await;
         channel.reports(&shop, "stripe", || dispute(end)).await;
         if matches!(channel, Channel::Reconciliation) {
-            // No list of the day has an older dispute, so an open one is polled every hour.
+            // A day's list leaves out disputes opened earlier, so an open dispute is polled every
+            // hour.
             eventually(async || {
                 advance(&shop.site, 3_600).await;
                 let dispute = buyer.details().await["dispute"].take();
@@ -329,7 +331,7 @@ async fn the_shops_own_refund_is_not_mistaken_for_one_made_in_the_provider_dashb
     }
 }
 
-/// Toss needs the buyer's bank account for that, which the shop does not have.
+/// Toss needs the buyer's bank account for such a refund, and the shop does not have it.
 #[tokio::test]
 async fn a_virtual_account_refund_fails_and_stays_owed_until_it_is_made_in_the_toss_dashboard() {
     let shop = start().await;

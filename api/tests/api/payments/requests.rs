@@ -1,4 +1,4 @@
-//! What Stripe and Toss are sent, and what they refuse for good.
+//! The requests sent to Stripe and Toss, and their permanent refusals.
 
 use firstcome_domain::UserId;
 use serde_json::{Value, json};
@@ -32,7 +32,7 @@ async fn payment_providers_receive_the_buyers_email_address_and_the_product_name
     let shop = Shop::start().await;
     let account = signed_up(&shop.site, "kim@example.com").await;
     let user: UserId = account["id"].as_str().unwrap().parse().unwrap();
-    // All of the 100 characters that Toss takes, and not safe in a form.
+    // The name has Toss's maximum of 100 characters, and needs escaping in a form.
     let name = format!("A&b=c {}", "\u{b7a8}".repeat(94));
     let product = shop.site.product_of(&name, 1, &json!({ "no_shipping": false })).await;
     let mut buyer = shop.buyer_of(user.get(), &product).await;
@@ -135,7 +135,8 @@ async fn a_confirmation_waits_for_a_capture_started_by_a_webhook_instead_of_capt
     shop.deliver().await;
     reaches(1, || shop.stripe.running()).await;
     let release = async {
-        // Two round trips through the log, so that the confirmation comes first.
+        // Wait for two commits, so that the buyer's confirmation arrives before the call is
+        // released.
         advance(&shop.site, 1).await;
         advance(&shop.site, 1).await;
         shop.stripe.release(Operation::Confirm);

@@ -13,9 +13,9 @@ use self::fixture::Fixture;
 use crate::scenario::*;
 use crate::site::written;
 
-/// Operations that take no idempotency key. Signing in has its own rules, providers send no key,
-/// a statement knows its recorded lines, and the others only read. Each read of personal data must get
-/// its own entry in the audit log.
+/// Operations that take no idempotency key. Signing in has its own rules, providers send no key, a
+/// statement import skips lines that are already recorded, and the others only read. Each read of
+/// personal data must get its own entry in the audit log.
 const WITHOUT_KEY: &str = "log_in refresh_session request_sign_in_code receive_webhook prove_node \
     check_setup_token reveal_order reveal_orders reveal_user search_orders import_statement";
 

@@ -103,7 +103,7 @@ async fn after_three_unpaid_waitlist_offers_a_buyers_next_offer_has_a_short_dead
         let is_silent = next.mails().await.is_empty();
         assert_eq!((is_short, is_silent), (turn >= 6, turn >= 6), "turn {turn}: {held}");
     }
-    // The buyer can still take such a turn.
+    // The buyer can still complete an order that has the shortened deadline and got no mail.
     people[1].act(&held, "/commitments", json!({})).await.is(201);
     shop.act(ORDERS, &held, "/settlements", json!({})).await.is(201);
 }

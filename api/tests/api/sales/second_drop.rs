@@ -11,7 +11,7 @@ impl Person<'_> {
         ask.token(&self.shop.site.customer(self.id.get())).send().await
     }
 
-    /// Waits until the leader has used up this buyer's request.
+    /// Waits until the leader has processed and removed this buyer's request for the next drop.
     async fn is_served(&self, product: &Value) {
         eventually(async || {
             let status = self.next_drop("GET", product).await.status;
@@ -270,7 +270,7 @@ async fn an_order_keeps_the_pickup_instructions_that_its_buyer_saw_even_across_a
         buyer.mail().await.says(&[place]).lacks(&["Station", "Delivery address", "Sejong"]);
     }
 
-    // An order that is placed again is still the purchase that its buyer made.
+    // A reinstated order keeps the pickup instructions of the original purchase.
     let lapsed = ann.order(&[line_of(&bread, 1)]).await;
     advance(&shop.site, DAY).await;
     has_status(&shop, &lapsed, "expired").await;

@@ -25,7 +25,7 @@ fn address(country: &str) -> Value {
     json!({ "recipient": "Ann", "phone": "030-1234567", "line1": "Torstr. 1", "country": country })
 }
 
-/// Asserts that an object has all that a pattern has.
+/// Asserts that `actual` contains every field of `pattern`.
 #[track_caller]
 fn has(actual: &Value, pattern: &Value) {
     assert!(contains(actual, pattern), "{actual:#} lacks {pattern:#}");

@@ -70,7 +70,7 @@ async fn the_shipping_fee_depends_on_the_country_and_tax_is_rounded_once_per_tax
         eur(10_990)
     );
 
-    // No parcel, no fee; and a rate of its own.
+    // This product is not shipped, so it has no shipping fee. It also has its own tax rate.
     let more = json!({ "price": eur(1_070), "tax_basis_points": 700 });
     let book = shop.site.product_of("Book", 5, &more).await;
     costs(&paid(shop.order(&book, 1, to("US")).await).await, [1_070, 0, 70, 1_070]);
@@ -101,7 +101,7 @@ async fn changing_an_orders_address_changes_its_shipping_fee_only_while_it_is_un
 
     shop.send_to(OWN, &order, "DE").await.is_problem(409, "price_changed");
     shop.send_to(OWN, &order, "AT").await.is(200);
-    // A typo can be corrected whatever became of the rules.
+    // The address can still be corrected after the shop's shipping rules have changed.
     let dearer = json!([{ "countries": ["DE"], "fee": eur(1_500) }]);
     shop.patch("shop", json!({ "shipping": dearer })).await.is(200);
     shop.send_to(OWN, &order, "AT").await.is(200);

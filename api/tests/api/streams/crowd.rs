@@ -25,7 +25,8 @@ async fn send(site: &Site, head: &str) -> TcpStream {
     socket
 }
 
-/// The response to a request that would keep its connection, once the node has closed that.
+/// Sends a keep-alive request, waits until the node closes the connection, and returns the
+/// response.
 async fn closed_after(site: &Site, path: &str, headers: &str) -> Reply {
     let request = format!("GET {path} HTTP/1.1\r\nhost: x\r\n{headers}\r\n");
     let exchange = tokio::time::timeout(PATIENCE, site.exchange(request.as_bytes()));

@@ -29,7 +29,8 @@ async fn the_sale_event_stream_reports_when_a_sale_sells_out_and_when_units_are_
     assert!(sold_out.id.parse::<u64>().unwrap() >= order["revision"].as_u64().unwrap());
     drop(listener);
 
-    // Who comes back is told what they missed, and nothing that they know.
+    // A client that reconnects gets the change that it missed, and no event that it has already
+    // seen.
     let cancel = site.post(&path(&order, "/v1/orders", "/cancellations"));
     cancel.token(&site.customer(1)).key("c").send().await.is(201);
     let last = format!("last-event-id: {}\r\n", sold_out.id);
@@ -105,7 +106,7 @@ async fn the_staff_event_stream_resumes_after_last_event_id_without_duplicates()
     assert_eq!(created.name, "order.created");
     assert_eq!(created.data["type"], "order.created");
 
-    // From the last one on, in another connection.
+    // Resume after the last received event, on a new connection.
     let again = format!("{token}last-event-id: {}\r\n", created.id);
     let mut rest = Listener::open(&site, "/v1/admin/events", &again).await;
     assert_eq!(rest.next().await.name, "stock.changed");

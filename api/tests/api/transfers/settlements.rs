@@ -170,7 +170,7 @@ async fn the_return_window_starts_at_the_reported_delivery_time() {
     assert_eq!(delivered["delivered_at"], first);
     assert_eq!(delivered["returnable_until"].as_str().unwrap()[..16], fifteenth[..16]);
 
-    // A timer assumed a later arrival, and the buyer keeps that period.
+    // The timer assumed a later delivery date, and the buyer keeps the longer return period.
     advance(&shop.site, DAY).await;
     has_status(&shop, &orders[1], "delivered").await;
     let promised = shop.get(&path(&orders[1], ORDERS, "")).await["returnable_until"].take();

@@ -14,7 +14,7 @@ pub(crate) async fn import(shop: &Shop, query: &str, file: impl Into<Vec<u8>>) -
     ask.raw("text/csv", file.into()).send().await
 }
 
-/// Returns the date of so many days ago.
+/// Returns the date `days` days ago.
 pub(crate) fn days_ago(shop: &Shop, days: i64) -> String {
     shop.site.instant(-days * 24 * HOUR_MS)[..10].to_owned()
 }

@@ -20,7 +20,8 @@ pub(super) async fn respond<B: Books>(state: Shared<B>, request: Request) -> Opt
         Some(Fault::Refuse(status @ (409 | 429 | 503), code)) => error(Error::Other(status, code)),
         _ => {
             state.lock().running += 1;
-            // A task of its own, because a provider goes on when its client has given up.
+            // Run in a separate task, because a provider keeps processing after its client has
+            // disconnected.
             let running = tokio::spawn(run(Arc::clone(&state), request.clone(), fault));
             if matches!(fault, Some(Fault::Late(_))) {
                 return None;
@@ -66,7 +67,7 @@ async fn run<B: Books>(state: Shared<B>, request: Request, fault: Option<Fault>)
 }
 
 impl<B: Books> State<B> {
-    /// Takes note of a call, and says what goes wrong with it.
+    /// Records a call, and returns the fault to inject into it, if any.
     fn receive(&mut self, request: &Request) -> Option<Fault> {
         let operation = self.account.books().operation(request);
         let payment = payment_in(request);
@@ -114,8 +115,8 @@ impl<B: Books> State<B> {
     }
 }
 
-/// The payment that a request names somewhere. For the sake of scripts, the names of the stand-ins'
-/// objects contain its id.
+/// Returns the first payment id in a request's path, query or body, or an empty string. The
+/// stand-ins' object ids contain the payment id, so that fault scripts can target one payment.
 fn payment_in(request: &Request) -> String {
     let texts = [&request.path, &request.query, &request.body];
     let found = texts.into_iter().find_map(|text| text.get(text.find("pay_")?..)?.get(..30));

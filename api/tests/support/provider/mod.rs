@@ -30,17 +30,17 @@ use crate::site::{Reply, Site};
 pub(crate) enum Fault {
     /// The reply takes this many ms.
     Delay(u64),
-    /// The connection breaks before anything happens.
+    /// The connection breaks before the request is executed.
     DropBefore,
-    /// It breaks when everything has happened.
+    /// The connection breaks after the request is executed.
     DropAfter,
-    /// It breaks, and this many ms later everything happens.
+    /// The connection breaks, and the request is executed this many ms later.
     Late(u64),
-    /// A 500 before anything happens. It is replayed.
+    /// A 500 without executing the request. A retry with the same key gets the 500 again.
     FailBefore,
-    /// A 500 when everything has happened. It is replayed.
+    /// A 500 after executing the request. A retry with the same key gets the 500 again.
     FailAfter,
-    /// 429.
+    /// A 429 response.
     TooMany,
     /// The reply is cut off.
     Malformed,
@@ -62,7 +62,7 @@ pub(crate) struct Seen {
     pub(crate) key: Option<String>,
 }
 
-/// The `nth` call of a kind about a payment, or about any with an empty name.
+/// A payment id (empty for any payment), an operation, and the call's index from 0.
 type ScriptKey = (String, Operation, usize);
 
 /// A provider that listens on loopback.
@@ -76,13 +76,13 @@ pub(crate) struct Provider<B> {
 struct State<B> {
     account: Account<B>,
     script: BTreeMap<ScriptKey, Fault>,
-    /// What happens to every call that the script does not name.
+    /// The fault for every call that has no scripted fault.
     outage: Option<Fault>,
     counts: BTreeMap<(String, Operation), usize>,
     gates: BTreeMap<Operation, Arc<Semaphore>>,
     /// Requests a second for each kind of call.
     rate: Option<f64>,
-    /// The tokens that are left of it, and when they were counted.
+    /// The rate limiter's remaining tokens for each operation, and when they were last updated.
     buckets: BTreeMap<Operation, (f64, Instant)>,
     seen: Vec<Seen>,
     exchanges: Vec<(Request, Response)>,
@@ -181,17 +181,17 @@ impl<B: Books> Provider<B> {
         self.state.lock().account.set_clock(move || now);
     }
 
-    /// Has the `nth` call of a kind fail, from 0.
+    /// Injects `fault` into the `nth` call of `operation`, counting from 0.
     pub(crate) fn fails(&self, operation: Operation, nth: usize, fault: Fault) {
         self.fails_for("", operation, nth, fault);
     }
 
-    /// The same for calls about one payment.
+    /// Like `fails`, but counts only the calls about `payment`.
     pub(crate) fn fails_for(&self, payment: &str, operation: Operation, nth: usize, fault: Fault) {
         self.state.lock().script.insert((payment.to_owned(), operation, nth), fault);
     }
 
-    /// Has every call fail.
+    /// Injects `fault` into every call that has no scripted fault.
     pub(crate) fn always_fails(&self, fault: Fault) {
         self.state.lock().outage = Some(fault);
     }
@@ -229,7 +229,8 @@ impl<B: Books> Provider<B> {
         self.state.lock().running
     }
 
-    /// Looks into the books, or does something behind the shop's back.
+    /// Runs `work` on the provider's state, to inspect it or to change it without the shop's
+    /// knowledge.
     pub(crate) fn books<R>(&self, work: impl FnOnce(&mut B) -> R) -> R {
         work(self.state.lock().account.books())
     }

@@ -1,4 +1,5 @@
-//! The codes and mails that end with a new password, a new e-mail address, a block or an erasure.
+//! Which codes and mails are revoked by a new password, a new e-mail address, a block or an
+//! erasure.
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::Effect;

@@ -19,7 +19,7 @@ fn address_in(done: Done) -> Address {
     }
 }
 
-/// Id, length of the body, whether it is the default: a customer's addresses, oldest first.
+/// Returns the id, body length and default flag of each of a customer's addresses, oldest first.
 fn list(shop: &Shop, customer: u128) -> Vec<(u128, usize, bool)> {
     let rows = shop.memory.all::<Address>();
     let mut own: Vec<_> = rows.filter(|row| row.customer == UserId::new(customer)).collect();
@@ -135,7 +135,8 @@ fn editing_or_deleting_a_saved_address_does_not_change_the_address_of_existing_o
     assert_eq!(gone, Refusal::NotFound(Kind::Address));
 }
 
-/// The address is a named row: checked after the targets, before what depends on stock and time.
+/// The saved address is looked up after the products and sales, and before the stock and time
+/// checks.
 #[test]
 fn order_validation_checks_the_product_first_then_the_address_then_the_stock() {
     let mut shop = Shop::with_sale(0);
@@ -194,7 +195,7 @@ fn operations() -> impl Strategy<Value = Vec<(u128, Operation)>> {
     prop::collection::vec((1..=2_u128, operation), 1..120)
 }
 
-/// The same rules, told by lists: per customer ids oldest first, and the id of the default.
+/// A reference model: each customer's address ids, oldest first, and the id of their default.
 #[derive(Default)]
 struct Model {
     saved: [Vec<u128>; 3],

@@ -13,7 +13,7 @@ use firstcome_domain::{ApiKeyId, Millis, Refusal, UserId, View as _};
 
 use crate::shop::*;
 
-/// Who owns the keys: staff, with a row.
+/// The staff user who owns the keys, and has a user row.
 const OWNER: UserId = UserId::new(7);
 
 fn scopes(of: &[Permission]) -> Scopes {
@@ -32,7 +32,7 @@ fn create(id: u128, of: &[Permission]) -> ApiKeyCreate {
     }
 }
 
-/// What a node proposes for a program: everything that the key might have.
+/// Returns the actor for API key `id`. It claims every permission, so only the rules restrict it.
 fn program(id: u128) -> Actor {
     let all = scopes(Permission::ALL);
     Actor::ApiKey { owner: OWNER, key: ApiKeyId::new(id), role: Role::Admin, scopes: all }

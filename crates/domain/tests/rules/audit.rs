@@ -1,4 +1,4 @@
-//! The audit log: what staff did, in a chain.
+//! The audit log: a hash chain of staff actions.
 
 use firstcome_domain::audit::{AuditEntry, AuditHead, is_removed_by_staff};
 use firstcome_domain::command::*;
@@ -196,7 +196,8 @@ fn editing_any_field_of_an_audit_entry_breaks_the_hash_chain() {
         };
         assert!(broken(changed(2)), "edit {at}");
         assert!(broken(changed(last)), "edit {at} of the last entry");
-        // One who computes the hash of the changed entry anew breaks the next one, or the head.
+        // Recomputing the edited entry's hash breaks the link to the next entry, or to the chain's
+        // head.
         for seq in [2, last] {
             let consistent = move |memory: &mut Memory| {
                 let mut entry = entry(memory, seq);
@@ -207,7 +208,7 @@ fn editing_any_field_of_an_audit_entry_breaks_the_hash_chain() {
             assert!(broken(consistent) || at == 6, "edit {at} of {seq} with its hash");
         }
     }
-    // What belongs to one field does not pass for the next.
+    // Moving a character from one field to its neighbour changes the hash.
     let mut one = entry(&busy(), 2);
     let before = one.chained();
     let moved = one.target.remove(0);

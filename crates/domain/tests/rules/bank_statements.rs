@@ -66,7 +66,7 @@ fn a_bank_statement_line_is_recorded_only_if_the_chosen_action_fits_the_order_st
 fn a_statement_line_cannot_pay_an_overdue_order_even_behind_a_backlog_of_timers() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 100)));
-    // These orders expire first, and use up the timers that run ahead of a command.
+    // These orders expire first, and use up the quota of due timers that run before a command.
     for id in (2..).take(AHEAD_ROWS_MAX) {
         shop.order(id, P, 1);
     }

@@ -49,7 +49,7 @@ impl Server {
         (Self { serving: tokio::spawn(serving), stop, slots }, client)
     }
 
-    /// After how many seconds from now the connection ends.
+    /// Waits for the connection to end, and returns how many seconds that took.
     async fn ends(self) -> u64 {
         let began = Instant::now();
         timeout(Duration::from_mins(5), self.serving).await.expect("it ends").unwrap();
@@ -188,7 +188,7 @@ async fn a_connection_can_be_evicted_once_its_client_has_stopped_reading() {
     assert_eq!(server.ends().await, 0);
 }
 
-/// Story: a full node refused the click of a page that was listening to its sale.
+/// Story: a full node refused a purchase from a page that had the sale's event stream open.
 #[tokio::test(start_paused = true)]
 async fn the_first_event_stream_of_a_connection_does_not_use_up_a_request_slot() {
     let (_server, mut client) = connect().await;
@@ -200,7 +200,7 @@ async fn the_first_event_stream_of_a_connection_does_not_use_up_a_request_slot()
     assert_eq!(statuses, [200, 200, 200, 503], "one more than the two slots");
 }
 
-/// A header from the table would take one byte.
+/// A header in the dynamic table would be sent as one byte, and shrink the second response.
 #[tokio::test(start_paused = true)]
 async fn response_headers_are_not_added_to_the_hpack_dynamic_table() {
     let (_server, mut stream) = Server::start();

@@ -293,7 +293,7 @@ async fn every_checkout_flow_has_exactly_one_button_that_makes_the_order_binding
                 ByArrangement => "<h1>Bestellung bezahlen</h1>",
             });
             if way == TransferBesideCard {
-                // A buyer who pays by card after all has ordered already.
+                // The order is already binding, so switching to a card shows only a pay button.
                 buyer.submit(&step("payments"), &[]).await;
                 buyer.browser.shows("Jetzt bezahlen");
             }

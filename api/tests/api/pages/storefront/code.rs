@@ -24,7 +24,7 @@ async fn mailed(site: &Site, used: &[&str]) -> String {
 }
 
 impl Browser<'_> {
-    /// Goes on from the login page, and returns the code.
+    /// Signs in by code from the login page, and returns the code.
     async fn sign_in(&mut self) -> String {
         self.submit("/login/code", &[("email", EMAIL)]).await;
         let code = mailed(self.site, &[]).await;

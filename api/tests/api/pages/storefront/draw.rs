@@ -155,7 +155,7 @@ async fn a_beacon_draw_accepts_entries_from_the_set_time_but_sells_nothing_witho
     ann.open(&format!("{room}/check")).await;
     ann.shows(&format!("/public/{}\"", sale["opening"]["round"]));
     ann.shows("--receipt receipt.json");
-    // All units are free, and none can be ordered.
+    // No unit is taken yet, but none can be ordered directly.
     ann.open_until(&page, "Join the back of the line").await;
     ann.lacks("Reserve now");
 }
@@ -170,7 +170,8 @@ async fn an_access_code_stays_in_a_refused_form_and_never_appears_in_a_cached_pa
     let page = path(&sale, "/sales", "");
     let code = made["codes"][0].as_str().unwrap();
     let link = format!("{page}?code={code}");
-    // The cached page is there before the link is followed, and after.
+    // The page without a code stays cacheable, both before and after the link with the code is
+    // opened.
     for (address, has_code) in [(&page, false), (&link, true), (&page, false)] {
         let reply = site.get(address).send().await;
         assert_eq!(reply.header("cache-control") == Some("no-store"), has_code);

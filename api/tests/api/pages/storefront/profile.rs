@@ -1,4 +1,4 @@
-//! The shop's face: its profile, pictures, Markdown, link previews, and unknown addresses.
+//! The shop's public appearance: its profile, pictures, Markdown, link previews, and unknown URLs.
 
 use serde_json::{Value, json};
 
@@ -64,7 +64,7 @@ async fn the_product_page_renders_its_images_and_markdown_description_as_safe_ht
     }
 }
 
-/// Of WCAG 2.2, between two colours `rrggbb`.
+/// Returns the WCAG 2.2 contrast ratio of two colours, each written as `rrggbb`.
 fn contrast(one: &str, other: &str) -> f64 {
     let [one, other] = [one, other].map(|color| {
         let weighted = [(0, 0.2126), (2, 0.7152), (4, 0.0722)].map(|(at, weight)| {
@@ -93,7 +93,8 @@ async fn text_is_readable_with_any_accent_colour() {
         let [link, dark_link, fill, dark_fill, label, dark_label] = colors[..] else {
             panic!("{css}")
         };
-        // `--raised` of shop.css is nearer to the text than `--ground` is.
+        // Test against `--raised` of shop.css, which has less contrast with the text than
+        // `--ground`.
         for (text, ground) in
             [(link, "f5f6f8"), (dark_link, "1e2127"), (label, fill), (dark_label, dark_fill)]
         {

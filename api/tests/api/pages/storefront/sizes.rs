@@ -111,7 +111,7 @@ async fn the_page_of_an_upcoming_sale_lists_what_the_buyer_still_needs_and_remem
         browser.shows(text);
     }
 
-    // What one buyer saw is in no cache.
+    // One buyer's personalized page is never served to others from a cache.
     save_address(&site, 2, "US").await;
     let mut other = Browser::of_customer(&site, 2);
     other.open(&browser.path).await;

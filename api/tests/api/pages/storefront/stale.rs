@@ -1,4 +1,5 @@
-//! Pages tell the truth after Back, a reload or a second tab, and say the terms before the click.
+//! Pages stay accurate after Back, a reload or a second tab, and show the terms before the
+//! purchase.
 
 use serde_json::{Value, json};
 

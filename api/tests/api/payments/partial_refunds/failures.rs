@@ -15,7 +15,7 @@ use crate::support::shop::{Buyer, PRICE, Shop, reaches, won};
 
 const REJECTED: Fault = Fault::Refuse(400, "REFUND_REJECTED");
 
-/// A payment that is kept, and of which this much is owed because a refund failed.
+/// Returns the JSON pattern of a paid payment that owes `amount` because a refund failed.
 fn owing(amount: i64) -> Value {
     json!({
         "status": "paid", "captures": [{ "refund": "none" }], "owed": won(amount),
@@ -98,7 +98,7 @@ async fn a_partial_refund_that_fails_after_the_order_is_canceled_stays_owed_to_t
     buyer.becomes(&refunded(&refunds.map(|(status, amount)| refund(status, amount)))).await;
 }
 
-/// The payment of the canceled order was `paid` again after the first part.
+/// Story: the canceled order's payment went back to `paid` after the first partial refund.
 #[tokio::test]
 async fn a_failed_full_refund_can_be_replaced_by_partial_refunds() {
     let shop = Shop::start().await;
@@ -118,7 +118,7 @@ async fn a_failed_full_refund_can_be_replaced_by_partial_refunds() {
     buyer.becomes(&refunded(&refunds.map(|(status, amount)| refund(status, amount)))).await;
 }
 
-/// The refund from the dashboard was counted towards ours, so nothing was owed.
+/// Story: a refund made in the dashboard was counted towards our failed one, so nothing was owed.
 #[tokio::test]
 async fn a_failed_partial_refund_is_owed_despite_an_earlier_refund_in_the_dashboard() {
     let shop = Shop::start().await;

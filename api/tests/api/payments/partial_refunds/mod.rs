@@ -29,7 +29,7 @@ async fn resolve(shop: &Shop, buyer: &Buyer<'_>) {
     shop.staff_post(&path, &body).await.is(201);
 }
 
-/// A payment that is kept, apart from these refunds.
+/// Returns the JSON pattern of a paid payment with successful partial refunds of these amounts.
 fn partly_refunded(amounts: &[i64]) -> Value {
     let sum: i64 = amounts.iter().sum();
     let refunds: Vec<_> = amounts.iter().map(|amount| refund("succeeded", *amount)).collect();
@@ -39,7 +39,7 @@ fn partly_refunded(amounts: &[i64]) -> Value {
     })
 }
 
-/// A payment that is all back, in these refunds.
+/// Returns the JSON pattern of a payment that these refunds have returned in full.
 fn refunded(refunds: &[Value]) -> Value {
     json!({
         "status": "refunded", "captures": [{ "refund": "done" }], "refunds": refunds,
@@ -117,7 +117,7 @@ async fn partial_refunds_add_up_and_a_cancellation_or_return_refunds_the_remaind
     has_no_findings(&shop, shop.day).await;
 }
 
-/// Each refund after the first waited like a call that had failed, and twice as long as the last.
+/// Story: each refund after the first was delayed by exponential backoff, as if a call had failed.
 #[tokio::test]
 async fn five_concurrent_refunds_of_the_same_amount_all_complete_without_retry_backoff() {
     for provider in REAL {
@@ -217,7 +217,7 @@ async fn a_slow_refund_retry_after_a_server_error_keeps_its_idempotency_key() {
     }
 }
 
-/// The refund from the dashboard was taken for the second of ours, which was then never made.
+/// Story: a refund made in the dashboard was mistaken for our second refund, which was never made.
 #[tokio::test]
 async fn a_dashboard_refund_is_not_mistaken_for_our_own_refund_of_the_same_amount() {
     for provider in REAL {
@@ -270,7 +270,7 @@ async fn provider_webhooks_for_the_shops_own_partial_refunds_do_not_flag_the_pay
         assert_eq!(calls(), before, "they tell nothing new");
     }
 
-    // Outdated ones are looked up, and that ends.
+    // Replayed outdated webhooks trigger lookups, but not an endless loop of them.
     for event in shop.stripe.books(|books| books.events().to_vec()).iter().rev() {
         shop.stripe.send(&shop.site, event).await.is(200);
     }
@@ -327,7 +327,7 @@ async fn reconciliation_finds_no_difference_for_partly_refunded_free_and_sandbox
     has_no_findings(&shop, shop.day).await;
     has_no_findings(&shop, next_day).await;
 
-    // Nor while a refund is on its way to the provider.
+    // Reconciliation also finds no difference while a refund is in flight.
     hold_refunds(&shop);
     for buyer in &buyers {
         grant(buyer, 3_000).await;
