@@ -8,8 +8,8 @@ use firstcome_i18n::Locale;
 use fluent_syntax::ast::{Entry, Resource};
 use fluent_syntax::{parser, serializer};
 
-/// Ids that code computes from a status, a field or an error code, and this crate's own. Their crates
-/// test them.
+/// Prefixes of the message ids that are built at runtime from a status, a field or an error code,
+/// and of this crate's own ids. The crates that use them test them.
 const COMPUTED: &[&str] = &["alarm-", "word-", "problem-", "detail-", "country-name-", "format-"];
 
 fn files(folder: &Path, extension: &str) -> Vec<PathBuf> {

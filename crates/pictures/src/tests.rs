@@ -111,7 +111,8 @@ fn even_a_tiny_rotated_webp_gets_an_upright_copy_for_the_large_size() {
     assert_eq!((large.size, large.width, large.height), (Size::Large, 20, 30));
 }
 
-/// Story: such sizes were far darker than their originals. A linear 50 is 122 in sRGB.
+/// Regression test: the resized copies of such pictures were far darker than their originals. A
+/// linear 50 is 122 in sRGB.
 #[test]
 fn the_gamma_of_a_png_or_of_a_greyscale_icc_profile_is_converted_to_srgb() {
     let dark = halves(600, 400, [50, 50, 50, 255], BLUE).into_luma8();

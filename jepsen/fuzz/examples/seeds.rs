@@ -1,7 +1,7 @@
-//! Writes the corpus: valid encodings of every kind, and some that are wrong in a telling way.
+//! Writes the corpus: valid encodings of every kind, and some with typical errors.
 //!
-//! Run it when a format changes: `cargo run -p firstcome-fuzz --features sim --example seeds`. It replaces
-//! its own files and leaves what a fuzzer has found.
+//! Run it when a format changes: `cargo run -p firstcome-fuzz --features sim --example seeds`. It
+//! replaces its own files and keeps the inputs that a fuzzer has found.
 
 use std::fs;
 use std::path::Path;
@@ -72,8 +72,8 @@ fn write(target: &str, name: &str, bytes: impl AsRef<[u8]>) -> std::io::Result<(
     fs::write(folder.join(name), bytes)
 }
 
-/// A part of an encoding: without the format byte. A struct is a tuple, an enum its number and
-/// its fields.
+/// Encodes a value without the format byte. A struct is encoded like a tuple, and an enum as its
+/// variant number and its fields.
 fn part<T: Serialize>(value: &T) -> Vec<u8> {
     codec::encode(value).split_off(1)
 }
@@ -161,7 +161,7 @@ fn peer_frames() -> std::io::Result<()> {
     frames.push((11, "meta_of_nothing", [none.clone(), none, part(&0_u8), part(&0_u64)].concat()));
     let mut stream = Vec::new();
     for (kind, name, body) in frames {
-        // These have a layout of their own; the others are one encoded value.
+        // These frame kinds have their own layout; the others are one encoded value.
         let body = if matches!(kind, 0 | 1 | 4 | 6 | 7 | 10) { body } else { whole(&[body]) };
         let bytes = firstcome_raft::fuzz::frame(&body)?;
         stream.extend_from_slice(&bytes);
@@ -182,7 +182,7 @@ fn peer_frames() -> std::io::Result<()> {
     write("peer_frame", "requests_of_a_forged_length", [&[6; 10][..], &[255; 4]].concat())
 }
 
-/// A release that speaks one protocol, and what it says.
+/// Builds the greeting of a peer that supports only `protocol`, followed by the encoded `value`.
 fn greeting(protocol: u16, value: Vec<u8>) -> Vec<u8> {
     let protocol = protocol.to_le_bytes();
     [&protocol[..], &protocol, &[5], b"0.1.0", &whole(&[value])].concat()
@@ -199,7 +199,7 @@ fn append(head: &[&[u8]], entries: &[&[u8]]) -> Vec<u8> {
     with_length(&head).into_iter().chain(entries).collect()
 }
 
-/// Questions or answers in one frame: encoded values, then bytes as they are.
+/// Builds a frame of requests or responses: the encoded `values`, then `bytes` as a raw item.
 fn items(values: Vec<Vec<u8>>, bytes: &[u8]) -> Vec<u8> {
     let values = values.into_iter().map(|value| (0_u8, whole(&[value])));
     let all = values.chain([(1_u8, bytes.to_vec())]);
@@ -242,7 +242,8 @@ fn answers(vote: &[u8], id: &[u8]) -> Vec<u8> {
     items(all, &[&[0][..], &stamp, &codec::encode_at(&step.outcome, Level::KNOWN)].concat())
 }
 
-/// The shop's profile, and a sale over two variants. Each builds on those before it.
+/// Returns commands that create the shop's profile and a sale with two variants. Each depends on
+/// those before it.
 fn about_the_catalogue() -> Vec<(Actor, Action)> {
     let staff = shop::STAFF;
     let parent = ProductId::new(2);
@@ -280,7 +281,7 @@ fn about_the_catalogue() -> Vec<(Actor, Action)> {
     ]
 }
 
-/// A draw, an access code and a mailbox.
+/// Returns commands that add a draw, an access code and a mailbox.
 fn about_openings() -> Vec<(Actor, Action)> {
     let staff = shop::STAFF;
     let id = SaleId::new(77);
@@ -489,7 +490,7 @@ fn snapshots() -> std::io::Result<()> {
     let wish = WishlistSet { target: shop::POOLS[0], quantity: 1 };
     let save = AddressAdd { id: AddressId::new(1), body: Sealed(vec![1; 150]), country: None };
     let mut later = vec![
-        // It is over a week later, so that a table is empty again.
+        // The first number is the day. The jump to day 8 lets a table become empty again.
         (0, shop::STAFF, more.clone()),
         (8, shop::STAFF, Action::SettingsUpdate(settings)),
         (8, Actor::Node, Action::Tick(Tick)),
@@ -544,7 +545,7 @@ fn snapshots() -> std::io::Result<()> {
     }
     entries.truncate(3);
     for (revision, (actor, action)) in (3..).zip(about_openings()) {
-        // The sale opens after its entry.
+        // The sale opens after the buyer has entered its draw.
         entries.push(at((revision > 4).into(), revision, Some(shop::by(actor, action))));
     }
     write("snapshot_bytes", "shop_with_a_draw", checked_chunks(&entries))?;
@@ -612,7 +613,7 @@ fn rows_of_level_3() -> Vec<(u16, Vec<u8>, Vec<u8>)> {
     ]
 }
 
-/// Snapshots that agree with themselves, and still are not what this release would send.
+/// Writes snapshots that are internally consistent, but differ from what this release would send.
 fn resealed(shop: &[u8]) -> std::io::Result<()> {
     let write = |name: &str, change: &dyn Fn(&mut Records)| {
         let mut records = Records::read(&shop[3..]).expect("a whole snapshot");
@@ -685,7 +686,7 @@ fn requests() -> std::io::Result<()> {
         format!(
             "{method} {path} HTTP/1.1\r\nhost: x\r\nauthorization: Bearer {who}\r\n{key}\
              content-type: application/json\r\ncontent-length: {}\r\n\r\n{body}",
-            // Words stand for ids of 30 characters.
+            // Each placeholder will be replaced by an id of 30 characters.
             body.replace("$SALE", &"0".repeat(30)).replace("$PRODUCT", &"0".repeat(30)).len()
         )
     };
@@ -783,7 +784,7 @@ fn settings() -> std::io::Result<()> {
 }
 
 fn operations() -> std::io::Result<()> {
-    // what, which, how much, time
+    // Each step is four bytes: the operation, its target, an amount, and the time to wait.
     let decide: &[(&str, &[[u8; 4]])] = &[
         ("two_buyers", &[[0, 1, 1, 0], [0, 4, 1, 0], [9, 3, 0, 0], [15, 0, 0, 0]]),
         ("sold_out", &[[0, 1, 2, 0], [0, 4, 2, 0], [0, 7, 2, 0], [0, 10, 2, 0]]),
@@ -805,7 +806,8 @@ fn operations() -> std::io::Result<()> {
     for (name, steps) in decide {
         write("decide_ops", name, steps.concat())?;
     }
-    // 0 append, 3 truncate, 4 purge, 5 vote, 6 work, 7 apply, 8 checkpoint, 9 crash, 10 fault
+    // The first byte of a step is the operation: 0 append, 3 truncate, 4 purge, 5 vote, 6 work, 7
+    // apply, 8 checkpoint, 9 crash, 10 fault.
     let storage: &[(&str, &[[u8; 2]])] = &[
         ("append_and_crash", &[[0, 3], [6, 0], [0, 2], [9, 1], [11, 0], [0, 1], [6, 0], [9, 3]]),
         (

@@ -44,7 +44,7 @@ pub(crate) fn transfer(amount: i64, reference: Option<&str>) -> TransferAdd {
     }
 }
 
-/// The same through the `settlements` route.
+/// A transfer for order 1, as the `settlements` route records it.
 fn settlement(amount: i64, reference: Option<&str>) -> TransferRecord {
     TransferRecord {
         order: oid(1),

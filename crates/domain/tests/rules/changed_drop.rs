@@ -1,5 +1,6 @@
-//! Random histories of a drop over sizes, with or without a draw, while staff change everything about
-//! it. `Shop` checks the invariants after each command, and the witness that everybody is told.
+//! Random histories of a sale with several sizes, with or without a draw, while staff change all of
+//! its terms. After each command, `Shop` checks the invariants, and `Witness` checks that every
+//! affected buyer is notified.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -25,7 +26,7 @@ use crate::properties::{Verdict, config, enough};
 use crate::shop::*;
 use crate::told::{Witness, finish_mailings};
 
-/// The sale starts with the first two.
+/// The product ids of the sizes. The sale starts with only the first two.
 const SIZES: [u128; 3] = [41, 42, 43];
 pub(crate) const PEOPLE: u8 = 6;
 
@@ -57,11 +58,12 @@ pub(crate) enum Operation {
     Close,
     CallOff,
     Step,
-    /// Time passes until the opening, and the line is drawn.
+    /// Advances time to the sale's opening, and performs the draw.
     Open,
 }
 
-/// Time that passes first, who or what is picked, a size, a quantity, and what is done.
+/// The time to wait first, a number that picks the customer or row, a size, a quantity, and the
+/// operation.
 pub(crate) type Step = (i64, u8, usize, u32, Operation);
 
 fn steps(count: std::ops::Range<usize>, is_open: bool) -> impl Strategy<Value = Vec<Step>> {
@@ -281,7 +283,8 @@ pub(crate) fn by_node(shop: &Shop, (_, _, _, quantity, operation): Step) -> Acti
     }
 }
 
-/// What must hold in this drop after every command, beyond the invariants.
+/// Checks that no waitlist entry ended without a good reason, that prices and shipping dates follow
+/// the product where they should, and that no order's total changed.
 fn require_kept_promises(before: &Memory, shop: &Shop) -> Verdict {
     let memory = &shop.memory;
     let sale = shop.sale();

@@ -45,7 +45,7 @@ impl Decoder for FromJson<'_> {
     }
 }
 
-/// Must never be asked for a value.
+/// A decoder that panics if it is asked to decode a value.
 struct Untouched;
 
 impl Decoder for Untouched {

@@ -27,7 +27,8 @@ pub(crate) enum Correction {
     Track,
     /// Staff deliver an order that was not shipped.
     HandOver,
-    /// A line is a position in the order; beyond its lines, it is the first product.
+    /// Each of `lines` is a position in the order and a quantity. A position beyond the order's
+    /// lines means the first product.
     Refund {
         by: Actor,
         amount: Option<i64>,
@@ -90,7 +91,7 @@ pub(crate) fn terms() -> impl Strategy<Value = Correction> {
 }
 
 impl Run {
-    /// The command for a correction. Mostly it is for an order in a status in which it can succeed.
+    /// Builds the command for a correction, usually for an order whose status lets it succeed.
     pub(crate) fn correction(&mut self, correction: &Correction, step: &Step) -> (Actor, Action) {
         let suits = |order: &&Order| {
             step.order == 3

@@ -114,7 +114,7 @@ fn a_sale_opens_and_closes_by_log_time_only() {
         let decision = decide(&shop.memory, &command, stamp);
         assert_eq!(decided_code(&decision), expected, "at {now}");
     }
-    // A leader whose clock is behind cannot reopen what is over.
+    // A leader whose clock is behind cannot reopen a closed sale.
     shop.now = 2_000;
     shop.tick();
     shop.now = 1_500;
@@ -153,7 +153,7 @@ fn an_order_that_staff_place_for_a_customer_is_subject_to_that_customers_limits(
     assert_eq!(shop.code(SUPPORT, order_for(7, 2, &[(S, 1)])), "already_holding");
     assert_eq!(shop.code(customer(7), order_of(2, &[(S, 1)])), "already_holding");
     shop.now = PAY_WITHIN;
-    // The customer's hold is over at this instant, not the one of who asks.
+    // The customer's hold is due to expire. The order must end it, although staff send the command.
     shop.done(SUPPORT, order_for(7, 3, &[(S, 1)]));
     shop.pay(3);
     assert_eq!(shop.code(SUPPORT, order_for(7, 4, &[(S, 1)])), "limit_reached");
@@ -170,10 +170,10 @@ fn a_buyer_with_an_unpaid_order_in_a_sale_cannot_place_a_second_one_until_it_exp
     let refusal = shop.refused(customer(1), order_of(2, &[(P, 1), (S, 1)]));
     let pay_by = order.pay_by.unwrap();
     assert_eq!(refusal, Refusal::AlreadyHolding { order: oid(1), pay_by });
-    // The product's general stock knows no such rule.
+    // The limit of one unpaid order does not apply to the product's general stock.
     shop.order(3, P, 1);
     assert_eq!(shop.code(customer(3), order_of(4, &[(P, 1)])), "done");
-    // Once its time is over, the hold points nowhere, however long the backlog.
+    // An overdue order no longer blocks a new one, however long the backlog of timers is.
     shop.now = PAY_WITHIN;
     assert_eq!(shop.code(customer(1), order_of(5, &[(S, 1)])), "done");
 }
@@ -221,7 +221,8 @@ fn a_new_order_that_needs_stock_expires_only_as_many_overdue_orders_as_necessary
     assert_eq!(shop.row(2).status, Status::PaymentPending, "due, but not in the way");
 }
 
-/// Products 100.. with 60 units each, all in overdue holds.
+/// Returns a shop whose products, with ids from 100 on, each have all 60 units in overdue orders.
+/// Also returns their pools.
 fn with_overdue(products: u128) -> (Shop, Vec<PoolId>) {
     let mut shop = Shop::empty();
     let products: Vec<_> = (100..100 + products).map(ProductId::new).collect();
@@ -235,8 +236,9 @@ fn with_overdue(products: u128) -> (Shop, Vec<PoolId>) {
     (shop, products.into_iter().map(PoolId::Product).collect())
 }
 
-/// Story: all lines of an order shared the overdue holds that one log entry could end, so after an
-/// outage an order for units of several products was refused as sold out, although all were free.
+/// Regression test: all lines of an order shared one limit on the overdue holds that a log entry
+/// may end. After an outage, an order for several products was refused as sold out, although all of
+/// its units were free.
 #[test]
 fn an_order_for_several_products_frees_the_stock_of_overdue_orders_for_each_of_them() {
     let (mut shop, pools) = with_overdue(3);
@@ -255,8 +257,8 @@ fn an_order_that_must_first_expire_many_overdue_orders_is_refused_but_succeeds_o
     assert_eq!(shop.row(1).lines.len(), 20);
 }
 
-/// Story: due orders with many lines used up what one entry may change, and a hold behind them was
-/// taken for live and paid.
+/// Regression test: overdue orders with many lines used up a log entry's limit on changes, so an
+/// overdue order queued behind them was treated as still open, and was paid.
 #[test]
 fn staff_cannot_mark_an_overdue_order_as_paid_even_if_its_expiry_is_still_queued() {
     let mut shop = with_backlog(30);
@@ -402,7 +404,7 @@ fn a_capture_after_expiry_is_shown_as_refund_pending() {
     assert_eq!(order.payment.status, PaymentStatus::Canceled, "the order is over");
 }
 
-/// A shop where `orders` unpaid orders of 20 closed sales each are due.
+/// Returns a shop with `orders` overdue unpaid orders, each with a line from 20 closed sales.
 fn with_backlog(orders: u128) -> Shop {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 100_000)));
@@ -429,7 +431,7 @@ fn a_backlog_of_expiries_is_split_over_ticks_with_a_bounded_number_of_changes() 
     let mut ticks = 0;
     loop {
         let decision = shop.propose(&tick);
-        // A movement costs what a row does, and the entry of the journal comes on top.
+        // A stock movement counts as one row change. The journal entry itself is the extra one.
         let movements = entry(&decision.changes).map_or(0, |entry| entry.movements.len());
         assert!(decision.changes.len() + movements <= BACKGROUND_CHANGES_MAX + 1);
         ticks += 1;
@@ -525,7 +527,7 @@ fn a_tick_deletes_old_receipts_and_events_in_bounded_steps() {
     assert_eq!(receipts(&shop), 300);
     shop.now = DAY;
     assert!(shop.tick().0, "more is to be deleted");
-    // The entry that created the product has no receipt, but is gone through like the others.
+    // The journal entry that created the product has no receipt, but counts towards the batch.
     assert_eq!(receipts(&shop), 1 + 300 - HOUSEKEEPING_ROWS_MAX);
     assert!(!shop.tick().0);
     assert_eq!(receipts(&shop), 0);
@@ -561,7 +563,8 @@ fn the_order_precheck_refuses_a_sold_out_or_closed_sale_but_never_accepts_an_ord
     assert_eq!(early(&shop, 2), Some(closed));
 }
 
-/// Units of a product come back when holds end, and when a sale that is over hands back its rest.
+/// A product's units become available again when holds expire, and when a closed sale returns its
+/// unsold units.
 #[test]
 fn the_order_precheck_stops_reporting_sold_out_once_an_unpaid_order_is_due_to_expire() {
     let mut shop = Shop::with_product();
@@ -596,8 +599,8 @@ fn the_order_precheck_reports_sold_out_only_if_the_quantity_exceeds_the_availabl
     assert_eq!([ask(10), ask(11)], [None, Some("sold_out")]);
 }
 
-/// Story: an order that a customer sent back gives its units to the pool of its sale when it is
-/// due, and the early check looked only at orders that were not paid for.
+/// Regression test: a returned order restocks its sale when its timer is due, but the precheck only
+/// considered the timers of unpaid orders.
 #[test]
 fn the_order_precheck_stops_reporting_sold_out_once_a_return_is_due_to_restock_the_sale() {
     let mut shop = Shop::with_sale(1);
@@ -611,8 +614,8 @@ fn the_order_precheck_stops_reporting_sold_out_once_a_return_is_due_to_restock_t
     assert_eq!(early(due.get()), None);
 }
 
-/// Story: the timers of yesterday's orders are due while today's sale sells out, and every loser had
-/// to go through the log.
+/// Regression test: while timers of earlier orders were due, every order for a sold-out sale had to
+/// go through the log to be refused.
 #[test]
 fn the_order_precheck_still_reports_sold_out_when_a_due_timer_cannot_free_any_stock() {
     let mut shop = Shop::with_sale(1);
@@ -624,7 +627,8 @@ fn the_order_precheck_still_reports_sold_out_when_a_due_timer_cannot_free_any_st
     assert_eq!(early.map(|refusal| refusal.code()), Some("sold_out"));
 }
 
-/// A log entry that decided would be stamped later than the rows are; but a clock ends no sale.
+/// A new log entry would have a later time than the stored rows, so the precheck also considers the
+/// wall clock. Only log time can close a sale, though.
 #[test]
 fn the_order_precheck_reports_sale_closed_by_log_time_but_never_by_the_wall_clock() {
     let mut shop = Shop::with_product();
@@ -649,7 +653,7 @@ fn the_order_precheck_reports_sale_closed_by_log_time_but_never_by_the_wall_cloc
     assert_eq!(code(&shop, 2 * MINUTE, Some(5 * MINUTE)), Some("sale_closed"));
 }
 
-/// Story: a stranger could have 20 invented ids per order written to every log.
+/// Regression test: anyone could get 20 made-up ids per order written to every node's log.
 #[test]
 fn the_order_precheck_refuses_unknown_products_unknown_sales_and_invalid_orders() {
     let shop = Shop::with_sale(1);
@@ -671,7 +675,7 @@ fn the_order_precheck_refuses_unknown_products_unknown_sales_and_invalid_orders(
     assert_eq!(nowhere.map(|refusal| refusal.code()), Some("invalid_field"));
 }
 
-/// What is due rides along with the next command, and is the node's doing.
+/// Due timers run in the log entry of the next command, but their actor is the node.
 #[test]
 fn the_ledger_attributes_a_hold_to_its_buyer_and_an_expiry_to_the_node() {
     let mut shop = Shop::with_sale(1);
@@ -699,21 +703,21 @@ fn the_actor_of_an_event_is_the_user_whose_command_succeeded_and_otherwise_the_n
     shop.now = PAY_WITHIN;
     shop.order(2, S, 1);
     shop.now = 2 * PAY_WITHIN;
-    // Refused, but not before the order that was due had expired.
+    // The command is refused, but its log entry first expires the overdue order.
     shop.refused(customer(3), order_of(3, &[(S, 2)]));
     let with_facts = shop.memory.journal().filter(|entry| !entry.events.is_empty());
     let actors: Vec<Actor> = with_facts.map(|entry| entry.actor).collect();
     assert!(actors.ends_with(&[customer(1), customer(2), Actor::Node]), "{actors:?}");
 }
 
-/// What ended in the same log entry does not count any more, and others' orders never do.
+/// Other customers' orders never count towards the limit either.
 #[test]
 fn an_order_expired_by_the_same_log_entry_does_not_count_towards_the_pending_order_limit() {
     for (earlier, outcome) in [(1, "too_many_pending_orders"), (2, "done")] {
         let mut shop = Shop::with_product();
         let settings = Settings { max_pending_orders: 1, ..Settings::default() };
         shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { settings, if_version: 0 }));
-        // Ends ahead of the last command.
+        // This order expires in the log entry of the last command, just before that is decided.
         shop.order(earlier, P, 1);
         shop.now = 1;
         if earlier == 1 {

@@ -1,5 +1,5 @@
-//! Every command of staff, against a draw: what is an act, what the report shows otherwise, and what is
-//! harmless.
+//! Runs every staff command against a draw, and checks whether the report lists it in `acts`, shows
+//! it as another kind of intervention, or ignores it as harmless.
 
 use std::collections::BTreeSet;
 
@@ -23,8 +23,8 @@ use firstcome_testing::samples;
 use crate::draw_reports::{Drop, allot, block, erase, remove, warning};
 use crate::shop::*;
 
-/// These write no row of a sale, product, pool, entry, order, customer, the shop or its settings; or only
-/// new ones, which no draw depends on.
+/// Commands that cannot affect a draw. They change no existing row of a sale, product, pool, entry,
+/// order, customer, the shop or its settings, and no draw depends on the rows that they add.
 const APART: &str = "ProductCreate VariantCreate SaleCreate SaleVariantAdd FeatureLevelRaise MasterVersionAdd \
     MasterVersionActivate MasterVersionRetire ClusterKeyAdd ClusterChange SessionIssue ApiKeyCreate ApiKeyRevoke \
     EffectsRelease MailResend OrderReveal OrdersReveal OrdersSearch UserReveal ClockAdvance ReconciliationRequest WebhookCreate \
@@ -33,7 +33,7 @@ const APART: &str = "ProductCreate VariantCreate SaleCreate SaleVariantAdd Featu
     InvitationCreate InvitationRevoke CertificateRenew AdminBootstrap CredentialsDrop EffectsHold SecondFactorReset SecondFactorRestore \
     UnknownPaymentRefund KeyCopyConfirm";
 
-/// These change only an order's payment, or how it is listed for staff.
+/// Commands that change only an order's payment, or how the order is listed for staff.
 const OF_MONEY: &str = "PaymentLook RefundRetry SaleRefundRetry PaymentReview OrdersAcknowledge";
 
 /// Returns a draw that has not opened, with four entrants for two units.
@@ -341,7 +341,7 @@ impl Tried {
     }
 }
 
-/// These are tried in `draw_reports` and `draw_report_histories`, which check what the report shows.
+/// Commands that are tested in `draw_reports` and `draw_report_histories` instead.
 const ELSEWHERE: &str = "OrderCreateFor OrderReenter OrderExchange PaymentResolve";
 
 #[test]

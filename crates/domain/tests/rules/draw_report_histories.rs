@@ -1,5 +1,6 @@
-//! Random histories of a draw over sizes. A witness notes who did what, and recounts the outcome from
-//! entries and orders. It never reads what the rules keep for the outcome.
+//! Random histories of a draw with several sizes. `Witness` records who did what, and recomputes
+//! the draw report from entries and orders. It never reads the rows that the rules keep for the
+//! report.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -150,18 +151,19 @@ fn command(
     })
 }
 
-/// What the witness knows of one leaf.
+/// What `Witness` knows about one entrant of a draw.
 #[derive(Clone, Debug)]
 struct Entrant {
-    /// As it was last seen.
+    /// The waitlist entry, as it was last seen.
     entry: WaitlistEntry,
-    /// The order that it won, and then those that took its place.
+    /// The order that the entrant won, followed by any orders that replaced it.
     orders: Vec<OrderId>,
-    /// Staff ended its entry, or took units out of its order.
+    /// Staff ended the entry, or removed units from the entrant's order.
     is_wronged: bool,
-    /// Staff blocked it while it had to pay, or ordered for it while it waited.
+    /// Staff blocked the entrant while their order was unpaid, or ordered for them while they
+    /// waited.
     is_blocked_by_staff: bool,
-    /// Its order was shipped.
+    /// The entrant's order was shipped.
     is_shipped: bool,
 }
 
@@ -170,10 +172,11 @@ struct Witness {
     entrants: BTreeMap<(SaleId, u32), Entrant>,
     /// Lines of winners' orders that an exchange has emptied.
     emptied: BTreeSet<(OrderId, SaleId)>,
-    /// Units that went from orders to scrap: of the draw (`true`), and of others.
+    /// The units scrapped from orders, by sale and by whether the order was won in the draw.
     scrapped: BTreeMap<(SaleId, bool), u64>,
     met: BTreeMap<&'static str, u32>,
-    /// How staff have changed the odds of a draw, or what its entrants get, other than by their places.
+    /// The staff actions that changed a draw's odds or what its entrants get, apart from actions on
+    /// individual places.
     steered: Vec<(SaleId, &'static str)>,
 }
 
@@ -331,14 +334,14 @@ impl Witness {
         self.steered.iter().any(|it| it.0 == sale)
     }
 
-    /// The index of the entrant who won the units that an order has of a line.
+    /// Returns the index of the entrant who won an order's units of `sale`, if any.
     fn winner(&self, order: OrderId, sale: SaleId) -> Option<u32> {
         let mut entrants = self.entrants.iter().filter(|_| !self.emptied.contains(&(order, sale)));
         entrants.find(|(key, it)| key.0 == sale && it.orders.contains(&order)).map(|(key, _)| key.1)
     }
 
-    /// Returns the fates that an entrant's story allows: two, where it depends on when staff
-    /// blocked it.
+    /// Returns the statuses that the report may show for an entrant. There are two if the status
+    /// depends on when staff blocked the entrant.
     fn fates(it: &Entrant, now: &Memory) -> Vec<PlaceStatus> {
         let order = it.orders.last().and_then(|id| now.order(*id));
         let own = match (order.as_ref().map(|it| it.status), it.entry.reason) {
@@ -388,7 +391,8 @@ impl Witness {
         Ok(())
     }
 
-    /// Whether units have just gone to somebody behind an entrant who had no part in losing them.
+    /// Returns whether the last command gave units to somebody else although an entrant with a
+    /// better place, who was still waiting or was removed by staff, could have had them.
     fn sees_one_passed(&self, before: &Memory, now: &Memory, outcome: &DrawReport) -> bool {
         let sale = outcome.sale;
         let pool = PoolId::Sale(outcome.sale);
@@ -438,7 +442,7 @@ fn the_draw_report_matches_an_independent_recount_in_random_histories() {
             if matches!(step.4, Act::Of(Operation::Open)) {
                 shop.now = shop.sale().opens_at.get();
             }
-            // Timers first, so that the witness can tell their doing from that of the command.
+            // Run due timers first, so that the witness can tell their effects from the command's.
             for is_timer in [true, false] {
                 let asked = (!is_timer).then(|| command(&shop, fresh, step)).flatten();
                 let (actor, action) = asked.unwrap_or((Actor::Node, Action::Tick(Tick)));

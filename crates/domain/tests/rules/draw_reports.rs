@@ -1,4 +1,4 @@
-//! The outcome of a draw: each way past an entrant shows, and an honest draw has no intervention.
+//! Draw reports: every way of skipping an entrant is shown, and a fair draw has no interventions.
 
 use PlaceStatus::*;
 use firstcome_domain::command::*;
@@ -49,7 +49,7 @@ pub(crate) const fn erase(id: u128) -> Action {
     Action::UserErase(UserErase { id: UserId::new(id), if_version: None })
 }
 
-/// What staff would be warned of.
+/// Returns the interventions that staff would be warned about before running `action`.
 pub(crate) fn warning(shop: &Shop, actor: Actor, action: Action) -> Vec<&'static str> {
     let stamp = Stamp { revision: Revision::new(1 << 40), now: Millis::new(shop.now) };
     let command = Command::new(actor, action);
@@ -105,7 +105,8 @@ impl Drop {
         Self::collecting(Shop::empty(), units, entrants).throw()
     }
 
-    /// Staff know the order, and nobody is served yet.
+    /// Returns a draw that was performed while its sale was paused: staff know the drawn order, but
+    /// no entrant has been served yet.
     fn paused(units: u64, entrants: u8) -> Self {
         let mut drop = Self::collecting(Shop::empty(), units, entrants);
         drop.honest(pause(SALE));

@@ -27,7 +27,7 @@ fn from_feature_level_2_an_order_expiry_is_attributed_to_the_node_not_to_the_nex
     }
 }
 
-/// The list is part of the stored row, so all releases must agree on it.
+/// `node_events` is part of the stored journal row, so all releases must fill it the same way.
 #[test]
 fn the_journal_row_of_a_tick_names_the_node_as_actor_once_instead_of_for_each_event() {
     let step = overdue(Level::NEWEST).ask(Actor::Node, Action::Tick(Tick));

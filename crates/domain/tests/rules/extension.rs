@@ -26,7 +26,7 @@ fn end_outage(shop: &mut Shop, since: i64) {
     assert_eq!(shop.done(Actor::Node, Action::OutageEnd(ask)), Done::Accepted);
 }
 
-/// When an order ends, with all the time it was given.
+/// Returns an order's payment deadline, including all extensions.
 fn pay_by(shop: &Shop, id: u128) -> i64 {
     let order = shop.row(id);
     let order = lazy::extended(&shop.memory, &order).unwrap_or(order);
@@ -78,7 +78,7 @@ fn extending_a_sales_payment_deadlines_covers_all_unpaid_orders_across_several_l
     let lazy = ExtensionLength::Add(10 * MINUTE);
     let step = shop.ask(STAFF, extend(ExtensionTarget::Sale(SALE), lazy));
     assert_eq!(facts(&step).len(), 256);
-    // The last ones have the new deadline before their rows are updated.
+    // Orders after the first 256 get the new deadline even before their rows are updated.
     for id in [1, 256, 257, 290] {
         assert_eq!(pay_by(&shop, id), PAY_WITHIN + 10 * MINUTE, "{id}");
     }
@@ -95,7 +95,8 @@ fn extending_a_sales_payment_deadlines_covers_all_unpaid_orders_across_several_l
     assert_eq!(shop.memory.all::<Extension>().count(), 0, "nobody needs it any more");
 }
 
-/// Regression test: only the first 256 buyers were told, and the others when their old deadline came.
+/// Regression test: only the first 256 buyers were mailed at once, and the others only at their old
+/// deadline.
 #[test]
 fn extending_a_sales_payment_deadlines_mails_each_of_its_320_buyers_once_without_delay() {
     for (level, told) in [(Level::FIFTH, 256), (Level::SIXTH, 320)] {
@@ -137,14 +138,14 @@ fn an_outage_extends_payment_deadlines_by_its_length() {
     shop.order(1, S, 1);
     shop.now = 5 * MINUTE;
     shop.order(2, S, 1);
-    // From minute 10 on there was no majority, until both holds had run out.
+    // The cluster had no quorum from minute 10 until after both holds had expired.
     shop.now = 40 * MINUTE;
     end_outage(&mut shop, 10 * MINUTE);
     assert_eq!(pay_by(&shop, 1), PAY_WITHIN + 30 * MINUTE);
     assert_eq!(pay_by(&shop, 2), PAY_WITHIN + 35 * MINUTE);
     shop.tick();
     assert_eq!(shop.units(S), [3, 2, 0]);
-    // Told again, by a node that knows less: the same outage counts once.
+    // Another node reports the same outage again. It must count only once.
     end_outage(&mut shop, 10 * MINUTE);
     assert_eq!(pay_by(&shop, 1), PAY_WITHIN + 30 * MINUTE);
     shop.pay(1);
@@ -163,7 +164,8 @@ fn short_outages_and_outages_without_unpaid_orders_extend_no_deadline() {
     shop.now += 10 * SECOND;
     end_outage(&mut shop, MINUTE);
     assert_eq!(pay_by(&shop, 1), MINUTE + PAY_WITHIN, "ten seconds are not enough");
-    // A long one gives two hours at most, and revives nothing that was over before it.
+    // A long outage extends deadlines by at most two hours, and does not revive an order that was
+    // already due before it.
     shop.now = MINUTE + PAY_WITHIN - 1;
     shop.order(2, S, 1);
     let since = MINUTE + PAY_WITHIN;

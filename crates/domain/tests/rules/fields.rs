@@ -1,4 +1,4 @@
-//! Limits of fields: each is met from both sides, because `decide` trusts no sender.
+//! Field limits. Each is tested from both sides, because `decide` trusts no sender.
 
 use firstcome_domain::BuyerText;
 use firstcome_domain::command::*;
@@ -19,7 +19,8 @@ use serde::de::value::{Error, SeqDeserializer};
 
 use crate::shop::*;
 
-/// What is wrong with a text, and such texts; none of a letter that takes one byte.
+/// Returns invalid texts, each with its error code. The long ones use two-byte letters, because the
+/// limit counts characters, not bytes.
 fn bad_texts(chars_max: usize) -> [(&'static str, String); 6] {
     [
         ("required", String::new()),
@@ -27,17 +28,17 @@ fn bad_texts(chars_max: usize) -> [(&'static str, String); 6] {
         ("invalid", "a\u{0}b".into()),
         ("invalid", " a".into()),
         ("invalid", "a ".into()),
-        // As long as it may be, and still not clean.
+        // Exactly the maximum length, but with a control character.
         ("invalid", format!("\u{0}{}", "\u{e9}".repeat(chars_max - 1))),
     ]
 }
 
-/// The longest text.
+/// Returns a text of the maximum length.
 fn longest(chars_max: usize) -> String {
     "\u{e9}".repeat(chars_max)
 }
 
-/// A currency as only a decoder can make it.
+/// Returns an invalid currency, which only deserialization can produce.
 fn no_currency() -> Currency {
     let bytes = SeqDeserializer::<_, Error>::new(std::iter::once(b"krw".to_vec()));
     Currency::deserialize(bytes).unwrap()
@@ -63,7 +64,7 @@ fn done(shop: &mut Shop, action: Action) {
     assert_eq!(shop.code(STAFF, action), "done", "{asked}");
 }
 
-/// A product that nobody has changed yet, and this change of it.
+/// Builds an update of the product's first version, with `change` applied.
 fn product_update(change: impl FnOnce(&mut ProductUpdate)) -> Action {
     let mut update = no_product_update(PRODUCT, 1);
     change(&mut update);
@@ -82,7 +83,7 @@ fn sale(change: impl FnOnce(&mut SaleCreate)) -> Action {
     Action::SaleCreate(create)
 }
 
-/// A change of a sale that opens in a minute.
+/// Builds an update, with `change` applied, of a sale that opens in a minute.
 fn sale_update(change: impl FnOnce(&mut SaleUpdate)) -> Action {
     let mut update = no_update(SALE, 1);
     change(&mut update);
@@ -341,7 +342,7 @@ fn a_payment_provider_report_with_an_invalid_reference_code_or_amount_is_refused
     }
     refused(capture("cap".into(), 0), "/amount", "out_of_range");
     refused(capture("cap".into(), -1), "/amount", "out_of_range");
-    // Too little, but somebody's money: it is taken note of, and goes back.
+    // The amount is too low, but the buyer was charged, so the capture is recorded and refunded.
     let order = order_in(shop.done(Actor::Node, settle(capture(longest(200), 1))));
     assert_eq!(order.payment.captures.len(), 1);
 }
@@ -355,7 +356,7 @@ fn an_order_line_accepts_the_maximum_quantity_and_refuses_more() {
     assert_eq!(shop.code(customer(2), more), "invalid_field");
 }
 
-/// A field of the settings, in its unit, with its least and its most.
+/// A setting's name, its setter, and its minimum and maximum in the setter's unit.
 type Limits = (&'static str, fn(&mut Settings, i64), i64, i64);
 
 #[test]

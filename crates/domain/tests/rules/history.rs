@@ -1,5 +1,5 @@
-//! Random histories: a small world in which few people want few units, so that sold out, expired
-//! and replayed are the normal case.
+//! Random histories with few buyers and few units, so that sold-out sales, expired orders and
+//! replayed commands are common.
 
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::*;
@@ -24,10 +24,10 @@ pub(crate) const SECOND_PRODUCT: ProductId = ProductId::new(2);
 /// The pool of a product without sales or a waitlist, for orders whose lines have different terms.
 pub(crate) const Q: PoolId = PoolId::Product(SECOND_PRODUCT);
 pub(crate) const POOLS: [PoolId; 4] = [P, S, T, Q];
-/// Who raises the level of a new cluster.
+/// The actor that raises the feature level of a new cluster.
 pub(crate) const CLUSTER: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 
-/// What somebody does next; numbers pick among what exists by then.
+/// The next action in a history. Its numbers select among the rows that exist at that point.
 #[derive(Clone, Debug)]
 pub(crate) enum Operation {
     Order {
@@ -46,9 +46,9 @@ pub(crate) enum Operation {
         pool: usize,
         quantity: u32,
     },
-    /// Somebody who waits joins the same line again.
+    /// A buyer who is already waiting joins the same waitlist again.
     JoinAgain,
-    /// One of the newest places in a line.
+    /// A buyer leaves the waitlist. One of the newest entries is picked.
     Leave,
     Cancel,
     CancelByStaff,
@@ -56,9 +56,9 @@ pub(crate) enum Operation {
         name: u8,
         off: i64,
     },
-    /// The buyer says how they pay.
+    /// The buyer selects a payment method.
     Choose,
-    /// They confirm; `off` is how wrong the amount is.
+    /// The buyer confirms the payment. `off` is the difference from the correct amount.
     Begin {
         off: i64,
     },
@@ -66,7 +66,7 @@ pub(crate) enum Operation {
         is_final: bool,
     },
     Unknown,
-    /// The provider gave a capture back.
+    /// The provider reports that it refunded a capture.
     GaveBack {
         name: u8,
     },
@@ -81,7 +81,7 @@ pub(crate) enum Operation {
     Receive {
         restock: bool,
     },
-    /// Whatever comes next for an order, up to its return.
+    /// Advances an order to its next status, from payment up to the receipt of its return.
     Onward {
         restock: bool,
     },
@@ -108,17 +108,17 @@ pub(crate) enum Operation {
         discontinued: bool,
     },
     Tick,
-    /// Something about an account.
+    /// An operation on a user account.
     Account(Personal),
     /// The feature level goes up to 2.
     Raise {
         is_new_cluster: bool,
     },
-    /// Something that came with level 2.
+    /// An operation that was added in feature level 2.
     Correction(Correction),
-    /// Something that came with level 3.
+    /// An operation that was added in feature level 3.
     Plan(Plan),
-    /// Something that came with level 4.
+    /// An operation that was added in feature level 4.
     Mixed(Mixed),
 }
 
@@ -212,7 +212,7 @@ fn step(operation: impl Strategy<Value = Operation>) -> impl Strategy<Value = St
     )
 }
 
-/// Deeds of a shop whose users have no accounts.
+/// Generates histories without account operations.
 pub(crate) fn shop_steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step(shop_operation()), 1..60)
 }
@@ -222,7 +222,8 @@ pub(crate) fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec(step(operation), 1..60)
 }
 
-/// Few orders that get far and are put right, at level 2: from the start, or after some steps.
+/// Generates histories in which a few orders reach late statuses and are corrected. The feature
+/// level is raised to 2 at the start, or after some steps.
 pub(crate) fn level_2_steps() -> impl Strategy<Value = Vec<Step>> {
     let operation = || {
         let lines = prop::collection::vec((0..POOLS.len(), 1..=2u32), 1..=3);
@@ -239,15 +240,16 @@ pub(crate) fn level_2_steps() -> impl Strategy<Value = Vec<Step>> {
     let terms = prop::collection::vec(step(terms().prop_map(Operation::Correction)), 0..4);
     (prop_oneof![some(0..1), some(1..20)], raise, terms, some(10..50)).prop_map(
         |(before, raise, terms, after)| {
-            // Keys would mostly replay what is being tried.
+            // With idempotency keys, most of these commands would only be replays.
             let without_key = |step| Step { key: None, ..step };
             before.into_iter().chain([raise]).chain(terms).chain(after).map(without_key).collect()
         },
     )
 }
 
-/// Lines and orders whose plans change, at level 3: from the start, or after some steps at level 2.
-/// All customers but the last have accounts.
+/// Generates histories in which staff change the terms of waitlists and orders. The feature level
+/// is raised to 3 at the start, or after some steps at level 2. All customers but the last have
+/// accounts.
 pub(crate) fn level_3_steps() -> impl Strategy<Value = Vec<Step>> {
     let operation = || {
         let lines = prop::collection::vec((0..POOLS.len(), 1..=2u32), 1..=2);
@@ -285,8 +287,9 @@ pub(crate) fn level_3_steps() -> impl Strategy<Value = Vec<Step>> {
     )
 }
 
-/// Orders of tickets and parcels that are paid by transfer and withdrawn from, at level 4: from the
-/// start, or after some steps at level 3. All customers but the last have accounts.
+/// Generates histories with orders for tickets and parcels, bank transfers and withdrawals. The
+/// feature level is raised to 4 at the start, or after some steps at level 3. All customers but the
+/// last have accounts.
 pub(crate) fn level_4_steps() -> impl Strategy<Value = Vec<Step>> {
     let operation = || {
         let lines = (0..3usize, 1..=2u32, 0..=2u32).prop_map(|(pool, tickets, shirts)| {
@@ -323,7 +326,7 @@ pub(crate) fn level_4_steps() -> impl Strategy<Value = Vec<Step>> {
                     wait_days,
                 }),
                 Operation::Allot { pool: 1, allotment: Allotment::UpFromNew, quantity: 4 },
-                // Long enough for a reminder.
+                // The time to pay is long enough for a reminder to be sent.
                 Operation::Plan(Plan::Settings {
                     pay_within: 2_000,
                     return_days: 1,
@@ -345,7 +348,7 @@ pub(crate) struct Entry {
     pub(crate) decision: Decided,
 }
 
-/// A history in the making.
+/// The state of a history while it runs.
 pub(crate) struct Run {
     pub(crate) memory: Memory,
     pub(crate) entries: Vec<Entry>,
@@ -412,7 +415,7 @@ impl Run {
         let (id, owner) = self.pick(step.order);
         let sale = |pool: usize| SaleId::new(u128::try_from(pool).unwrap());
         let buyer = acting(&self.memory, step.customer);
-        // Now and then somebody else tries.
+        // Customer 4 acts on the picked order even if it belongs to somebody else.
         let owner = if step.customer == 4 { buyer } else { owner };
         let (actor, action) = match &self.onward(&step.operation, id) {
             Operation::Order { lines } => {
@@ -540,7 +543,7 @@ impl Run {
         }
     }
 
-    /// One of the newest orders and its owner; an order that never was while there is none.
+    /// Returns one of the newest orders and its owner, or a nonexistent order if there are none.
     fn pick(&self, place: u128) -> (OrderId, Actor) {
         let orders: Vec<_> = self.memory.orders().map(|row| (row.id, row.customer)).collect();
         let place = usize::try_from(place).unwrap() % orders.len().max(1);

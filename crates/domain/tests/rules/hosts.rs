@@ -51,7 +51,7 @@ fn a_cluster_invitation_admits_only_one_host_and_expires_after_an_hour() {
     assert_eq!(shop.code(ADMIN, redeem(1, 1)), "permission_denied");
     assert_eq!(shop.code(Actor::Node, redeem(4, 1)), "not_found");
     assert_eq!(shop.done(Actor::Node, redeem(1, 1)), named("n2"));
-    // The first has not become a member yet.
+    // The first host is not a member yet, but its name is already taken.
     assert_eq!(shop.done(Actor::Node, redeem(2, 2)), named("n3"));
 
     shop.now += HOUR - 1;
@@ -74,7 +74,7 @@ fn a_revoked_invitation_cannot_be_redeemed_while_other_invitations_stay_valid() 
     assert_eq!(shop.code(STAFF, revoke(1)), "permission_denied");
     assert_eq!(shop.done(ADMIN, revoke(1)), Done::Noted("inv_0101010101010101".to_owned()));
     assert_eq!(shop.code(ADMIN, revoke(1)), "not_found");
-    // The host that has used it cannot fetch the master key again either.
+    // Revoking a used invitation also stops its host from fetching the master key again.
     shop.done(ADMIN, revoke(2));
     for key in 1..=2 {
         assert_eq!(shop.code(Actor::Node, redeem(key, key)), "not_found");
@@ -97,12 +97,12 @@ fn certificate_renewal_starts_at_two_thirds_of_the_lifetime_and_backs_off_after_
     shop.done(ADMIN, Action::CertificateRenew(CertificateRenew));
     assert_eq!(acme(&shop).next_at.get(), shop.now);
 
-    // Leaders that die during each order must not use up the authority's limits.
+    // Leaders that crash during every certificate order must not exhaust the CA's rate limits.
     for seconds in [20, 40, 80] {
         shop.done(Actor::Node, Action::AcmeReport(AcmeReport::Begun));
         assert_eq!(acme(&shop).next_at.get() - shop.now, seconds * 1000);
     }
-    // Nor may a clock that is far ahead.
+    // A clock that is far ahead must not exhaust the CA's rate limits either.
     shop.done(Actor::Node, issued(0, 10 * DAY));
     let row = acme(&shop);
     assert_eq!((row.next_at.get() - shop.now, row.failures, row.problem), (6 * HOUR, 0, None));

@@ -1,4 +1,4 @@
-//! The checker itself: each invariant is broken once by hand, and the checker must say so.
+//! Tests the invariant checker: each test breaks one invariant directly, and expects a report.
 
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{Action, SaleCreate};
@@ -20,7 +20,7 @@ use firstcome_testing::memory::{Lookups as _, Memory};
 
 use crate::shop::*;
 
-/// One unpaid order (1), one paid (2), one expired (3), and units left.
+/// Returns a state with an unpaid order (1), a paid one (2), an expired one (3), and units left.
 fn busy() -> Memory {
     let mut shop = Shop::with_sale(5);
     shop.order(3, S, 1);
@@ -47,7 +47,7 @@ fn movements(memory: &Memory) -> impl Iterator<Item = LedgerEntry> {
     memory.journal().flat_map(|row| row.movements.clone())
 }
 
-/// Enters one more movement into the ledger, without rules.
+/// Appends a movement to the stock ledger, bypassing the rules.
 fn enter(memory: &mut Memory, entry: LedgerEntry) {
     memory.put(Journal {
         stamp: Stamp { revision: Revision::new(999), now: Millis::new(0) },
@@ -232,7 +232,7 @@ fn a_paid_order_with_a_pending_payment_is_detected() {
 fn refunding_the_only_payment_of_a_paid_order_or_keeping_a_duplicate_payment_is_detected() {
     let mut memory = busy();
     let mut order = order(&memory, 2);
-    // Paid outside: no provider has to be asked.
+    // A payment made outside any provider needs no refund call in the outbox.
     order.payment.captures[0].provider = None;
     order.payment.captures[0].refund = RefundState::Pending;
     memory.put(order.clone());

@@ -48,7 +48,7 @@ fn waits(shop: &Shop, id: u128) -> bool {
     shop.memory.get::<WaitlistEntry>(WaitlistEntryId::new(id)).unwrap().is_waiting()
 }
 
-/// The order that an entry became.
+/// Returns the order that was created for waitlist entry `id`.
 fn turn(shop: &Shop, id: u128) -> Order {
     let entry = shop.memory.get::<WaitlistEntry>(WaitlistEntryId::new(id)).unwrap();
     shop.row(entry.order.unwrap().get())

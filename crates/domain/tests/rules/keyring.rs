@@ -24,7 +24,7 @@ fn activate(number: u32, members: &[u64]) -> Action {
     Action::MasterVersionActivate(MasterVersionActivate { number, members, keys })
 }
 
-/// Keys of a cluster.
+/// The number of cluster keys that the master key wraps.
 const KEYS: u32 = 7;
 
 const fn retire(number: u32) -> Action {
@@ -133,7 +133,7 @@ fn a_different_key_with_an_existing_version_number_is_refused() {
     assert_eq!((pointer.as_str(), code.as_str()), ("/versions", "mismatch"));
 }
 
-/// The ids of removed nodes stay until there are too many.
+/// The keyring keeps the ids of removed nodes until it lists too many nodes.
 #[test]
 fn pruning_removed_nodes_from_the_keyring_keeps_current_members_with_low_ids() {
     let mut shop = with_two_versions();
@@ -209,7 +209,7 @@ fn a_master_key_version_can_be_retired_only_ten_minutes_after_it_stopped_being_a
     assert_eq!(shop.refused(ADMIN, retire(9)), Refusal::NotFound(Kind::MasterVersion));
 }
 
-/// A node that lags behind may still seal with it.
+/// A lagging node may still encrypt with the retired version.
 #[test]
 fn an_address_encrypted_with_a_retired_master_key_version_is_refused() {
     let mut shop = with_two_versions();
@@ -322,7 +322,7 @@ fn a_key_rotation_with_an_invalid_purpose_number_or_delay_is_refused() {
     assert_eq!(shop.refused(ADMIN, rekey(1, 1, 1, 1)), Refusal::PermissionDenied);
 }
 
-/// An account must be found at any time, so the old key stays until nobody needs it.
+/// Every account must stay findable by e-mail, so the old key is kept until no account uses it.
 #[test]
 fn an_old_email_index_key_is_kept_until_every_account_is_rekeyed() {
     use KeyState::{Active, Retiring};

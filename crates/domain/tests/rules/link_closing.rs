@@ -1,4 +1,4 @@
-//! An order keeps its units until the other shop has had its time to close the link.
+//! An order keeps its units until the external shop has had time to close its payment link.
 
 use firstcome_domain::command::*;
 use firstcome_domain::kernel::version::Level;

@@ -150,7 +150,7 @@ fn a_lost_order_keeps_its_number_and_cannot_be_entered_twice() {
         assert!(format!("{refusal:?}").contains(why), "{refusal:?}");
     }
 
-    // A mistaken entry gives the number up once it is canceled, unless it was paid.
+    // A wrongly reentered order frees its number when it is canceled, unless it was paid.
     shop.cancel(2);
     shop.done(ADMIN, numbered(3, lost));
     assert_eq!(lost.find(&shop.memory), Some(oid(3)));

@@ -1,4 +1,4 @@
-//! The daily limit on the mails that a buyer's own acts cause.
+//! The daily limit on mails that a buyer's own actions trigger.
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::Effect;
@@ -50,7 +50,8 @@ impl Buyer {
     }
 }
 
-/// Story: a buyer who repeated one act 50 times got 50 mails, and could use up the relay's quota.
+/// Regression test: a buyer who repeated an action 50 times got 50 mails, and could use up the
+/// relay's quota.
 #[test]
 fn a_buyer_triggers_at_most_twenty_mails_a_day() {
     let mut buyer = Buyer::at(Level::FIFTH);

@@ -18,13 +18,13 @@ use firstcome_testing::fixture;
 use crate::shop::*;
 use crate::told::finish_mailings;
 
-/// Decides without looking at the invariants, which would take long with this many rows.
+/// Runs a command that must succeed. Skips the invariant check, which is slow with many rows.
 pub(crate) fn quickly(shop: &mut Shop, actor: Actor, action: Action) {
     let command = Command::new(actor, action);
     assert_eq!(code(&shop.memory.step(&command, Millis::new(shop.now))), "done");
 }
 
-/// A shop whose customers from 1 on have accounts.
+/// Returns a shop with `sale`, in which customers 1 to `people` have accounts.
 pub(crate) fn shop_of(people: u32, sale: SaleCreate) -> Shop {
     let mut shop = Shop::empty();
     shop.sign_up(1);
@@ -40,7 +40,8 @@ pub(crate) fn shop_of(people: u32, sale: SaleCreate) -> Shop {
     shop
 }
 
-/// The first customers buy the units, and the others wait.
+/// Returns a shop with `people` customers. The first `buyers` order all units, and the others join
+/// the waitlist.
 fn crowd(buyers: u32, people: u32) -> Shop {
     let mut shop = shop_of(people, sale_of(SALE, buyers.into()));
     for number in 1..=people {
@@ -69,7 +70,8 @@ fn outbox(shop: &Shop) -> Vec<(&Effect, u128, MailingMail)> {
     mails.collect()
 }
 
-/// Empties the outbox of mailings, and answers who gets a mail: one that was replaced is dropped.
+/// Reports all queued mailing mails as done, and returns their recipients, sorted. Mails that a
+/// newer one has replaced are left out.
 fn deliver(shop: &mut Shop) -> Vec<u128> {
     let is_current =
         |mail: &MailingMail| !shop.memory.get::<Mailing>(mail.mailing).unwrap().has_replaced(mail);

@@ -1,4 +1,4 @@
-//! The rules of the domain, tested at their border: a command in, an outcome and rows out.
+//! Black-box tests of the domain rules: each sends commands, and checks the outcomes and rows.
 
 #![expect(clippy::unwrap_used, reason = "a test that cannot go on fails")]
 

@@ -21,7 +21,7 @@ pub(crate) enum Mixed {
     Offer {
         withdrawal: bool,
     },
-    /// `off` is how far the amount is from the total.
+    /// Staff record a bank transfer. `off` is the difference between its amount and the total.
     Transfer {
         off: i64,
         accept_difference: bool,
@@ -30,7 +30,7 @@ pub(crate) enum Mixed {
     },
     /// Staff export all addresses for a courier.
     Labels,
-    /// From one unit of the line at this position, or from all.
+    /// The buyer withdraws from one unit of the line at this position, or from the whole order.
     Withdraw {
         line: Option<usize>,
     },
@@ -63,8 +63,7 @@ pub(crate) fn mixed() -> impl Strategy<Value = Mixed> {
 }
 
 impl Run {
-    /// Returns the command for such an operation. Mostly it is for an order with which it can
-    /// succeed.
+    /// Builds the command for a level 4 operation, usually for an order for which it can succeed.
     pub(crate) fn mixed(&self, mixed: &Mixed, step: &Step) -> (Actor, Action) {
         let suits = |order: &Order| match mixed {
             _ if step.order == 3 => true,

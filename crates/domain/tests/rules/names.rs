@@ -1,4 +1,5 @@
-//! The list of the shop's names, the profile's URL that follows it, and each name's schedule of orders.
+//! The shop's domain names, the profile URL that follows them, and each name's schedule of
+//! certificate orders.
 
 use firstcome_domain::acme::{Acme, AcmeCertificate};
 use firstcome_domain::command::*;
@@ -129,7 +130,7 @@ fn the_profile_url_follows_a_domain_change_unless_it_points_to_another_site() {
 #[test]
 fn each_kind_of_certificate_failure_has_its_own_backoff_and_affects_only_its_domain() {
     let mut shop = listed();
-    // Calls that never arrive do not lengthen the waits after a refusal.
+    // Connection failures do not increase the backoff for later refusals.
     for _ in 0..20 {
         assert_eq!(fail(&mut shop, FailureCause::NotConnected), 10_000);
     }

@@ -22,7 +22,7 @@ fn announced(shop: &Shop) -> Vec<SaleId> {
     lists.iter().flat_map(|list| &list.announced).map(|(sale, _)| *sale).collect()
 }
 
-/// Returns the products of which a buyer waits for the next sale.
+/// Returns the products whose next sale a buyer has asked to be notified of.
 fn requested(shop: &Shop, buyer: u128) -> Vec<u128> {
     let requests = NextDropRequest::of_buyer(&shop.memory, UserId::new(buyer));
     requests.iter().map(|request| request.product.get()).collect()

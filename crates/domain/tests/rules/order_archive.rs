@@ -53,7 +53,7 @@ fn live(shop: &Shop) -> Vec<u128> {
     shop.memory.orders().map(|order| order.id.get()).collect()
 }
 
-/// Order 1 was kept, and order 2 canceled.
+/// Returns a shop whose order 1 was delivered and confirmed, and whose order 2 was canceled.
 fn with_finished_orders() -> Shop {
     let mut shop = Shop::with_sale(8);
     shop.order(1, S, 1);
@@ -111,7 +111,7 @@ fn an_order_is_not_archived_while_a_delivery_refund_or_payment_lookup_is_outstan
     wait(&mut shop, 31);
     archive(&mut shop);
     assert_eq!(live(&shop), [3, 4, 5]);
-    // Its earlier movements are archived by now.
+    // The earlier stock movements of order 3 are already archived.
     shop.done(STAFF, Action::OrderDeliver(OrderDeliver { id: oid(3) }));
     shop.done(ADMIN, refund(3, true));
 }

@@ -1,6 +1,7 @@
-//! What holds after every step of a random history of all commands about orders.
+//! Properties that hold after every step of a random history of all order commands.
 //!
-//! `ORDER_HISTORIES=0..5000` runs other seeds than the gate's: see docs/internals/testing.md.
+//! Set `ORDER_HISTORIES=0..5000` to run other seeds than the default ones: see
+//! docs/internals/testing.md.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::ops::Range;
@@ -31,8 +32,9 @@ fn seeds() -> Range<u64> {
     first.parse().unwrap()..end.parse().unwrap()
 }
 
-/// Returns the entry of `actions` that stands for a command, if one does. Also returns the codes with
-/// which the rules may refuse the command for its values, although that action is listed.
+/// Returns the entry in an order's `actions` that corresponds to a command, if any. Also returns
+/// the codes with which the command may be refused for its arguments even though the action is
+/// listed.
 fn action_of(
     memory: &Memory,
     order: &Order,
@@ -139,7 +141,8 @@ impl Seen {
         }
     }
 
-    /// Applies a move. If it stands for an action, checks that it was listed exactly if it is accepted.
+    /// Applies a move. If it corresponds to an action, checks that the action was listed if and
+    /// only if the command is accepted.
     fn try_against_actions(&mut self, history: &mut History, chosen: &Move, context: &str) -> Step {
         let Command { actor, action, .. } = &chosen.command;
         let memory = &history.memory;
@@ -175,7 +178,7 @@ impl Seen {
             }
             Outcome::Refused(_) => {}
         }
-        // The storefront sends everything but a plain cancellation.
+        // Check every buyer command that the storefront sends: all but a plain cancellation.
         if was_packed && reader == Reader::Buyer && !matches!(action, Action::OrderCancel(_)) {
             let kept = |it: &Order| {
                 (
@@ -217,7 +220,8 @@ impl Seen {
     }
 }
 
-/// Checks that no deadline has moved earlier, no short hold has come back, and no time is forgotten.
+/// Checks that no deadline has moved earlier, no order has gone back to a short hold, and no
+/// shipping or delivery time was lost.
 fn assert_orders_keep_their_promises(step: &Step, context: &str) {
     use firstcome_domain::registry::Declared as _;
     for change in &step.changes {

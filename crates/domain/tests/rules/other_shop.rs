@@ -1,4 +1,4 @@
-//! Random histories against another shop whose answers come late, twice or never.
+//! Random histories against an external shop whose responses arrive late, twice or never.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -24,20 +24,20 @@ const UNITS: u64 = 2;
 enum Move {
     Order,
     Click,
-    /// The buyer sends the form of their link.
+    /// The buyer submits the payment form of their link.
     Send,
-    /// The money of all forms that were sent arrives, even for closed links.
+    /// The payments of all submitted forms arrive, even for closed links.
     Arrive,
     Cancel,
     Readdress,
     CancelThere,
     CallOff,
     Wait(i64),
-    /// The other shop gets the order's next call, and the leader its answer.
+    /// The external shop gets the order's next request, and the leader gets the response.
     Call,
-    /// The answer stays under way.
+    /// Like `Call`, but the response stays in flight.
     CallSlowly,
-    /// An old answer arrives, maybe again.
+    /// An old response arrives, possibly for the second time.
     Echo(usize),
 }
 

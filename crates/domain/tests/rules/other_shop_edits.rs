@@ -31,19 +31,19 @@ enum Move {
     Wait(i64),
     /// The order's links are read again.
     Look,
-    /// The other shop gets the order's next call, and the leader its response.
+    /// The external shop gets the order's next request, and the leader gets the response.
     Call,
     /// The response shows the order as it was before its last change.
     CallStale,
     /// An old response arrives again.
     Echo(usize),
-    /// Somebody sets the state of one of the order's links there, whatever it was.
+    /// Somebody sets the state of one of the order's links in the external shop, from any state.
     Set(LinkState, usize),
-    /// Somebody sets its total to ours times this number.
+    /// Somebody sets the external order's total to our total times this factor.
     Edit(i64, usize),
 }
 
-/// An order in the other shop, which like a bridge goes on reporting a flagged order as paid.
+/// An order in the external shop. As with a real bridge, a flagged order is still reported as paid.
 #[derive(Clone, Copy, Debug)]
 struct Theirs {
     state: LinkState,
@@ -53,12 +53,12 @@ struct Theirs {
 struct Pair {
     shop: Shop,
     orders: u128,
-    /// By first order and link: the order there now, and before its last change.
+    /// The current and the previous state of each external order, by original order id and link.
     there: BTreeMap<(OrderId, u32), (Theirs, Theirs)>,
     responses: Vec<LinkReport>,
 }
 
-/// Returns the order by which the other shop knows the links of this one.
+/// Returns the order id under which the external shop knows this order's links.
 fn origin(order: &Order) -> OrderId {
     order.payment.extra.external.as_ref().and_then(|it| it.origin).unwrap_or(order.id)
 }
@@ -211,7 +211,8 @@ impl Pair {
         (1..=self.orders).map(|id| self.shop.row(id)).find(has_link).unwrap()
     }
 
-    /// Staff end every review as its remedy says: they refund there, and cancel here.
+    /// Resolves every payment review as its remedy says: staff refund in the external shop, and
+    /// cancel in ours.
     fn end_reviews(&mut self) {
         for _ in 0..3 {
             if (1..=self.orders).all(|id| self.shop.row(id).payment.extra.review.is_none()) {

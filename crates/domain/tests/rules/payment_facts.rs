@@ -1,4 +1,4 @@
-//! Holds that wait for a provider, and refunds and disputes as facts.
+//! Holds that wait for a provider's response, and the refunds and disputes that providers report.
 
 use firstcome_domain::command::*;
 use firstcome_domain::order::{Order, PaymentStatus, RefundState, Status};
@@ -15,7 +15,8 @@ use crate::shop::*;
 
 const HOUR: i64 = 60 * MINUTE;
 
-/// Order 1, whose buyer has chosen a provider; Stripe has `pi_1` for it.
+/// Returns a shop whose buyer of order 1 has selected `provider`. With Stripe, the order has the
+/// intent `pi_1`.
 fn chosen(provider: Provider) -> Shop {
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
@@ -52,12 +53,12 @@ pub(crate) fn disputed(status: DisputeStatus) -> ProviderReport {
     ProviderReport::Charges(vec![Charge { dispute, ..charge(&[]) }])
 }
 
-/// Stripe says that it has the money, with these refunds.
+/// Reports a successful Stripe charge with these refunds, and returns the order.
 fn hear(shop: &mut Shop, refunds: &[(&str, i64, RefundStatus)]) -> Order {
     order_in(shop.done(Actor::Node, report(1, ProviderReport::Charges(vec![charge(refunds)]))))
 }
 
-/// The answer to the check that the payment waits for: nothing was taken.
+/// Builds the response to the payment's pending check or poll, saying that there are no charges.
 fn found_nothing(shop: &Shop, is_open: bool) -> Action {
     let (provider, news) = match next_call(shop) {
         Some(Call::Check { provider, news }) => (provider, Some(news)),
@@ -172,7 +173,7 @@ fn an_order_with_a_stripe_payment_intent_gets_a_final_lookup_before_it_expires()
     let nothing = found_nothing(&shop, false);
     assert_eq!(order_in(shop.done(Actor::Node, nothing)).status, Status::Expired);
 
-    // A provider that does not answer keeps the units from others for a minute.
+    // If the provider does not respond, the order holds its units for one more minute.
     let mut shop = chosen(Provider::Stripe);
     at(&mut shop, PAY_WITHIN);
     assert_eq!(at(&mut shop, PAY_WITHIN + MINUTE).status, Status::Expired);
@@ -408,7 +409,7 @@ proptest! {
         ..ProptestConfig::default()
     })]
 
-    /// The shop checks every invariant after each step, that refunds add up included.
+    /// `Shop` checks every invariant after each step, including that refunds add up.
     #[test]
     fn money_owed_is_always_being_refunded_or_has_been_flagged_for_review(
         steps in prop::collection::vec((0..10 * MINUTE, any_step()), 1..16),

@@ -1,4 +1,4 @@
-//! Payments: the fence before money moves, what reports do, and what a provider is asked.
+//! Payments: the checks before money moves, the effects of provider reports, and provider calls.
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, PaymentCall, Work};
@@ -11,7 +11,7 @@ use firstcome_domain::{EffectId, Millis, Refusal};
 
 use crate::shop::*;
 
-/// A shop with one unpaid order of one unit, whose buyer has said how they pay.
+/// Returns a shop with an unpaid order for one unit, whose buyer has selected `provider`.
 fn shop_with(provider: Provider) -> Shop {
     shop_at(Level::NEWEST, provider)
 }
@@ -25,7 +25,7 @@ fn shop_at(level: Level, provider: Provider) -> Shop {
     shop
 }
 
-/// What providers have to be asked.
+/// Returns the payment provider calls in the outbox.
 fn calls(shop: &Shop) -> Vec<PaymentCall> {
     let work = shop.memory.all::<Effect>().map(|effect| effect.work.clone());
     let calls = work.filter_map(|work| match work {
@@ -162,8 +162,8 @@ fn an_order_cannot_be_canceled_while_its_payment_is_in_progress() {
     assert_eq!(shop.code(customer(1), pay_with(1, Provider::Toss)), "payment_in_progress");
 }
 
-/// The hold ends although nobody knows what became of the money; whatever the provider says later,
-/// no money stays without units.
+/// The hold expires although the payment's outcome is unknown. If the provider later reports a
+/// capture, it is refunded.
 #[test]
 fn an_unknown_payment_outcome_is_still_looked_up_after_the_order_expires() {
     for is_captured in [true, false] {
@@ -218,7 +218,7 @@ fn a_refund_report_is_ignored_unless_a_refund_of_that_payment_is_pending() {
     shop.captured(1, "first", PRICE);
     shop.captured(1, "second", PRICE);
     let went_back = |name: &str| said(1, Settlement::Refunded { provider_ref: name.into() });
-    // Only what was to go back can go back, and only once.
+    // A refund report applies only to a capture that awaits a refund, and only once.
     for name in ["first", "unknown", "second", "second"] {
         shop.done(Actor::Node, went_back(name));
     }
@@ -283,8 +283,8 @@ fn repeated_provider_callbacks_queue_one_payment_lookup_and_leave_the_order_stat
     assert_eq!(calls(&shop), []);
 }
 
-/// Story: a provider was asked again and again, because it said of a canceled payment that it was
-/// canceled, and that ended no look.
+/// Regression test: a lookup was repeated forever, because the provider's report that a canceled
+/// payment was canceled did not end it.
 #[test]
 fn a_lookup_of_a_canceled_payment_is_not_repeated_after_the_provider_reports_a_decline() {
     for is_final in [true, false] {
@@ -298,7 +298,8 @@ fn a_lookup_of_a_canceled_payment_is_not_repeated_after_the_provider_reports_a_d
     }
 }
 
-/// Stripe calls the same money `ch_...` too: its own report would count as a second payment.
+/// Stripe also has a `ch_...` id for the same payment. If staff entered that id, Stripe's own
+/// report would count as a second payment.
 #[test]
 fn resolving_a_stripe_payment_requires_a_payment_intent_id_not_a_charge_id() {
     let mut shop = shop_with(Provider::Stripe);
@@ -357,7 +358,7 @@ fn a_full_refund_ends_the_order_as_canceled_or_returned() {
     assert_eq!((balances.available, balances.sold, balances.scrapped), (2, 0, 1));
 }
 
-/// A provider that refuses a refund for good is asked again: money is never given up.
+/// The call is retried even after a permanent refusal, because an owed refund is never dropped.
 #[test]
 fn a_failed_refund_call_is_rescheduled_instead_of_abandoned() {
     let mut shop = shop_with(Provider::Sandbox);

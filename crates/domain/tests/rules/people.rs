@@ -1,5 +1,5 @@
-//! Random operations about accounts. There are few users, codes and sessions, so that what is wrong, used
-//! or over is as common as what succeeds.
+//! Random account operations. There are few users, codes and sessions, so that wrong, used and
+//! expired ones are as common as valid ones.
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::Effect;
@@ -31,16 +31,17 @@ pub(crate) enum What {
     LogOut,
     Issue,
     Report,
-    /// Whatever comes next for a user, up to a session that is renewed.
+    /// Advances a user to their next step, up to renewing a session.
     Next,
 }
 
-/// What somebody does about an account.
+/// An operation on a user's account.
 #[derive(Clone, Copy, Debug)]
 pub(crate) struct Personal {
     what: What,
     user: u8,
-    /// Which of their three sessions, and how far off the mark: 0 is right.
+    /// Selects one of the user's three sessions, and a variant of the request. 0 gives a valid
+    /// request, and 2 a wrong version or secret.
     pick: u8,
 }
 
@@ -79,7 +80,7 @@ fn sid(user: u8, pick: u8) -> SessionId {
     SessionId::new((10 * user + pick).into())
 }
 
-/// The customer, in one of their sessions if they have any.
+/// Returns the customer as an actor, with one of their sessions if they have any.
 pub(crate) fn acting(memory: &Memory, number: u128) -> Actor {
     let user = UserId::new(number);
     let own = memory.all::<Session>().find(|session| session.user == user);

@@ -1,5 +1,6 @@
-//! What identifies a person is sealed before it gets into a row or a command, because both are copied
-//! to every node, every snapshot and every backup. So text there is an exception with a reason.
+//! Personal data is encrypted before it gets into a row or a command, because both are copied to
+//! every node, snapshot and backup. Every plain text field in them must be listed here with a
+//! reason.
 
 use std::collections::BTreeSet;
 use std::fs;

@@ -57,7 +57,7 @@ fn a_resized_picture_is_stored_only_after_its_chunks_are_uploaded() {
     let mut shop = with_picture();
     shop.done(Actor::Node, step(ResizeStep::Begin));
     shop.refused(Actor::Node, step(ResizeStep::Finish(vec![FILE])));
-    // The second time is a former leader's late copy.
+    // The second round is a late duplicate from a former leader.
     for _ in 0..2 {
         shop.done(Actor::Node, step(ResizeStep::Chunk(chunk(FILE.id))));
         shop.done(Actor::Node, step(ResizeStep::Finish(vec![FILE])));

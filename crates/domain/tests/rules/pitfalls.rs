@@ -131,7 +131,7 @@ fn commands_that_manage_products_or_stock_or_sales_require_the_operator_role() {
 
 #[test]
 fn stock_balances_do_not_depend_on_the_sequence_of_releases_and_holds() {
-    // Two releases and one hold of the same units, in each order: the sums are the same.
+    // Two releases and one hold of the same units give the same balances in any sequence.
     let orders = [["c1", "c2", "o3"], ["c1", "o3", "c2"], ["o3", "c1", "c2"], ["c2", "o3", "c1"]];
     for steps in orders {
         let mut shop = Shop::with_sale(3);
@@ -150,8 +150,8 @@ fn stock_balances_do_not_depend_on_the_sequence_of_releases_and_holds() {
 
 #[test]
 fn a_stock_adjustment_adds_to_the_current_balance_and_keeps_held_units() {
-    // The cache was refilled from a number read before a decrement. Here new units are added to
-    // what is there, and nothing is ever set.
+    // The pitfall: a cached count is overwritten with a value that was read before a decrement.
+    // Here new units are added to the current balance, which is never set directly.
     let mut shop = Shop::with_sale(2);
     shop.order(1, S, 1);
     let more = StockAdjust { pool: S, adjustment: Adjustment::In, quantity: 5, note: None };
@@ -166,7 +166,7 @@ fn a_state_rebuilt_from_stored_rows_keeps_the_reservations_of_unpaid_orders() {
     let mut shop = Shop::with_sale(1);
     let mut copy = Memory::new();
     let decision = shop.ask_with_key(customer(1), key(1, 1), order_of(1, &[(S, 1)]));
-    // The rows are all there is: a state rebuilt from them decides alike.
+    // The rows are the whole state, so a copy rebuilt from them makes the same decisions.
     shop.memory.all::<FeatureLevel>().for_each(|row| copy.put(row.clone()));
     shop.memory.products().for_each(|row| copy.put(row.clone()));
     shop.memory.sales().for_each(|row| copy.put(row.clone()));
@@ -410,7 +410,7 @@ fn a_second_timer_tick_from_a_leader_with_a_slow_clock_changes_nothing() {
     shop.now = PAY_WITHIN;
     shop.tick();
     let before = shop.memory.clone();
-    // The other leader's clock is behind; log time is not.
+    // A new leader's clock is behind, but log time never goes back.
     shop.now = PAY_WITHIN - 5;
     let decision = shop.ask(Actor::Node, Action::Tick(Tick));
     assert_eq!(decision.changes, []);
@@ -555,7 +555,7 @@ fn a_retry_with_the_same_idempotency_key_gets_the_first_outcome_until_the_key_ex
     let lost = shop.ask_with_key(customer(2), key(2, 1), order_of(2, &[(S, 1)]));
     shop.now = PAY_WITHIN;
     shop.tick();
-    // Another node proposes other ids; the outcome is still the first one's.
+    // A retry through another node has a different order id, but still gets the first outcome.
     for (actor, name, before) in [(customer(1), 1, &first), (customer(2), 2, &lost)] {
         let again = shop.ask_with_key(actor, key(name, 1), order_of(50, &[(S, 1)]));
         assert!(again.replayed);
@@ -564,7 +564,7 @@ fn a_retry_with_the_same_idempotency_key_gets_the_first_outcome_until_the_key_ex
     }
     let other = shop.ask_with_key(customer(1), key(1, 2), order_of(50, &[(S, 1)]));
     assert_eq!((code(&other), other.changes.len()), ("idempotency_key_reused", 0));
-    // From expires_at on, the key is new.
+    // From `expires_at` on, the idempotency key counts as unused.
     shop.now = DAY;
     let new = shop.ask_with_key(customer(1), key(1, 2), order_of(51, &[(S, 1)]));
     assert_eq!((code(&new), new.replayed), ("done", false));
@@ -732,7 +732,7 @@ fn an_edit_with_a_stale_version_is_refused_with_the_current_version() {
 
 #[test]
 fn an_order_that_fails_several_checks_is_refused_by_the_documented_precedence() {
-    // Every check fails at first; each round repairs the one that spoke.
+    // Every check fails at first. Each round fixes the cause of the refusal that was reported.
     let mut shop = Shop::with_sale(1);
     shop.order(9, S, 1);
     shop.order(2, P, 1);

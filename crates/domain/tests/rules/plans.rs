@@ -42,7 +42,7 @@ pub(crate) enum Plan {
     Message {
         pool: usize,
     },
-    /// The leader moves a mailing.
+    /// The leader advances a mailing by one step.
     Step {
         per_day: Option<u32>,
     },
@@ -54,7 +54,7 @@ pub(crate) enum Plan {
     },
     /// The buyer of a paid order cancels it.
     Regret,
-    /// Units of the first line.
+    /// The buyer returns units of the order's first line.
     Return {
         quantity: u32,
     },
@@ -94,7 +94,7 @@ pub(crate) fn plan() -> impl Strategy<Value = Plan> {
 }
 
 impl Run {
-    /// The command for a change of plan. Mostly it is for a row with which it can succeed.
+    /// Builds the command for a change of plan, usually for a row for which it can succeed.
     pub(crate) fn plan(&self, plan: &Plan, step: &Step) -> (Actor, Action) {
         let after = |minutes| Millis::new(self.now + minutes * MINUTE);
         let is_due = |sale| {
@@ -102,7 +102,7 @@ impl Run {
         };
         match *plan {
             Plan::Raise => (ADMIN, raise_to(3)),
-            // Its timer would change its version first.
+            // The sale's due timer would change its version before the update, so only tick.
             Plan::Sale { sale, .. } if is_due(sale) => (Actor::Node, Action::Tick(Tick)),
             Plan::Sale { sale, price, limit, pay_within, opens, closes } => {
                 let id = SaleId::new(sale);
@@ -133,7 +133,8 @@ impl Run {
                 let extra = SettingsExtra { line_mails, ..SettingsExtra::default() };
                 (ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }))
             }
-            // The model undoes all orders at once, and the rules leave those of this log entry to a step.
+            // If timers are due, only tick. The model cancels all orders at once, but the rules
+            // leave orders created in the same log entry to a later step.
             Plan::CallOff { .. } if self.memory.next_due().is_some_and(|at| at <= after(0)) => {
                 (Actor::Node, Action::Tick(Tick))
             }

@@ -1,5 +1,5 @@
-//! What holds for every history, tried on random ones: 256 in the gate, `PROPTEST_CASES` more.
-//! `PROPTEST_RNG_SEED` tries others.
+//! Properties that hold for every history, tested on 256 random ones by default. Set
+//! `PROPTEST_CASES` to run more, and `PROPTEST_RNG_SEED` to run others.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -59,14 +59,16 @@ pub(crate) fn try_each(
     runner.run(&steps, |steps| property(&steps)).unwrap();
 }
 
-/// Whether the asker is kept out, whatever they ask.
+/// Returns whether the sender was refused regardless of the command: their session is closed, or
+/// they are blocked.
 fn is_kept_out(outcome: &Outcome) -> bool {
     let closed = Refusal::SessionClosed;
     let blocked = Refusal::UserBlocked;
     [closed, blocked].map(Outcome::Refused).contains(outcome)
 }
 
-/// Whether a refusal is forgotten: the next time, who asks or how often may be another matter.
+/// Returns whether a refusal is not stored for replay, because it depends on who sends the command
+/// or how often, which may differ on a retry.
 fn is_forgotten(outcome: &Outcome) -> bool {
     let Outcome::Refused(refusal) = outcome else { return false };
     is_kept_out(outcome)
@@ -110,7 +112,7 @@ fn a_command_repeated_with_the_same_idempotency_key_gets_the_first_outcome() {
     try_histories(|steps| {
         let mut run = Run::new();
         for (place, step) in steps.iter().enumerate() {
-            // Every request has a key of its own, so only the copy can meet its receipt.
+            // Every request has its own idempotency key, so only its copy can match its receipt.
             let mut command = run.command(step);
             run.now += step.wait_ms;
             let step_is_keyed = command.actor != Actor::Node;
@@ -119,11 +121,12 @@ fn a_command_repeated_with_the_same_idempotency_key_gets_the_first_outcome() {
             }
             let first = run.propose(command.clone()).clone();
             let copy = run.propose(command).clone();
-            // Every wrong code counts.
+            // Every wrong code counts as an attempt, so a copy with a wrong code does change rows.
             let is_wrong = copy.outcome == Outcome::Refused(Refusal::CodeInvalid);
             prop_assert!(copy.changes.is_empty() || is_wrong, "the copy of {:?} acted", step);
-            // Whatever the state says by now: the key was decided, unless it was refused ahead of the
-            // rules, the refusal is one that is forgotten, or the first one shut its asker out.
+            // The copy is replayed whatever the state is by now, unless the first command was
+            // refused before the rules ran, its refusal is not stored, or it locked out its own
+            // sender.
             let is_denied = first.outcome == Outcome::Refused(Refusal::PermissionDenied)
                 && !matches!(run.entries.last().unwrap().command.action, Action::SessionIssue(_));
             let is_out = !is_kept_out(&first.outcome) && is_kept_out(&copy.outcome);
@@ -213,7 +216,8 @@ fn invariants_hold_after_every_command() {
     );
 }
 
-/// S7: who was told `sold_out` wanted more than there was, or somebody is first in line for it. S5: who got units is within the limit.
+/// Checks rule S7: a buyer who got `sold_out` wanted more than was available, or a waitlist entry
+/// has priority. Checks rule S5: a buyer who got units is within the purchase limit.
 fn no_undersell(memory: &Memory, outcome: &Outcome, entry: &Entry) -> Verdict {
     let Action::OrderCreate(ask) = &entry.command.action else { return Ok(()) };
     match outcome {
@@ -249,8 +253,7 @@ fn after_any_command_sequence_every_available_unit_can_still_be_bought() {
     let sold = RefCell::new(0u64);
     try_histories(|steps| {
         let mut run = Run::of(steps);
-        // Whatever happened before: let every hold run out, open what is not over, and let a
-        // crowd in.
+        // After any history: let every hold expire, resume selling, and send a crowd of buyers.
         run.now += MINUTE * 20;
         let offer = run.set_status(false);
         run.propose(Command::new(STAFF, offer));
@@ -275,7 +278,7 @@ fn after_any_command_sequence_every_available_unit_can_still_be_bought() {
     assert!(sold.into_inner() > 256, "the crowd must find units");
 }
 
-/// An order as the model sums it up.
+/// Converts an order to the summary that is compared with the model's.
 fn summary(order: &Order) -> Result<Summary, TestCaseError> {
     let listed = refunds::listed(order);
     let mut kept = 0;
@@ -497,7 +500,8 @@ fn decisions_on_random_commands_agree_with_a_naive_model() {
     );
 }
 
-/// A run that never got there proves nothing.
+/// Asserts that each case in `wanted` occurred often enough. A run that never reached a case proves
+/// nothing about it.
 pub(crate) fn enough(met: &BTreeMap<&str, u32>, wanted: &[(&str, u32)]) {
     for (what, at_least) in wanted {
         let times = met.get(what).copied().unwrap_or(0);
@@ -518,7 +522,7 @@ fn an_order_refused_by_the_precheck_gets_the_same_refusal_from_the_full_rules() 
                 let revision = firstcome_domain::Revision::new(10_000);
                 let decision = decide(&run.memory, &command, Stamp { revision, now });
                 let Answer::Decided(outcome) = decision.answer else { panic!("{command:?}") };
-                // Who may not ask at all learns that from the rules.
+                // The rules refuse a blocked user or a closed session first, with a different code.
                 if !is_kept_out(&outcome) {
                     prop_assert_eq!(outcome, Outcome::Refused(early));
                     *refused.borrow_mut() += 1;
@@ -572,14 +576,15 @@ fn a_decision_writes_each_row_once_and_numbers_its_ledger_entries_consecutively(
     });
 }
 
-/// Storage puts a new key of an appended index behind all that it ever had.
+/// Storage requires each new key of an appended index to sort after all earlier keys with the same
+/// term, even deleted ones.
 #[test]
 fn indexes_match_the_table_rows_after_every_command() {
     try_histories(|steps| {
         let mut run = Run::new();
         let mut ever: BTreeMap<TableId, BTreeSet<Key>> = BTreeMap::new();
         let mut last: BTreeMap<TableId, BTreeSet<Key>> = BTreeMap::new();
-        // By then, retention has something to drop.
+        // After eight days, retention has rows to delete.
         let late = Step { wait_ms: 8 * DAY, operation: Operation::Tick, ..steps[0].clone() };
         for step in steps.iter().chain([&late]) {
             run.step(step);

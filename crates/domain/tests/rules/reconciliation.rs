@@ -1,4 +1,4 @@
-//! Reports about the books of payment providers.
+//! Reconciliation reports, which compare our payments with a provider's transactions.
 
 use firstcome_domain::command::*;
 use firstcome_domain::outcome::Done;

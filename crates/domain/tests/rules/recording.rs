@@ -8,8 +8,8 @@ use firstcome_testing::memory::Memory;
 
 use crate::shop::*;
 
-/// Decides at the next place in the log without a codec: the bytes are what the test says.
-/// Answers the recorded decision and the outcomes that were encoded.
+/// Decides a command at the next log position, and records `bytes` as its encoded outcome. Returns
+/// the recorded decision and the outcomes that were passed to the encoder.
 fn record(
     memory: &mut Memory,
     receipt: Option<ReceiptKey>,

@@ -23,7 +23,8 @@ use crate::properties::{enough, try_each};
 use crate::shop::*;
 use crate::told::finish_mailings;
 
-/// Returns what a call-off made of the units that a paid order had of its sale.
+/// Returns what happened to a paid order's units of `sale` when the sale was called off, or `None`
+/// if they are not accounted for.
 fn fate(before: &Order, after: &Order, sale: PoolId) -> Option<&'static str> {
     let position = before.lines.iter().position(|line| line.pool == sale)?;
     let old = &before.lines[position];
@@ -98,7 +99,7 @@ fn calling_off_a_sale_accounts_for_every_paid_order_and_notifies_its_buyer() {
     enough(&met.into_inner(), &wanted);
 }
 
-/// Rule P8. The naive model vouches for what the orders keep.
+/// Rule P8. The tests against the naive model verify the amounts that the orders keep.
 #[test]
 fn transactions_add_up_to_the_revenue_of_each_day() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();

@@ -1,4 +1,4 @@
-//! The registry: what storage takes for granted about tables, indexes and their keys.
+//! The registry: the assumptions that storage makes about tables, indexes and their keys.
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
@@ -51,7 +51,7 @@ use firstcome_testing::memory::Memory;
 use crate::payment_facts::{disputed, report};
 use crate::shop::*;
 
-/// The first id of an index.
+/// The lowest table id that an index may have.
 const FIRST_INDEX: TableId = TableId(1000);
 
 /// A state with rows of every kind, and in every index.
@@ -353,7 +353,7 @@ fn append_only_index_keys_have_the_creation_revision_directly_after_the_indexed_
     assert_eq!(met.len(), appended);
 }
 
-/// Looks at rows as what they are and as rows of any kind.
+/// Checks that each typed row agrees with its type-erased form.
 struct Compare<'a>(&'a Memory);
 
 impl KindVisitor for Compare<'_> {
@@ -393,7 +393,7 @@ fn looking_up_an_unregistered_table_id_returns_none() {
     }
 }
 
-/// A start reads only these rows to fill the indexes in memory.
+/// Startup reads only the rows that `table.live` selects to build the in-memory indexes.
 #[test]
 fn startup_reads_every_row_that_belongs_to_an_in_memory_index() {
     let memory = one_of_each();

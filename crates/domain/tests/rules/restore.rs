@@ -1,4 +1,5 @@
-//! A restored shop: it sells nothing until it is released, and repeats what was taken away since.
+//! A restored shop: it sells nothing until it is released, and reapplies the erasures and blocks
+//! made since the backup.
 
 use firstcome_domain::acme::Acme;
 use firstcome_domain::audit::AuditEntry;
@@ -41,7 +42,7 @@ fn a_restored_shop_sells_nothing_until_it_reopens_even_from_general_stock() {
 fn below_feature_level_6_units_freed_by_expiry_reach_the_waitlist_only_when_the_shop_reopens() {
     let mut shop = sold_out_at(Level::FIFTH, 2);
     shop.done(customer(10), join(10, S, 1));
-    // They are due already when the shop is restored.
+    // The unpaid orders are already overdue when the shop is restored.
     shop.now = PAY_WITHIN;
     shop.done(RESTORE, HOLD);
     shop.tick();
@@ -65,7 +66,7 @@ fn payment_deadlines_are_suspended_until_a_restored_shop_reopens() {
     shop.now = 30 * DAY;
     assert!(!shop.tick().0, "the leader must not tick again at once");
     assert_eq!(next_timer(&shop.memory), None);
-    // The provider reports a payment from the lost time.
+    // The provider reports a payment that was made between the backup and the restore.
     assert_eq!(shop.pay(1).status, Status::Paid);
     assert_eq!(shop.code(customer(11), order_of(11, &[(S, 1)])), "shop_closed");
 
@@ -128,7 +129,7 @@ fn only_sales_paused_by_the_latest_restore_and_untouched_since_are_listed_for_re
     for id in [paused_before, resumed_by_staff] {
         shop.done(STAFF, Action::SaleCreate(sale_of(id, 0)));
     }
-    // An earlier restore has paused this one, and staff have left it so.
+    // An earlier restore paused this sale, and staff have left it paused.
     shop.done(RESTORE, HOLD);
     shop.done(RESTORE, pause(paused_before));
     shop.done(ADMIN, RELEASE);

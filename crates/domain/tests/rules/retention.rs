@@ -1,4 +1,4 @@
-//! Retention: what leaves the journal when its time is over, what stays, and how much at a time.
+//! Retention: which journal data is deleted when it expires, which stays, and in what batches.
 
 use firstcome_domain::command::*;
 use firstcome_domain::invariant::check;
@@ -12,12 +12,12 @@ use firstcome_testing::memory::Memory;
 
 use crate::shop::*;
 
-/// More rows than one Tick goes through.
+/// More rows than one tick processes.
 const ORDERS: u128 = 300;
 const HOUR: i64 = 60 * MINUTE;
 const WEEK: i64 = 7 * DAY;
 
-/// A product with as many orders, each with a key; all of them ran out of time.
+/// Returns a shop with `ORDERS` expired orders, each placed with an idempotency key.
 fn with_many_orders() -> Shop {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 2_000)));
@@ -51,7 +51,7 @@ fn find(memory: &Memory, revision: Revision) -> Option<&Journal> {
     memory.journal().find(|entry| entry.stamp.revision == revision)
 }
 
-/// Ticks until nothing is due any more, and checks each step; answers how many there were.
+/// Ticks until nothing is due, checks each tick's batch size, and returns the number of ticks.
 fn tick_until_done(shop: &mut Shop) -> usize {
     let mut ticks = 0;
     while ticks == 0 || is_due(shop) {
@@ -80,7 +80,8 @@ fn expired_idempotency_records_and_events_are_deleted_in_batches_but_the_ledger_
     assert_eq!((receipts(&shop.memory), with_facts(&shop.memory)), (0, facts));
 
     shop.now = WEEK - 1;
-    // The entries of the Ticks that ended the orders had no receipt, but are gone through.
+    // The journal entries of the ticks that expired the orders have no receipt, but cleanup still
+    // has to pass over them.
     tick_until_done(&mut shop);
     assert_eq!(with_facts(&shop.memory), facts);
 
@@ -110,8 +111,8 @@ fn a_tick_that_reaches_its_cleanup_limit_reports_that_more_work_may_remain() {
     assert_eq!(receipts(&shop.memory), 0);
 }
 
-/// A sale that is paused with a key, then a refusal with a key: the first entry has a fact and a
-/// receipt, the second a receipt alone.
+/// Returns a shop with two journal entries, and their revisions. The first paused the sale, and has
+/// an event and a receipt. The second refused an order, and has only a receipt.
 fn with_two_entries(settings: Settings) -> (Shop, [Revision; 2]) {
     let mut shop = Shop::with_sale(1);
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
@@ -173,7 +174,7 @@ fn a_receipt_keeps_its_original_expiry_when_the_retention_is_shortened() {
     assert_eq!(receipts(&shop.memory), 0);
 }
 
-/// Otherwise every decision without a key would want a Tick for itself.
+/// Otherwise every command without an idempotency key would cause an extra tick.
 #[test]
 fn a_command_without_an_idempotency_key_schedules_no_cleanup_tick() {
     let mut shop = Shop::with_sale(1);
@@ -204,7 +205,7 @@ fn an_expired_idempotency_key_is_reusable_whether_or_not_its_receipt_was_deleted
     assert_eq!(ask(&mut shop, 5), ("done", false));
 }
 
-/// Ticks drop receipts in the order of the log, so one that lasts long keeps others behind it.
+/// Ticks delete receipts in log order, so a long-lived receipt delays the deletion of later ones.
 #[test]
 fn an_idempotency_key_reused_after_each_expiry_still_replays_its_latest_outcome() {
     let longest = Settings { receipt_retention_ms: WEEK, ..Settings::default() };
@@ -237,7 +238,8 @@ fn a_tick_reads_expired_journal_rows_only_once_when_deleting_them() {
     assert!(changes.iter().any(|change| change.table == Journal::TABLE));
     let reads = view.reads.into_inner();
     let journal: Vec<_> = reads.iter().filter(|read| read.starts_with("journal ")).collect();
-    // The first row behind the mark, the rows, and whether there are older facts.
+    // The three reads are: the first row after the cleanup position, the batch of rows, and a check
+    // for older events.
     assert_eq!(journal.len(), 3, "{reads:?}");
     assert!(journal.iter().all(|read| read.ends_with("..")), "{reads:?}");
 }

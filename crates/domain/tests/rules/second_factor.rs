@@ -17,7 +17,7 @@ use crate::shop::*;
 const ANN: UserId = UserId::new(1);
 const INVALID: &str = "second_factor_invalid";
 
-/// Ann, the first admin, with her session 1.
+/// Returns a shop whose first admin, Ann, is logged in with session 1.
 fn with_ann() -> Shop {
     let mut shop = Shop::empty();
     shop.memory.put(FeatureLevel { level: 2, release: "0.2.0".into(), row: RowStamp::default() });
@@ -27,7 +27,8 @@ fn with_ann() -> Shop {
     shop
 }
 
-/// The same with a factor that has used step 10, and the recovery codes 1 and 2.
+/// Like `with_ann`, but Ann has a second factor that has used time step 10, and the recovery codes
+/// 1 and 2.
 fn with_factor() -> Shop {
     let mut shop = with_ann();
     set_up(&mut shop, 1);
@@ -39,12 +40,12 @@ fn set_up(shop: &mut Shop, session: u8) {
     shop.done(own(session), confirm(app(shop, 10), session));
 }
 
-/// Ann on the routes of her own account.
+/// Returns Ann as the actor on the routes for her own account.
 fn own(session: u8) -> Actor {
     Actor::Session { user: ANN, session: SessionId::new(session.into()), role: Role::Customer }
 }
 
-/// Ann on the routes of staff.
+/// Returns Ann as the actor on the staff routes.
 fn at_work(session: u8) -> Actor {
     Actor::Session { user: ANN, session: SessionId::new(session.into()), role: Role::Admin }
 }
@@ -261,7 +262,7 @@ fn customers_cannot_set_up_a_second_factor_and_erasure_removes_an_existing_one()
     shop.done(Actor::Anyone, Action::UserSignUp(sign_up));
     assert_eq!(shop.code(customer(2), begin_setup(bob)), "permission_denied");
 
-    // A login from before the mandate does not become an admin's.
+    // A session opened before a second factor became mandatory must not gain admin rights.
     shop.done(Actor::Anyone, open_session(9, 2, 1));
     assert_eq!(require(&mut shop, ADMIN, true), "done");
     let promote = UserManage { id: bob, if_version: 1, role: Some(Role::Admin), blocked: None };

@@ -1,4 +1,4 @@
-//! A small shop: one product, one sale, and short words for what its people ask.
+//! The test fixture: a shop with one product and one sale, and short builders for commands.
 
 use std::cell::RefCell;
 use std::ops::RangeInclusive;
@@ -81,13 +81,13 @@ pub(crate) fn order_of(id: u128, lines: &[(PoolId, u32)]) -> Action {
     })
 }
 
-/// The same, placed by staff for a customer.
+/// Builds an order that staff place for a customer.
 pub(crate) fn order_for(customer: u128, id: u128, lines: &[(PoolId, u32)]) -> Action {
     let Action::OrderCreate(order) = order_of(id, lines) else { panic!("an order") };
     Action::OrderCreateFor(OrderCreateFor { customer: UserId::new(customer), order })
 }
 
-/// The same order as one that a restore has lost.
+/// Builds the command that reenters an order that was lost in a restore.
 pub(crate) fn lost_order(customer: u128, id: u128, lines: &[(PoolId, u32)]) -> Action {
     let Action::OrderCreateFor(create) = order_for(customer, id, lines) else { panic!("an order") };
     Action::OrderReenter(OrderReenter { create, number: None, account: None })
@@ -97,7 +97,7 @@ pub(crate) const fn wish(target: PoolId, quantity: u32) -> Action {
     Action::WishlistSet(WishlistSet { target, quantity })
 }
 
-/// Entry `id` of whoever asks.
+/// Builds the command with which its sender joins a waitlist as entry `id`.
 pub(crate) fn join(id: u128, target: PoolId, quantity: u32) -> Action {
     let address = Some(ShipTo::Sent(Sealed(vec![7; 40])));
     Action::WaitlistJoin(WaitlistJoin {
@@ -110,13 +110,13 @@ pub(crate) fn join(id: u128, target: PoolId, quantity: u32) -> Action {
     })
 }
 
-/// The same with what a node adds from level 2 on.
+/// Like `join`, with the pass and the salt that a node adds from feature level 2 on.
 pub(crate) fn enter(id: u128, target: PoolId, quantity: u32, pass: Pass) -> Action {
     let Action::WaitlistJoin(plain) = join(id, target, quantity) else { panic!("an entry") };
     Action::WaitlistJoin(WaitlistJoin { pass, salt: Some([id.to_le_bytes()[0]; 32]), ..plain })
 }
 
-/// An order of one unit of the sale that shows a pass.
+/// Builds an order for one unit of the sale, with `pass`.
 pub(crate) fn order_with(id: u128, pass: Pass) -> Action {
     let Action::OrderCreate(plain) = order_of(id, &[(S, 1)]) else { panic!("an order") };
     Action::OrderCreate(OrderCreate { pass, ..plain })
@@ -126,12 +126,12 @@ pub(crate) const fn leave(id: u128) -> Action {
     Action::WaitlistLeave(WaitlistLeave { id: WaitlistEntryId::new(id) })
 }
 
-/// A version of the master key as node files have it: the number is in the check value.
+/// Returns a master key version as a node's key file has it, with a check value made of `number`.
 pub(crate) const fn version(number: u32) -> MasterCheck {
     MasterCheck { number, check: [number.to_be_bytes()[3]; 32] }
 }
 
-/// The cluster's keys, wrapped by a version.
+/// Returns the cluster's keys, wrapped by master key version `master`.
 pub(crate) fn wrapped_by(master: u32) -> Vec<ClusterKey> {
     let key = |purpose| ClusterKey { purpose, number: 1, wrapped: Sealed(vec![5; 66]), master };
     Purpose::ALL.map(key).to_vec()
@@ -144,13 +144,14 @@ pub(crate) fn first_keyring(node: u64, versions: &[u32]) -> Action {
     Action::KeyringCreate(KeyringCreate { node, versions, keys })
 }
 
-/// The next key of a purpose, which is used after a while.
+/// Builds the command that adds the next key for `purpose`, to become active after `after_ms`.
 pub(crate) fn rotate(purpose: Purpose, number: u32, after_ms: i64) -> Action {
     let key = ClusterKey { purpose, number, wrapped: Sealed(vec![5; 66]), master: 1 };
     Action::ClusterKeyAdd(ClusterKeyAdd { key, after_ms })
 }
 
-/// The account of a user, wrapped by a version of the master key and hashed with an e-mail key.
+/// Builds the command that moves a user's account to master key version `master` and e-mail index
+/// key `email_key`.
 pub(crate) fn rekey(user: u128, if_version: u64, master: u8, email_key: u8) -> Action {
     let account = RekeyedUser {
         user: UserId::new(user),
@@ -191,12 +192,13 @@ pub(crate) const fn discard(id: u128) -> Action {
     Action::AddressRemove(AddressRemove { id: AddressId::new(id), if_version: None })
 }
 
-/// Keyed hashes of addresses, codes and tokens are all so many equal bytes.
+/// Returns a fake keyed hash of an address. Like the fake hashes of codes and tokens, it repeats
+/// one byte.
 pub(crate) const fn email(number: u8) -> EmailIndex {
     EmailIndex([number; 32])
 }
 
-/// A user's own key, wrapped.
+/// Returns a fake wrapped data key of a user.
 pub(crate) fn data_key(number: u8) -> Sealed {
     Sealed(vec![number; 66])
 }
@@ -213,7 +215,7 @@ pub(crate) fn account(number: u8) -> Account {
     }
 }
 
-/// Code `mac` for address `number`; the mail has the number of the code.
+/// Builds a request to mail code `mac` to address `number`. The mail's id is `mac`.
 pub(crate) fn send_code(purpose: CodePurpose, number: u8, mac: u8) -> Action {
     Action::EmailCodeRequest(EmailCodeRequest {
         purpose,
@@ -244,7 +246,7 @@ pub(crate) fn open_session(session: u8, number: u8, password_version: u32) -> Ac
     })
 }
 
-/// The same order, sent to a saved address.
+/// Changes `order` to ship to the saved address `id`.
 pub(crate) fn to_saved(order: Action, id: u128) -> Action {
     let address = Some(ShipTo::Saved(AddressId::new(id)));
     match order {
@@ -364,7 +366,7 @@ impl Shop {
         Self::empty().and_product()
     }
 
-    /// The same, with an open sale of so many of its units.
+    /// Returns a shop whose product has 10 units, of which `units` are in an open sale.
     pub(crate) fn with_sale(units: u64) -> Self {
         Self::empty().and_sale(units)
     }
@@ -380,7 +382,7 @@ impl Shop {
         shop
     }
 
-    /// Asks, and checks that every invariant holds afterwards.
+    /// Runs a command, and checks that every invariant holds afterwards.
     pub(crate) fn ask(&mut self, actor: Actor, action: Action) -> Step {
         self.propose(&Command::new(actor, action))
     }
@@ -422,7 +424,7 @@ impl Shop {
         code(&self.ask(actor, action))
     }
 
-    /// Customer `id` orders so many units under the order id `id`.
+    /// Customer `id` orders `quantity` units under the order id `id`.
     pub(crate) fn order(&mut self, id: u128, pool: PoolId, quantity: u32) -> Order {
         order_in(self.done(customer(id), order_of(id, &[(pool, quantity)])))
     }
@@ -499,7 +501,7 @@ pub(crate) fn begin(id: u128, amount: i64) -> Action {
     Action::PaymentBegin(PaymentBegin { order: oid(id), amount, reference: None })
 }
 
-/// What the provider says of an attempt.
+/// Builds the provider's report on a payment attempt for order `id`.
 pub(crate) fn said(id: u128, settlement: Settlement) -> Action {
     Action::PaymentSettle(PaymentSettle { order: oid(id), settlement })
 }
@@ -511,7 +513,7 @@ pub(crate) fn refund(id: u128, restock: bool) -> Action {
     })
 }
 
-/// Asks for a report about Stripe's books.
+/// Builds a request to reconcile one day's Stripe transactions.
 pub(crate) const fn reconcile(day: u32) -> Action {
     let provider = Provider::Stripe;
     Action::ReconciliationRequest(ReconciliationRequest { day, provider })
@@ -542,7 +544,7 @@ pub(crate) fn code(step: &Step) -> &'static str {
     outcome_code(&step.outcome)
 }
 
-/// The same for a decision that was not applied.
+/// Like `code`, for a decision that was not applied.
 pub(crate) fn decided_code(decision: &Decision) -> &'static str {
     match &decision.answer {
         Answer::Decided(outcome) => outcome_code(outcome),
@@ -557,7 +559,7 @@ fn outcome_code(outcome: &Outcome) -> &'static str {
     }
 }
 
-/// The names of what happened.
+/// Returns the names of a step's events.
 pub(crate) fn facts(step: &Step) -> Vec<&'static str> {
     step.events().iter().map(Event::name).collect()
 }
@@ -573,7 +575,7 @@ pub(crate) fn entry(changes: &[Change]) -> Option<&Journal> {
     added.find_map(|change| Journal::from_any(change.after.as_ref()?)).map(|row| &**row)
 }
 
-/// A view that writes down what is read.
+/// A view that records every read.
 pub(crate) struct Counting<'a> {
     rows: &'a Memory,
     pub(crate) reads: RefCell<Vec<String>>,

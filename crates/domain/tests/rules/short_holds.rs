@@ -1,4 +1,4 @@
-//! Reservations that expire early unless their buyer goes on.
+//! Short holds: reservations that expire early unless their buyer confirms or starts to pay.
 
 use firstcome_domain::command::*;
 use firstcome_domain::draw::report::PlaceStatus;

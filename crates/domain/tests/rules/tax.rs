@@ -20,14 +20,14 @@ use crate::payment_facts::{charge, report, retry};
 use crate::properties::{Verdict, config, enough};
 use crate::shop::*;
 
-/// With their fee, and their own rate if they have one.
+/// Each country with its shipping fee, and its own tax rate if it has one.
 const COUNTRIES: [(&str, i64, Option<u16>); 4] =
     [("DE", 490, None), ("FR", 991, None), ("CH", 1_490, Some(0)), ("DK", 0, Some(2_500))];
 const SHOP_RATE: u16 = 1_900;
 /// A shoe with two sizes, a book, a ticket.
 const BOUGHT: [u128; 3] = [41, 2, 3];
 
-/// Price, rate and quantity of each of them.
+/// The price, tax rate and quantity of each product in `BOUGHT`.
 type Goods = [(i64, u16, u32); 3];
 
 #[derive(Clone, Copy, Debug)]
@@ -35,9 +35,9 @@ enum Act {
     Move(usize),
     Exchange(u32),
     RefundUnit(usize),
-    /// Thousandths of the total.
+    /// Refunds this many thousandths of the total.
     RefundAmount(i64),
-    /// Of the shop, of the products and of the countries.
+    /// Changes the tax rates of the shop, the products and the countries.
     NewRates,
 }
 
@@ -91,7 +91,8 @@ fn ordered(goods: Goods, country: usize) -> Shop {
     shop
 }
 
-/// The tax as docs/reference/sale-rules.md words it. The fee is handed out one cent at a time.
+/// Computes the tax as docs/reference/sale-rules.md describes it. The shipping fee is divided among
+/// the rates one cent at a time.
 fn expected(goods: Goods, country: usize) -> i64 {
     let (_, fee, own) = COUNTRIES[country];
     let mut gross = BTreeMap::<u16, i64>::new();
@@ -181,7 +182,7 @@ fn history(
         let now = refund_taxes(&order);
         prop_assert!(now.starts_with(&taxes), "earlier refunds keep their tax: {taxes:?}, {now:?}");
         for (refund, tax) in order.payment.extra.refunds.iter().zip(&now) {
-            // Each of up to four rates rounds by itself.
+            // Each of up to four tax rates is rounded separately.
             prop_assert!(
                 (0..=included(refund.amount, 2_500) + 4).contains(tax),
                 "{tax} of {refund:?}"

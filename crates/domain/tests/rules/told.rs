@@ -1,8 +1,8 @@
-//! Rule N1: no place or unit is taken from a buyer, and no term of theirs changes, without a mail
-//! being due.
+//! Rule N1: whenever a buyer loses a waitlist place or a unit, or their terms change, a mail to
+//! them is queued.
 //!
-//! The witness compares what each buyer has before and after a command, and knows nothing of how the
-//! rules decide whom to tell.
+//! `Witness` compares what each buyer has before and after a command. It is independent of how the
+//! rules decide whom to notify.
 
 use std::collections::BTreeMap;
 
@@ -26,7 +26,7 @@ use crate::properties::Verdict;
 struct Debt {
     user: UserId,
     since: Revision,
-    /// The bits of the order's or the entry's id.
+    /// The id of the order or waitlist entry, as a number.
     subject: u128,
     what: &'static str,
 }
@@ -39,7 +39,7 @@ pub(crate) struct Witness {
 }
 
 impl Witness {
-    /// Looks at one command. Its mails must be due at once.
+    /// Records the mails that one command makes necessary, and checks that they are queued at once.
     pub(crate) fn see(&mut self, before: &Memory, after: &Memory, actor: Actor) -> Verdict {
         if !before.level().has(Feature::Mailings) {
             return Ok(());
@@ -57,13 +57,14 @@ impl Witness {
                 new.push(Debt { user, since, subject, what });
             }
         }
-        // A mail about what its buyer has given up, or has got by now, is needless.
+        // No mail is needed once the buyer has left the waitlist, or the order has shipped or
+        // ended.
         self.debts.retain(|debt| has_account(debt.user) && is_open(after, debt.subject));
         self.debts.extend(new.iter().filter(|it| is_open(after, it.subject)).cloned());
         require_paid(after, &new)
     }
 
-    /// No later command has lost a mail that was due.
+    /// Checks that no later command has dropped a mail that was owed.
     pub(crate) fn close(&mut self, memory: &Memory) -> Verdict {
         require_paid(memory, &std::mem::take(&mut self.debts))
     }
@@ -107,7 +108,7 @@ fn has_got_worse(before: &Memory, after: &Memory, entry: &WaitlistEntry) -> bool
             || (entry.country.is_none() && old.2 < new.2))
 }
 
-/// All that the page of an entry shows of its offer.
+/// Returns all terms that the page of a waitlist entry shows, as one string.
 fn terms(memory: &Memory, entry: &WaitlistEntry) -> String {
     let (product, sale) = match entry.pool {
         PoolId::Product(id) => (memory.product(id).unwrap(), None),
@@ -150,7 +151,7 @@ fn of_order(after: &Memory, order: &Order) -> Option<&'static str> {
     Some("date")
 }
 
-/// Takes all mailings to their end in a copy, and looks for the mail of each debt.
+/// Finishes all mailings in a copy of the state, and checks that each debt has its mail.
 fn require_paid(memory: &Memory, debts: &[Debt]) -> Verdict {
     if debts.is_empty() {
         return Ok(());

@@ -1,4 +1,5 @@
-//! Shipping fees, tax and refunds of random carts in random shops, against arithmetic of the tests' own.
+//! Shipping fees, tax and refunds of random carts in random shops, checked against an independent
+//! calculation.
 
 use std::collections::BTreeMap;
 
@@ -19,7 +20,8 @@ use proptest::test_runner::TestRunner;
 use crate::properties::{Verdict, config};
 use crate::shop::*;
 
-/// What a rule can name. Buyers live in the first three; `*` is the rest of the world.
+/// The countries that a shipping rule can name. Buyers live in the first three; `*` is the rest of
+/// the world.
 const COUNTRIES: [&str; 4] = ["DE", "AT", "KR", "*"];
 const WORLD: usize = 3;
 
@@ -177,7 +179,7 @@ fn an_order_total_is_its_lines_plus_the_shipping_fee_with_tax_rounded_once_per_r
         };
         prop_assert_eq!(code, "done");
         case.is_priced(&shop.row(1), fee)?;
-        // What the shop charges from now on is not this order's business.
+        // A later change of fees and tax must not affect this order.
         let profile = Profile { tax_basis_points: Some(1), ..Profile::default() };
         shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version: 1, profile }));
         case.is_priced(&shop.pay(1), fee)
@@ -218,7 +220,7 @@ fn changing_the_address_recalculates_the_shipping_fee_until_the_order_is_paid() 
     TestRunner::new(config()).run(&(case(), moves, 0..WORLD), property).unwrap();
 }
 
-/// The ways in which all that is left goes back.
+/// The ways to refund everything that is left of an order.
 #[derive(Clone, Copy, Debug)]
 enum Ending {
     WholeRefund,

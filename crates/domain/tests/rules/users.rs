@@ -88,7 +88,7 @@ fn with_user_at(level: Level) -> Shop {
     shop
 }
 
-/// Reports that the mail of `send_code` with this MAC has left.
+/// Reports that the mail that `send_code` queued for this MAC was sent.
 fn sent(shop: &mut Shop, mac: u8) {
     let id = EffectId::new(mac.into());
     let attempt = Attempt::Sent(Millis::new(shop.now));
@@ -185,7 +185,7 @@ fn an_email_code_expires_when_used_or_after_ten_minutes_or_after_five_wrong_trie
         Refusal::CodeInvalid,
         "not sent"
     );
-    // A new code starts anew, and does not bring the one before back.
+    // A new code resets the count of attempts, and the previous code stays invalid.
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 6));
     assert_eq!(shop.refused(Actor::Anyone, confirm_code(1, 5, 6)), Refusal::CodeInvalid);
     shop.done(Actor::Anyone, confirm_code(1, 6, 6));
@@ -209,7 +209,7 @@ fn an_address_gets_at_most_one_email_code_a_minute_and_five_an_hour() {
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 2, 8));
     shop.now = HOUR;
     shop.done(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 9));
-    // Confirming does not start the count anew.
+    // Confirming a code does not reset the rate limit.
     shop.done(Actor::Anyone, confirm_code(1, 9, 1));
     let until = Millis::new(HOUR + MINUTE);
     let refusal = shop.refused(Actor::Anyone, send_code(CodePurpose::SignUp, 1, 9));
@@ -249,7 +249,7 @@ fn sign_up_is_refused_if_the_email_address_already_has_an_account() {
         }),
     );
     assert_eq!(shop.refused(Actor::Anyone, sign_up(1, 6)), Refusal::EmailTaken);
-    // The same half of a hash is not the same address.
+    // Two addresses whose hashes share their first half are still different.
     let mut other = account(1);
     other.email_index.0[31] = 77;
     shop.done(Actor::Anyone, {
@@ -393,7 +393,7 @@ fn a_token_refresh_can_be_retried_for_five_minutes_unless_the_new_token_was_used
     assert_eq!(shop.refused(Actor::Anyone, rotate(1, 0)), Refusal::SessionReuse, "not extended");
 }
 
-/// Asks for code `mac` at address `number`.
+/// Builds a request to change the account's e-mail to address `number`, with code `mac`.
 fn ask_to_move(number: u8, mac: u8, password_version: u32) -> Action {
     let effect = EffectId::new(mac.into());
     let letter = Sealed(vec![mac; 40]);
@@ -450,7 +450,8 @@ fn changing_the_email_address_stores_the_new_address_and_the_key_that_hashed_it(
 fn changing_the_email_address_invalidates_codes_sent_to_the_old_and_the_new_address() {
     let mut shop = with_user();
     let me = in_session(1, 1);
-    // An earlier owner of the new address has a reset link, and somebody a proof for a sign-up.
+    // A former owner of the new address has a reset link, and somebody has verified it for a
+    // sign-up.
     join(&mut shop, 2);
     shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 2, 6));
     shop.done(ADMIN, Action::UserErase(UserErase { id: uid(2), if_version: None }));
@@ -542,13 +543,13 @@ fn wrong_password(number: u8) -> Action {
     Action::LoginFail(LoginFail { email: email(number), device: Device::Unknown })
 }
 
-/// How many wrong passwords count for an address.
+/// Returns the number of failed logins counted for an address.
 fn failures(shop: &Shop, number: u8) -> u32 {
     let slot = LoginFailures::slot_of(email(number), Device::Unknown);
     shop.memory.get::<LoginFailures>(slot).map_or(0, |row| row.count)
 }
 
-/// Address 1 has an account and address 2 has none, which nobody must notice.
+/// Address 1 has an account and address 2 has none. The throttling must not reveal which is which.
 #[test]
 fn logins_are_throttled_with_a_doubling_delay_from_the_sixth_wrong_password_on() {
     let mut shop = with_user();
@@ -576,7 +577,7 @@ fn logins_are_throttled_with_a_doubling_delay_from_the_sixth_wrong_password_on()
     assert_eq!((failures(&shop, 1), failures(&shop, 2)), (0, 20), "a right one starts anew");
 }
 
-/// Story: anybody could keep the owner of an address out of a sale, by guessing their password.
+/// Regression test: anybody could lock an account's owner out of a sale by sending wrong passwords.
 #[test]
 fn wrong_passwords_from_unknown_devices_do_not_throttle_a_known_device() {
     let mut shop = with_user();
@@ -593,7 +594,7 @@ fn wrong_passwords_from_unknown_devices_do_not_throttle_a_known_device() {
     assert_eq!(shop.refused(Actor::Anyone, log_in(2, 1)).code(), "login_throttled");
     shop.done(Actor::Anyone, by_owner(log_in(2, 1)));
     assert_eq!(failures(&shop, 1), 6, "the owner's login gives strangers no new tries");
-    // Somebody who took the device has no more tries than others.
+    // Somebody who stole the known device gets no more attempts than anybody else.
     for _ in 1..=6 {
         shop.done(Actor::Anyone, by_owner(wrong_password(1)));
     }
@@ -635,7 +636,8 @@ fn a_login_does_not_reset_the_failed_login_count_of_another_email_in_the_same_ha
     assert_eq!(failures(&shop, 1), 2);
 }
 
-/// Story: whoever knew an address could keep its owner from signing up, by asking for another code.
+/// Regression test: anybody who knew an address could stop its owner from signing up by requesting
+/// another code.
 #[test]
 fn a_new_code_does_not_invalidate_a_completed_email_verification() {
     let mut shop = Shop::empty();
@@ -841,8 +843,8 @@ fn an_admin_can_issue_a_session_only_for_a_customer_and_for_at_most_an_hour() {
     assert_eq!(shop.refused(in_session(5, 7), order_of(2, &[(P, 1)])), Refusal::SessionClosed);
 }
 
-/// Story: the token that a shop's server had for a customer became one of staff when the customer
-/// did, and went on after they had changed their password.
+/// Regression test: a token that a shop's server held for a customer gained staff rights when the
+/// customer was promoted, and stayed valid after they changed their password.
 #[test]
 fn an_admin_issued_session_never_gains_staff_rights_and_ends_when_the_password_changes() {
     let issue = |session| {
@@ -907,12 +909,13 @@ fn the_first_order_of_an_external_user_stores_their_data_key_and_name() {
     assert_eq!(code(&ask(&mut shop, 1, newcomer(7, 1, Some(2)))), "done");
     let row = user(&shop, 7);
     assert_eq!((row.data_key, row.external), (Some(data_key(1)), Some(Sealed(vec![2; 40]))));
-    // Two requests at once each bring a key: the second must be sealed anew, and nothing happens.
+    // Two concurrent requests each bring a new data key. The second changes nothing, and must be
+    // encrypted again with the stored key.
     let step = ask(&mut shop, 2, newcomer(7, 3, Some(4)));
     assert_eq!((code(&step), step.changes.len()), ("not_ready", 0));
     assert_eq!(code(&ask(&mut shop, 2, newcomer(7, 1, Some(5)))), "done");
     assert_eq!(user(&shop, 7).external, Some(Sealed(vec![2; 40])), "the name stays");
-    // A name that comes later is added; a refused order leaves nothing behind.
+    // A refused order creates no user, and an external name that arrives later is added.
     let step = ask(&mut shop, 2, newcomer(8, 6, None));
     assert_eq!((code(&step), shop.memory.get::<User>(uid(8))), ("id_in_use", None));
     for (order, external) in [(3, None), (4, Some(7))] {
@@ -983,7 +986,7 @@ fn a_mail_is_retried_until_it_is_sent_or_expires() {
     let mut sent = Shop { memory: shop.memory.clone(), now: shop.now };
     sent.done(Actor::Node, report(1, Attempt::Done));
     assert_eq!(effect(&sent), None);
-    // A code is of no use after two hours, so neither is another attempt.
+    // A code expires after two hours, so its mail is not retried beyond that.
     shop.done(Actor::Node, report(1, retry(119 * MINUTE)));
     assert!(effect(&shop).unwrap().failed);
     shop.now = 119 * MINUTE;

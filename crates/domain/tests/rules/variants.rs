@@ -43,7 +43,7 @@ enum Operation {
     Archive,
 }
 
-/// Time that passes first, a number that picks the customer or the order, and what is done.
+/// The time to wait first, a number that picks the customer or the order, and the operation.
 type Step = (i64, u8, Operation);
 
 fn steps() -> impl Strategy<Value = Vec<Step>> {
@@ -69,7 +69,7 @@ fn steps() -> impl Strategy<Value = Vec<Step>> {
     prop::collection::vec((wait_ms, 0..12_u8, operation), 10..50)
 }
 
-/// The shop, and what its accepted commands have said of the whole sale.
+/// The shop, and the sale's expected limit and status according to the accepted commands.
 struct Run {
     shop: Shop,
     sizes: Vec<PoolId>,
@@ -188,7 +188,7 @@ impl Run {
         })
     }
 
-    /// Takes a step and checks it; `seen` collects what the history got to.
+    /// Runs a step and checks it. `seen` collects the cases that the history has reached.
     fn step(
         &mut self,
         (wait_ms, number, operation): &Step,
@@ -214,7 +214,7 @@ impl Run {
             _ => {}
         }
         for order in self.orders.values().filter(|order| !before.contains_key(&order.id)) {
-            // What is due is done before a command that lowers the limit.
+            // Due timers run before a command that lowers the limit, so the old limit may apply.
             let limit = self.limit.max(limit_before);
             let (units, unpaid) = self.usage(order.customer);
             prop_assert!(units <= limit && unpaid <= 1, "{} units, {} unpaid", units, unpaid);
@@ -228,7 +228,8 @@ impl Run {
         self.each_size_keeps_its_units()
     }
 
-    /// Pause, close and the limit are the whole sale's; only the units are a size's own.
+    /// Checks that an order's outcome `code` has a cause. Pausing, closing and the purchase limit
+    /// apply to the whole sale; only the stock is per size.
     fn is_right_answer(&self, customer: UserId, lines: &[(usize, u32)], code: &str) -> Verdict {
         if code == "done" {
             prop_assert!(!self.is_closed && !self.is_paused);

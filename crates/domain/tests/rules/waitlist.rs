@@ -64,7 +64,7 @@ fn a_waitlisted_buyers_eligibility_is_checked_again_when_their_turn_comes() {
     for id in 10..=16 {
         shop.done(customer(id), join(id, S, if id == 12 { 2 } else { 1 }));
     }
-    // By the time it is their turn, one is blocked, and one may have fewer units.
+    // Before their turn comes, one buyer is blocked, and the limit drops below another's quantity.
     let blocked =
         UserManage { id: UserId::new(10), if_version: 0, role: None, blocked: Some(true) };
     shop.done(ADMIN, Action::UserManage(blocked));
@@ -86,7 +86,7 @@ fn a_waitlisted_buyers_eligibility_is_checked_again_when_their_turn_comes() {
         (ended(&shop, 14).0, ended(&shop, 15).0),
         (EntryStatus::Promoted, EntryStatus::Promoted)
     );
-    // The window: nobody is served in a sale that is over, paused or without its product.
+    // Nobody is served while a sale is closed or paused, or its product is discontinued.
     shop.done(STAFF, pause(SALE));
     add(&mut shop, S, 1);
     assert_eq!(ended(&shop, 16).0, EntryStatus::Waiting);
@@ -97,7 +97,7 @@ fn a_waitlisted_buyers_eligibility_is_checked_again_when_their_turn_comes() {
 /// Rule D16.
 #[test]
 fn freeing_a_unit_in_any_way_immediately_serves_the_next_buyer_on_the_waitlist() {
-    // Whatever frees a unit serves the line, in the same entry.
+    // Every way of freeing a unit serves the waitlist in the same log entry.
     type Free = fn(&mut Shop);
     let ways: [(&str, Free); 8] = [
         ("cancel", |shop| drop(shop.cancel(1))),
@@ -199,14 +199,14 @@ fn a_buyers_waitlist_position_never_gets_worse() {
             *last = now.unwrap_or(0);
         }
     }
-    // Counted as far as asked.
+    // The count stops at the given limit.
     assert_eq!(position(&shop.memory, &entry(&shop, 21), 2), Some(3));
 }
 
 #[test]
 fn waiting_customers_are_served_before_a_new_buyer() {
     let mut shop = sold_out(1);
-    // More than one log entry serves.
+    // More buyers wait than one log entry can serve.
     for id in 100..=169 {
         shop.done(customer(id), join(id, S, 1));
     }
@@ -214,14 +214,14 @@ fn waiting_customers_are_served_before_a_new_buyer() {
     let waiting = |shop: &Shop| shop.memory.pool(S).unwrap().waiting;
     assert_eq!((waiting(&shop), shop.stock(S).available), (6, 16));
     assert_eq!(shop.sale().due_at, Some(Millis::new(shop.now)), "the rest is due");
-    // At this instant a newcomer is behind the six: they are served first, then there is enough.
+    // A new buyer comes after the six who still wait. They are served first, and enough is left.
     let mut other = Shop { memory: shop.memory.clone(), now: shop.now };
     other.order(900, S, 1);
     assert_eq!((waiting(&other), other.stock(S).available), (0, 9));
-    // Without a word from anybody, the leader's Tick does it.
+    // Without any other command, the leader's tick serves the rest.
     assert!(!shop.tick().0);
     assert_eq!((waiting(&shop), shop.stock(S).available), (0, 10));
-    // A product has no timer but this one.
+    // A product's waitlist works the same way. Serving it is the product's only timer.
     let mut shop = sold_out(1);
     for id in 100..=169 {
         shop.done(customer(id), join(id, P, 1));
@@ -269,7 +269,7 @@ fn each_invalid_request_to_join_a_waitlist_is_refused_with_its_own_error_code() 
     shop.done(STAFF, Action::SaleCreate(free));
     add(&mut shop, PoolId::Sale(SaleId::new(6)), 1);
     assert_eq!(shop.code(customer(8), join(8, PoolId::Sale(SaleId::new(6)), 1)), "not_sold_out");
-    // Another customer's place is as absent as none.
+    // Another customer's entry is reported as not found.
     assert_eq!(shop.code(customer(8), leave(9)), "not_found");
     let settings = Settings { waitlist_cap: 1, ..Settings::default() };
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
@@ -349,7 +349,7 @@ fn an_ended_waitlist_entry_loses_its_address_and_is_deleted_after_thirty_days() 
     assert_eq!(shop.memory.all::<WaitlistEntry>().count(), 0);
 }
 
-/// What a purchase reads and writes where nobody waits: nothing of waitlists.
+/// Waitlists must add no cost to a purchase when nobody waits.
 #[test]
 fn a_purchase_reads_and_writes_no_waitlist_rows_when_nobody_waits() {
     let mut shop = sold_out(1);
@@ -378,7 +378,7 @@ fn the_sold_out_precheck_admits_a_new_buyer_if_units_will_remain_after_serving_t
     };
     let refused = Some(Refusal::SoldOut { pool: S, available: Some(0), waitlist: true });
     assert_eq!(early(&shop), refused);
-    // Six are still to be served, and will leave some.
+    // Six buyers are still to be served, and units will be left after that.
     add(&mut shop, S, 80);
     assert_eq!(early(&shop), None);
 }

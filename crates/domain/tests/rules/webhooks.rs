@@ -52,7 +52,7 @@ fn attempt(offset: u32, code: Option<&str>) -> Delivery {
     }
 }
 
-/// What the leader reports that went on from the rows as they are.
+/// Builds the leader's report of a delivery round that started from the stored progress.
 fn round(shop: &Shop, deliveries: Vec<Delivery>, end: RoundEnd) -> WebhookReport {
     let progress = progress(shop);
     let if_version = progress.row.version;
@@ -85,7 +85,7 @@ fn a_repeated_delivery_report_changes_nothing() {
     shop.done(Actor::Node, Action::WebhookReport(report.clone()));
     let first = progress(&shop);
     assert_eq!((first.after.revision.get(), first.deliveries.len()), (900, 1));
-    // The answer was lost, or a leader that was replaced reports late.
+    // The report arrives again, because its response was lost or a former leader is late.
     shop.done(Actor::Node, Action::WebhookReport(report));
     assert_eq!(progress(&shop), first);
 }
@@ -99,7 +99,7 @@ fn a_replay_position_set_by_staff_is_not_overwritten_by_a_late_delivery_report()
     shop.done(STAFF, Action::WebhookReplay(WebhookReplay { id: HOOK, after }));
     shop.done(Actor::Node, Action::WebhookReport(late));
     assert_eq!(progress(&shop).after, after);
-    // Not what has not happened yet, and not what is gone.
+    // A replay cannot start in the future, or at events that were already deleted.
     let ahead = WebhookReplay { id: HOOK, after: EventPosition::end_of(Revision::new(1 << 40)) };
     let refused = |shop: &mut Shop, ask, code: &str| {
         let refusal = shop.refused(STAFF, Action::WebhookReplay(ask));
@@ -127,7 +127,7 @@ fn failed_deliveries_back_off_and_three_days_of_failures_disable_the_webhook() {
     let began = shop.now;
     shop.now = began + 2 * DAY;
     fail(&mut shop);
-    // A success in between starts the count anew, even if the round ends with a failure.
+    // A successful delivery resets the failure count, even if the round ends with a failure.
     let mixed = vec![attempt(1, None), attempt(2, Some("status"))];
     let report = round(&shop, mixed, RoundEnd::Failed { wait_ms: 1 });
     shop.done(Actor::Node, Action::WebhookReport(report));
@@ -149,7 +149,7 @@ fn failed_deliveries_back_off_and_three_days_of_failures_disable_the_webhook() {
     let gone = round(&shop, vec![attempt(1, Some("status"))], RoundEnd::Gone);
     shop.done(Actor::Node, Action::WebhookReport(gone));
     assert_eq!(webhook(&shop).disabled, Some(DisabledBy::Gone));
-    // Staff take it over by disabling it themselves, which ends its alarm.
+    // Staff acknowledge the failure by disabling the webhook themselves, which ends its alarm.
     let version = webhook(&shop).row.version;
     let disable = WebhookUpdate { enabled: Some(false), ..update(version) };
     shop.done(STAFF, Action::WebhookUpdate(disable));

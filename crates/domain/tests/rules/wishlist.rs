@@ -237,7 +237,7 @@ fn ordering_a_wishlist_gets_the_unit_of_an_overdue_order_even_when_expiry_timers
     shop.order(200, S, 1);
     shop.done(customer(1), wish(S, 1));
     shop.now = PAY_WITHIN;
-    // More is due than a command sweeps ahead; that of the list comes last.
+    // More orders are overdue than one command expires, and the one with the wished unit is last.
     shop.done(customer(1), order_wishes(1));
     assert_eq!(shop.row(200).status.as_str(), "expired");
     let held = shop.memory.orders().filter(|order| order.status.as_str() == "payment_pending");

@@ -5,7 +5,8 @@ use proptest::test_runner::RngSeed;
 use super::*;
 use crate::{date, flag, number};
 
-/// The price as we write it, or the error's message. `shop` is a currency or empty.
+/// Parses a price, and returns it formatted, or the error message. `shop` is the shop's currency,
+/// or empty.
 fn outcome(text: &str, shop: &str) -> String {
     match read(text, Currency::new(shop)) {
         Ok(price) => format_price(price.amount, price.currency.as_str()),

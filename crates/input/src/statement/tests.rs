@@ -212,7 +212,7 @@ fn a_camt_statement_yields_one_incoming_payment_per_transaction_of_a_booked_cred
     let skipped = read_with(file.as_bytes(), context()).unwrap().skipped;
     assert_eq!(skipped, [(5, Skip::Outgoing), (6, Skip::Pending)]);
 
-    // The bank has booked less than its transactions say, so none of them may count on its own.
+    // The entry's amount is less than the sum of its transactions, so they count as one credit.
     let too_much = details("<Amt Ccy=\"EUR\">30</Amt>", "", "A")
         + &details("<Amt Ccy=\"EUR\">30</Amt>", "", "B");
     let short = camt(&entry("CRDT", "BOOK", &too_much));

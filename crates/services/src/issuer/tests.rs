@@ -39,7 +39,7 @@ fn of_shop(set: &Value) -> Issuer {
     Issuer::new(options(SHOP, &PUBLIC, KeySource::JwksFile(PathBuf::new())), ring)
 }
 
-/// The shop with public keys, and a till with a secret.
+/// Returns two issuers: the shop, with public keys, and a till, with a shared secret.
 fn issuers() -> Issuers {
     let till = options(TILL, &[IssuerAlgorithm::Hs256], KeySource::SecretFile(PathBuf::new()));
     let till = Issuer::new(till, IssuerKeys::parse_secret(SECRET).unwrap());
@@ -74,7 +74,7 @@ fn header(algorithm: IssuerAlgorithm) -> Value {
     json!({ "alg": algorithm.as_str(), "kid": kid })
 }
 
-/// Verifies claims of the shop, signed properly.
+/// Signs `claims` with the shop's key, and verifies the token.
 fn judge(claims: &Value) -> Result<External, Refusal> {
     let algorithm = IssuerAlgorithm::EdDsa;
     issuers().verify(&sign(algorithm, &header(algorithm), claims), NOW)
@@ -112,7 +112,7 @@ fn a_cached_token_is_refused_once_it_expires_or_its_key_is_replaced() {
     refused(issuers.verify(&token, NOW), "signature");
 }
 
-/// What the documents say about the id, computed by another program.
+/// The expected ids were computed by another program from the documented formula.
 #[test]
 fn the_user_id_is_the_documented_hash_of_the_tokens_issuer_and_subject() {
     assert_eq!(user_id(SHOP, "alice").to_string(), "usr_0651DA7N9WHKH8KRPKGSAMDZ35");
@@ -146,7 +146,8 @@ fn a_token_with_alg_none_or_an_algorithm_that_does_not_match_its_key_is_rejected
         refused(issuers.verify(&format!("{message}."), NOW), "alg");
         refused(issuers.verify(&sign(IssuerAlgorithm::EdDsa, &head, &claims()), NOW), "alg");
     }
-    // Each public key as a secret, in every form that a careless verifier may hold it in.
+    // Uses each public key as an HMAC secret, in every form that a careless verifier might store
+    // it.
     let set = all_keys();
     for key in set["keys"].as_array().unwrap() {
         let numbers = ["n", "x", "y"].into_iter().filter_map(|name| key[name].as_str());
@@ -526,7 +527,7 @@ fn a_changed_key_file_is_reloaded_and_an_invalid_one_leaves_the_old_keys_in_use(
     assert!(knows("later"));
 }
 
-/// A stand-in for a URL: what each fetch answers, and when it was asked.
+/// A fake key set URL, with scripted responses and the time of each fetch.
 #[derive(Clone, Default)]
 struct Url(Arc<Asked>);
 

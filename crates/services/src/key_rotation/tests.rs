@@ -19,7 +19,7 @@ use crate::application::Shop;
 
 const ONE: &str = "1:AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
 const TWO: &str = "2:AQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQEBAQE=";
-/// Four batches, so that the leader can be stopped between two of them.
+/// Enough accounts for four batches, so that the leader can be stopped between two of them.
 const ACCOUNTS: u8 = 250;
 const DEADLINE: Duration = Duration::from_mins(1);
 
@@ -138,7 +138,8 @@ fn re_encryption_with_a_new_master_key_resumes_after_the_leader_is_killed() {
     assert!(wrapped_by(&node, 1) > 0, "it was stopped in the middle");
     let rest = members.iter().map(|(_, node)| node);
     for node in rest.clone() {
-        // A follower that is far behind has no account under the old version either.
+        // Wait for the new version's count, since a lagging follower has no accounts under the old
+        // version either.
         until("the next leader has moved the others", || {
             wrapped_by(node, 2) == usize::from(ACCOUNTS)
         });

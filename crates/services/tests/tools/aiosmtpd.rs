@@ -19,7 +19,7 @@ use rcgen::{CertifiedKey, generate_simple_self_signed};
 
 const EFFECT: &str = "eff_0651DA7N9WHKH8KRPKGSAMDZ35";
 const CODE: &str = "012345";
-/// For what is not the subject of a test.
+/// A timeout that a test is not meant to reach.
 const LONG: Duration = Duration::from_secs(30);
 
 fn letter() -> Email {
@@ -44,7 +44,7 @@ fn mailer(options: &MailOptions) -> Mailer {
     Mailer::new(options, Path::new("")).unwrap()
 }
 
-/// Code, permanence and subject of an error.
+/// Returns an error's code, whether it is permanent, and its cause.
 fn facts(error: &MailError) -> (&'static str, bool, Cause) {
     (error.code, error.permanent, error.cause)
 }
@@ -73,7 +73,7 @@ async fn mail_is_delivered_to_aiosmtpd_over_starttls_and_its_error_replies_are_c
     std::fs::write(&ca_file, pem("CERTIFICATE", cert.der())).unwrap();
     std::fs::write(&key_file, pem("PRIVATE KEY", &signing_key.serialize_der())).unwrap();
     let script = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/tools/aiosmtpd_server.py");
-    // It ends when its standard input is closed, also if this test fails.
+    // The server exits when its standard input is closed, even if this test fails.
     let mut server = Command::new(python)
         .arg(script)
         .args([&ca_file, &key_file])
@@ -124,7 +124,7 @@ async fn mail_is_delivered_to_aiosmtpd_over_starttls_and_its_error_replies_are_c
     ] {
         let sending = mailer(&options);
         let began = Instant::now();
-        // These could concern a single mail, so all mail is held only if they persist.
+        // These errors could concern a single mail, so the breaker opens only if they persist.
         let may_wait = matches!(user, "unverified" | "denied");
         loop {
             let error = sending.send(EFFECT, &to(user)).await.unwrap_err();

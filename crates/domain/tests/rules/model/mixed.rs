@@ -71,7 +71,7 @@ impl Model {
         let has_label =
             order.has_label(self.exported_at) && order.of(&units).any(|line| !line.no_shipping);
         if is_returning && units.iter().zip(order.returning()).all(|(some, all)| *some <= all) {
-            // They are on their way back already.
+            // The open return already covers these units.
         } else if is_late || has_label || order.of(&units).any(|line| line.is_final_sale) {
             for (line, units) in self.orders[at].lines.iter_mut().zip(units) {
                 line.withdrawn = line.withdrawn.max(units);
@@ -107,7 +107,7 @@ impl Model {
         Ok(())
     }
 
-    /// Refunds units that never left.
+    /// Refunds units that were never shipped.
     pub(super) fn undo(&mut self, at: usize, units: &[u64]) {
         let order = &self.orders[at];
         let is_last = units == order.sold();
@@ -167,7 +167,7 @@ impl Model {
     }
 }
 
-/// Of the commands in histories.
+/// Returns whether a command needs feature level 4. Covers only the commands that histories use.
 pub(super) const fn needs_level_4(action: &Action) -> bool {
     match action {
         Action::TransferRecord(_)

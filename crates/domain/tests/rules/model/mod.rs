@@ -1,6 +1,6 @@
-//! A second, naive opinion: it keeps no balances at all, only a list of orders and how many units
-//! ever came into each pool, and counts everything anew for every question. `orders` has what becomes
-//! of an order once it is placed.
+//! A naive reference model of the rules. It keeps no balances, only a list of orders and the units
+//! supplied to each pool, and recounts everything for every query. `orders` models what happens to
+//! an order after it is placed.
 
 mod mixed;
 mod orders;
@@ -32,7 +32,7 @@ struct Goods {
     cancel_until: Option<i64>,
 }
 
-/// A place in a line, in the order of the log.
+/// A waitlist entry. Entries are kept in log order.
 struct Waiter {
     id: WaitlistEntryId,
     pool: PoolId,
@@ -58,10 +58,10 @@ pub(crate) struct Model {
     now: i64,
     /// 0 until the level is raised.
     level: u16,
-    /// `None` while nobody has written any.
+    /// `None` until the settings are first updated.
     settings: Option<Settings>,
     products: BTreeMap<PoolId, Goods>,
-    /// Of the product that the sales are of.
+    /// Whether the product that all sales belong to is discontinued.
     discontinued: bool,
     offers_withdrawal: bool,
     /// When staff last exported the addresses of all parcels.
@@ -71,16 +71,17 @@ pub(crate) struct Model {
     scrapped: BTreeMap<PoolId, u64>,
     sales: BTreeMap<PoolId, Offer>,
     orders: Vec<Sold>,
-    /// Wanted units, in the order in which they were first wished for.
+    /// Each customer's wishlist, in the order in which its items were first added.
     wishes: BTreeMap<UserId, Vec<RequestedLine>>,
     places: Vec<Waiter>,
-    /// Ids for the orders that this log entry makes for people in line.
+    /// Ids for the orders that this log entry creates from waitlist entries.
     fresh_ids: VecDeque<OrderId>,
     receipts: BTreeMap<ReceiptScope, ([u8; 32], &'static str, i64)>,
 }
 
 impl Model {
-    /// The code that a command must be answered with. Orders from a waitlist get `fresh_ids`.
+    /// Applies a command, and returns its expected outcome code. Orders created from a waitlist
+    /// take their ids from `fresh_ids`.
     pub(crate) fn decide(
         &mut self,
         command: &Command,
@@ -122,7 +123,7 @@ impl Model {
         self.wishes.values().map(Vec::len).sum()
     }
 
-    /// Places in the line of a pool that are taken.
+    /// Returns the number of entries that are waiting for a pool.
     pub(crate) fn waiting(&self, pool: PoolId) -> usize {
         self.places.iter().filter(|place| place.waits && place.pool == pool).count()
     }
@@ -166,7 +167,7 @@ impl Model {
         }
     }
 
-    /// Whoever came first gets what they wait for, if it is there.
+    /// Serves each waitlist in order of arrival, as far as units are available.
     fn serve_lines(&mut self) {
         for pool in POOLS {
             let offer = self.sales.get(&pool);
@@ -381,7 +382,7 @@ impl Model {
         Ok(())
     }
 
-    /// Whether all pools take orders.
+    /// Fails with the refusal code unless all pools in `lines` accept orders.
     fn is_open(&self, lines: &[(PoolId, u64)]) -> Result<(), &'static str> {
         let offers = || lines.iter().filter_map(|line| self.sales.get(&line.0));
         if self.discontinued && lines.iter().any(|line| line.0 != Q) {
@@ -399,7 +400,7 @@ impl Model {
         Ok(())
     }
 
-    /// Whether the customer may have that much more.
+    /// Fails with the refusal code if ordering `lines` would exceed one of the customer's limits.
     fn may_have(
         &self,
         customer: UserId,
@@ -424,12 +425,12 @@ impl Model {
         Ok(())
     }
 
-    /// The product whose units a pool has.
+    /// Returns the product that a pool's units belong to.
     fn product_of(&self, pool: PoolId) -> &Goods {
         &self.products[if self.sales.contains_key(&pool) { &P } else { &pool }]
     }
 
-    /// A line as it is sold now.
+    /// Builds an order line with the pool's current price and terms.
     fn item(&self, (pool, quantity): (PoolId, u64)) -> Item {
         let Goods { price, no_shipping, is_final_sale, cancel_until, .. } = *self.product_of(pool);
         let price = self.sales.get(&pool).map_or(price, |offer| offer.price);
@@ -576,7 +577,7 @@ fn ensure(is_fine: bool, code: &'static str) -> Result<(), &'static str> {
     if is_fine { Ok(()) } else { Err(code) }
 }
 
-/// Of the commands in histories.
+/// Returns whether a command needs feature level 2. Covers only the commands that histories use.
 fn needs_level_2(action: &Action) -> bool {
     match action {
         Action::OrderAddressSet(_)

@@ -1,5 +1,5 @@
-//! The model's orders: payments, timers, returns and refunds. An order has one number for its money,
-//! what the shop keeps, and one for each line, the units that are left.
+//! The model's orders: payments, timers, returns and refunds. An order tracks only the amount that
+//! the shop keeps and, for each line, the units that are left.
 
 use firstcome_domain::command::*;
 use firstcome_domain::order::Status;
@@ -28,7 +28,7 @@ pub(super) struct Item {
     pub(super) keeps: u64,
     /// Units whose withdrawal waits for staff.
     pub(super) withdrawn: u64,
-    /// The requested return has it, even if it is a final sale.
+    /// The requested return includes this line, even if it is a final sale.
     pub(super) is_granted: bool,
 }
 
@@ -40,39 +40,39 @@ pub(super) struct Sold {
     pub(super) lines: Vec<Item>,
     pub(super) status: Status,
     pub(super) has_address: bool,
-    /// It was placed at level 2.
+    /// The order was placed at feature level 2 or later.
     pub(super) has_terms: bool,
     pub(super) is_reinstated: bool,
     pub(super) is_from_line: bool,
     /// The return window that its buyer was promised.
     pub(super) return_window: i64,
     pub(super) total: i64,
-    /// Money that paid for it and is not going back.
+    /// The amount that was paid for the order and is not being refunded.
     pub(super) kept: i64,
-    /// What a transfer had beyond the total.
+    /// The amount by which a bank transfer exceeded the total.
     pub(super) surplus: i64,
     pub(super) paid_at: i64,
-    /// Its parcel changed after its address was exported.
+    /// The order's parcel changed after its address was exported.
     had_label: bool,
     pub(super) offers_withdrawal: bool,
-    /// Staff moved it on without a parcel.
+    /// Staff advanced the order without shipping a parcel.
     pub(super) is_handed_over: bool,
-    /// When time moves it on.
+    /// When a timer advances the order to its next status.
     pub(super) due: i64,
-    /// A timer shipped or delivered it.
+    /// A timer, not staff, marked the order as shipped or delivered.
     pub(super) is_assumed: bool,
     /// Status, deadline and `is_assumed` when its return was requested. Level 1 forgets them.
     pub(super) before_return: Option<(Status, i64, bool)>,
     return_requested_at: i64,
     pub(super) captures: Vec<String>,
-    /// Whether the buyer said how they pay.
+    /// Whether the buyer has selected a payment method.
     chosen: bool,
-    /// A provider is taking the money.
+    /// A provider is capturing the payment.
     confirming: bool,
-    /// Until when the order waits for that provider.
+    /// The deadline for the provider's response.
     answer_by: i64,
     attempt: u32,
-    /// How far attempts to pay can push `due`.
+    /// The latest time to which payment attempts can extend `due`.
     due_max: Option<i64>,
 }
 
@@ -81,9 +81,9 @@ pub(super) struct Sold {
 pub(crate) struct Summary {
     pub(crate) status: Status,
     pub(crate) due: Option<i64>,
-    /// For each line.
+    /// The sold units of each line.
     pub(crate) sold: Vec<u64>,
-    /// Captured, less refunded.
+    /// The captured amount minus refunds.
     pub(crate) kept: i64,
 }
 
@@ -156,7 +156,7 @@ impl Sold {
             .collect()
     }
 
-    /// Somebody said that the parcel got there, or there is none.
+    /// Returns whether the delivery was reported rather than assumed, or the order has no parcel.
     fn has_arrived(&self) -> bool {
         let (status, _, is_assumed) = self
             .before_return
@@ -165,7 +165,7 @@ impl Sold {
         (status == Status::Delivered && !is_assumed) || !self.has_parcel()
     }
 
-    /// What a return gives back.
+    /// Returns the amount that the requested return refunds.
     pub(super) fn return_amount(&self) -> i64 {
         let units = self.returning();
         if units == self.sold() { self.kept } else { self.price_of(&units).min(self.kept) }
@@ -264,7 +264,8 @@ impl Model {
         self.orders.iter().position(|order| order.id == id).ok_or("not_found")
     }
 
-    /// Customers reach only their own orders.
+    /// Returns the index of an order. Fails with `not_found` if it is unknown, or a customer asks
+    /// for somebody else's.
     fn reach(&self, actor: Actor, id: OrderId) -> Result<usize, &'static str> {
         let at = self.find(id)?;
         let is_own = actor.user() == Some(self.orders[at].customer);
@@ -275,7 +276,7 @@ impl Model {
         ensure(self.orders[at].status == status, "wrong_status").map(|()| at)
     }
 
-    /// When a timer that starts now ends the order's status.
+    /// Returns when the timer for the order's current status would fire if it started now.
     fn next_due(&self, order: &Sold) -> i64 {
         let settings = self.settings.unwrap_or_default();
         let span = match order.status {

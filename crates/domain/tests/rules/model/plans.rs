@@ -1,4 +1,5 @@
-//! The model's changes of plan. It sends no mail: `told` judges that.
+//! The model of the level 3 commands with which staff change their plans. It models no mails; the
+//! `told` module checks those.
 
 use firstcome_domain::Millis;
 use firstcome_domain::command::*;
@@ -61,7 +62,7 @@ impl Model {
     }
 }
 
-/// Of the commands in histories.
+/// Returns whether a command needs feature level 3. Covers only the commands that histories use.
 pub(super) const fn needs_level_3(action: &Action) -> bool {
     match action {
         Action::SaleCallOff(_)

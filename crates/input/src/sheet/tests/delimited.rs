@@ -46,7 +46,7 @@ fn unambiguous_quotes_and_spreadsheet_escapes_are_parsed() {
         (r#"="0123",1,'2,"=""007""""#, "0123|1|2|007"),
         ("'90s vase,1,2,'00123", "'90s vase|1|2|00123"),
         ("'=a,1,2,\"x\n'- y;'+z '-\"", "=a|1|2|x\n- y;+z '-"),
-        // None of these is a split number, or two lines.
+        // None of these may be mistaken for a number split at its comma, or for two lines.
         ("a,150,100,100% wool", "a|150|100|100% wool"),
         ("a,9EUR,7,42", "a|9EUR|7|42"),
         ("a,9EUR,7,500ml", "a|9EUR|7|500ml"),

@@ -1,4 +1,4 @@
-//! Files as people save them, through [`read`].
+//! Tests [`read`] with files as users save them.
 
 mod delimited;
 mod properties;

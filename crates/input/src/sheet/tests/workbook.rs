@@ -12,7 +12,7 @@ const RELATION: &str = "http://schemas.openxmlformats.org/officeDocument/2006/re
 /// The number formats of the styles 1 and up.
 const FORMATS: [&str; 5] =
     ["yyyy-mm-dd", "000000", "0.0%", "#,##0.00\\ [$€-407];[Red]-#,##0.00", "#,##0.00"];
-/// The first four shared strings.
+/// A header row made of the first four shared strings.
 pub(super) const HEAD: &str = r#"<row><c t="s"><v>0</v></c><c t="s"><v>1</v></c>
     <c t="s"><v>2</v></c><c t="s"><v>3</v></c></row>"#;
 
@@ -20,7 +20,7 @@ pub(super) const HEAD: &str = r#"<row><c t="s"><v>0</v></c><c t="s"><v>1</v></c>
 pub(super) struct Parts(Vec<(String, String)>);
 
 impl Parts {
-    /// A workbook with sheets of these states and rows.
+    /// Builds a workbook from the visibility state and the rows of each sheet.
     pub(super) fn of(sheets: &[(&str, &str)]) -> Self {
         let mut listed = String::new();
         let mut related = String::new();
@@ -60,7 +60,7 @@ impl Parts {
         self.with("xl/styles.xml", &format!("<styleSheet>{styles}</styleSheet>"))
     }
 
-    /// Sets the shared string 4. The table lies about its size.
+    /// Sets shared string 4. The string table declares a false count.
     fn string(self, text: &str) -> Self {
         let strings = ["name", "price", "stock", "note", text].join("</t></si><si><t>");
         let table = format!(r#"<sst uniqueCount="99999999999"><si><t>{strings}</t></si></sst>"#);
@@ -155,7 +155,7 @@ fn a_small_workbook_that_would_expand_beyond_the_memory_limits_is_refused() {
 
     let mut bomb = below_head("").with("padding", &" ".repeat(UNPACKED_BYTES_MAX)).zipped();
     refused(&bomb, "1 -: a workbook has at most 32 MiB");
-    // The size that the directory declares for the last part.
+    // Falsify the unpacked size that the ZIP directory declares for the last file.
     let entry = bomb.windows(4).rposition(|bytes| bytes == b"PK\x01\x02").unwrap();
     bomb[entry + 24..entry + 28].copy_from_slice(&9_u32.to_le_bytes());
     let fault = shown(bomb).unwrap_err().remove(0);

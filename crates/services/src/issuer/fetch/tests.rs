@@ -103,7 +103,7 @@ async fn a_response_over_the_size_limit_fails_the_key_set_fetch() {
     assert_eq!(server.get().await.unwrap().len(), JWKS_BYTES_MAX);
     let server = Server::saying("200 OK", &[&most[..], b" "].concat()).await;
     assert!(matches!(server.get().await, Err(FetchError::TooLarge)));
-    // Chunks without an end, and without a length.
+    // A chunked body that never ends and declares no length.
     let mut endless = b"HTTP/1.1 200 OK\r\ntransfer-encoding: chunked\r\n\r\n".to_vec();
     for _ in 0..=JWKS_BYTES_MAX >> 12 {
         endless.extend_from_slice(b"1000\r\n");

@@ -112,7 +112,7 @@ impl OrderFacts {
         self.mail_in(Locale::ENGLISH, topic, Some("https://lux.example"))
     }
 
-    /// Checks the subject and the text of a mail.
+    /// Checks that a mail's subject and text contain all of `said` and none of `unsaid`.
     #[track_caller]
     fn says(&self, topic: Topic, said: &[&str], unsaid: &[&str]) {
         let Email { subject, text, .. } = self.mail(topic).expect("a mail");
@@ -143,7 +143,7 @@ fn topics() -> Vec<(Topic, Status)> {
     entered.map(|status| (Topic::Entered(status), status)).into_iter().chain(others).collect()
 }
 
-/// An order with something to say on every topic, and markup wherever people can type.
+/// Returns an order with content for every mail topic, and markup in every free-text field.
 fn eventful(status: Status) -> OrderFacts {
     let typed = || "<i>{ $shop }".to_owned();
     let mut facts = facts(status);
@@ -177,7 +177,7 @@ fn every_mail_in_every_language_has_the_order_number_and_link_and_escapes_user_i
             assert!(typed > 0 || topic == Topic::Entered(Status::Delivered), "{text}");
             assert_eq!(html.matches("&lt;i&gt;{ $shop }").count(), typed, "{html}");
 
-            // Without a link, its introduction goes too.
+            // Without a link, the sentence that introduces the link is left out too.
             let bare = facts.mail_in(locale, topic, None).unwrap().text;
             let dropped = text.strip_prefix(&bare).unwrap();
             assert_eq!(dropped.trim().split("\n\n").count(), 2, "{bare}");
@@ -337,7 +337,7 @@ fn a_mail_does_not_say_shipped_or_delivered_if_the_order_got_that_status_automat
         facts.says(topic, &[claim], &["Tracking number"]);
         facts.order.extra.is_assumed = true;
         facts.says(topic, &[], &claims);
-        // Level 1 has no such mark, and no numbers.
+        // Orders of feature level 1 have no `is_assumed` flag and no order number.
         facts.order.extra = OrderExtra::default();
         facts.says(topic, &[&format!("Order {}", facts.order.id)], &claims);
     }

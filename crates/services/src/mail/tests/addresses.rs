@@ -1,4 +1,4 @@
-//! Whatever the API accepts as an e-mail address, the mailer can send to.
+//! The mailer can send to every e-mail address that the API accepts.
 
 use firstcome_secrets::email::EmailAddress;
 use proptest::test_runner::{Config, RngSeed, TestRunner};

@@ -1,4 +1,4 @@
-//! Mail into files, and to real SMTP servers on loopback, most of which misbehave.
+//! Tests sending mail to files, and to real SMTP servers on loopback, most of which misbehave.
 
 mod addresses;
 mod profile;
@@ -31,7 +31,7 @@ fn code_to(recipient: &str, code: &str) -> Email {
     letter.render(&Storefront::new(&MailOptions::default(), &Profile::default()))
 }
 
-/// Mail to a server without encryption.
+/// Returns the options for sending to `server` without encryption.
 fn plain(server: &Server) -> MailOptions {
     MailOptions {
         transport: MailTransport::Smtp,
@@ -47,7 +47,7 @@ fn plain(server: &Server) -> MailOptions {
     }
 }
 
-/// Mail to a server whose certificate is for `localhost`, and trusted.
+/// Returns the options for sending to `server` over TLS, trusting its certificate for `localhost`.
 fn encrypted(server: &Server, tls: SmtpTls, dir: &Path) -> MailOptions {
     let ca_file = dir.join("ca.pem");
     std::fs::write(&ca_file, &server.certificate).unwrap();
@@ -70,7 +70,7 @@ fn mailer(options: &MailOptions) -> Mailer {
     Mailer::new(options, Path::new("")).unwrap()
 }
 
-/// The error of one attempt, which shows nothing of the letter.
+/// Returns the error of one attempt to send, and checks that it reveals nothing of the mail.
 async fn error_of(options: &MailOptions) -> MailError {
     let mailer = mailer(options);
     let letter = letter();
@@ -130,8 +130,8 @@ async fn one_smtp_connection_is_reused_for_several_mails() {
     assert_eq!(server.seen.lock().mails.len(), 3);
 }
 
-/// Story: a pool that takes back a connection after a timeout reads the late reply to one mail as
-/// the reply to the next.
+/// A pool that reused a connection after a timeout would read the late reply to one mail as the
+/// reply to the next.
 #[tokio::test]
 async fn a_connection_that_timed_out_is_not_used_again() {
     let script = Script { after_data: AfterData::Hangs, ..Script::default() };
@@ -380,7 +380,7 @@ async fn a_wrong_password_opens_the_breaker_at_once() {
     assert_eq!(facts(&error), ("smtp_login", false, Cause::Setup));
     assert_eq!(mailer.send(EFFECT, &letter()).await.unwrap_err().code, "breaker_open");
     server.follow(Script::default());
-    // One that offers no login at all.
+    // The server now offers no authentication at all.
     assert_eq!(facts(&error_of(&options).await), ("smtp_login", false, Cause::Setup));
 }
 

@@ -1,4 +1,4 @@
-//! An SMTP server on loopback that follows a script, and keeps what it is told.
+//! An SMTP server on loopback that follows a script, and records what it receives.
 
 use std::sync::Arc;
 
@@ -20,9 +20,9 @@ pub(super) struct Script {
     /// Replies by command. Other commands get 250, or their usual reply.
     pub(super) replies: &'static [(&'static str, &'static str)],
     pub(super) after_data: AfterData,
-    /// After this many mails over one connection, it answers the next one with 421.
+    /// After this many mails on one connection, the server answers the next one with 421.
     pub(super) mails_max: Option<u32>,
-    /// Extensions that it says it has.
+    /// The SMTP extensions that the server advertises.
     pub(super) extensions: &'static [&'static str],
 }
 
@@ -30,15 +30,15 @@ pub(super) struct Script {
 pub(super) enum Greeting {
     #[default]
     Normal,
-    /// It accepts the connection and says nothing.
+    /// The server accepts the connection and sends nothing.
     Silence,
-    /// It hangs up.
+    /// The server closes the connection.
     Away,
-    /// It refuses to talk.
+    /// The server greets with 421.
     Busy,
 }
 
-/// What it does when it has the whole mail.
+/// What the server does after it has received the whole mail.
 #[derive(Clone, Copy, Default)]
 pub(super) enum AfterData {
     #[default]
@@ -60,7 +60,7 @@ pub(super) struct Seen {
 
 pub(super) struct Server {
     pub(super) port: u16,
-    /// Its certificate in PEM form. It is for `localhost`.
+    /// The server's certificate for `localhost`, in PEM form.
     pub(super) certificate: String,
     pub(super) seen: Arc<Mutex<Seen>>,
     script: Arc<Mutex<Script>>,
@@ -77,7 +77,7 @@ impl Server {
         Self::listen(script, false).await
     }
 
-    /// Encrypted from the first byte on.
+    /// Starts a server with implicit TLS, which encrypts from the first byte.
     pub(super) async fn start_implicit(script: Script) -> Self {
         Self::listen(script, true).await
     }
@@ -121,7 +121,7 @@ impl Server {
         Self { port, certificate, seen, script }
     }
 
-    /// Behaves differently from the next connection on.
+    /// Replaces the script, starting with the next connection.
     pub(super) fn follow(&self, script: Script) {
         *self.script.lock() = script;
     }
@@ -139,7 +139,7 @@ impl Server {
     }
 }
 
-/// Bytes as a file of certificates or keys has them.
+/// Encodes a DER certificate or key as PEM.
 pub(super) fn pem(label: &str, der: &[u8]) -> String {
     let text = STANDARD.encode(der);
     format!("-----BEGIN {label}-----\n{text}\n-----END {label}-----\n")

@@ -36,7 +36,8 @@ fn throughput_reaches_90_percent_of_a_configured_rate_limit_without_exceeding_it
     assert!(accepted >= 25 * 60 * 9 / 10, "{accepted}");
 }
 
-/// Story: under load each request left some 10 ms late, and Stripe was called at 0.75 of its limit.
+/// Regression test: under load each request was sent about 10 ms late, so Stripe was called at 75%
+/// of its rate limit.
 #[test]
 fn timers_that_fire_late_barely_lower_the_request_rate_and_cause_no_burst() {
     let start = Instant::now();

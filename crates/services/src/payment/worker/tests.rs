@@ -76,7 +76,7 @@ fn effect(runner: &PaymentWorker) -> Arc<Effect> {
     runner.node.read(|rows| rows.get::<Effect>(id)).unwrap().unwrap()
 }
 
-/// Makes the call that the rows ask for, as a leader with this view of it would.
+/// Makes the provider call of `effect`, as a leader that has read this row would.
 async fn handle(runner: &PaymentWorker, effect: Arc<Effect>) {
     let Work::Payment(wanted) = effect.work else { panic!("not a payment") };
     let node = &runner.node;
@@ -118,7 +118,7 @@ async fn a_deposed_leader_does_not_call_the_provider() {
     assert_eq!(order(&runner).payment.status, PaymentStatus::Paid);
 }
 
-/// A provider that is asked again gets the key that it knows, and gives its first answer.
+/// A repeated call has the same idempotency key, so the provider replays its first response.
 #[tokio::test]
 async fn asking_the_provider_again_about_a_paid_order_does_not_charge_twice() {
     firstcome_fault::install_for_prove();
