@@ -1,4 +1,5 @@
-//! The shop and the console in chromium, on three nodes of the fault build. Each test runs the script that it names.
+//! The shop and the console in chromium, on three nodes of the fault build. Each test runs the
+//! script that it names.
 
 #[path = "../support/mod.rs"]
 mod support;

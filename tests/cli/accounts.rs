@@ -123,7 +123,7 @@ fn after_a_logout_every_node_refuses_the_sessions_access_token() {
     }
     let logout = post(&cluster, 0, "/v1/auth/logout", Some(token), &json!({}));
     assert_eq!(logout.status, 204);
-    // A write is judged where it is decided, however far behind a node is.
+    // A write's token is checked when the write is applied, so a lagging node refuses it too.
     for at in 0..3 {
         let body = json!({ "name": "Late" }).to_string();
         let write = Request::patch("/v1/me", &body).by(token).send(cluster.api(at));
@@ -214,7 +214,8 @@ fn no_node_refuses_a_session_while_leadership_is_handed_over() {
     let admin = &cluster.admin;
     thread::scope(|scope| {
         let handovers = scope.spawn(|| {
-            // A change of role takes only milliseconds, so many handovers are needed for a request to hit one.
+            // A change of role takes only milliseconds, so many handovers are needed for a request
+            // to hit one.
             for member in (1..=3).cycle().take(90) {
                 let to = json!({ "to": member }).to_string();
                 until("leadership is handed over", || {
@@ -242,7 +243,7 @@ impl<'d> Terminal<'d> {
         Self { directory, url: format!("http://{address}") }
     }
 
-    /// Runs a command that should end with `exit`; all it printed.
+    /// Runs a command, asserts that it exits with `exit`, and returns its output.
     fn types(&self, exit: i32, command: &str) -> String {
         let arguments: Vec<&str> = command.split(' ').chain(["--url", &self.url]).collect();
         let output = run(self.directory, &arguments);
@@ -347,7 +348,7 @@ fn a_user_changes_their_e_mail_address_by_confirming_a_code_sent_to_the_new_addr
     ann.types(0, &format!("admin create --name Ann --phone 01012345678 {old}"));
     ann.types(0, &format!("login {old}"));
 
-    // Six wrong passwords make the right one wait, so each must be sent only once.
+    // Six wrong passwords would throttle the right one, so each must be sent only once.
     std::fs::write(here.path().join("wrong.txt"), "another password").expect("a file");
     let change = "account change-email --email new@example.com --password-file";
     for _attempt in 0..3 {

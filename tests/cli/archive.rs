@@ -20,7 +20,7 @@ struct Shop {
 impl Shop {
     fn start(more: &[&str]) -> Self {
         let here = tempfile::tempdir().expect("a directory");
-        // The link stands for a mount.
+        // A symlink stands in for a mounted volume.
         fs::create_dir(here.path().join("archive")).expect("a directory");
         mount(here.path(), "archive");
         let settings = [
@@ -74,7 +74,7 @@ impl Shop {
         assert_eq!((ended, shown.contains(says)), (exit, true), "{shown}");
     }
 
-    /// Waits for the file that has a point.
+    /// Waits until `point` is archived, and returns the file that holds it.
     fn archived(&self, point: &Value) -> PathBuf {
         until("it is archived", || self.file_with(point))
     }

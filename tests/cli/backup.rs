@@ -1,4 +1,4 @@
-//! Everything is lost but a backup.
+//! Restoring a shop when only a backup is left.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ use crate::support::process::{code, ok, run, stderr, stdout};
 
 const FILE: &str = "shop.backup";
 
-/// Runs a verb of `backup`; its exit code and all it printed.
+/// Runs a `backup` subcommand, and returns its exit code and output.
 pub(crate) fn backup(directory: &Path, arguments: &[&str]) -> (i32, String) {
     let output = run(directory, &[&["backup"], arguments].concat());
     (code(&output), stdout(&output) + &stderr(&output))

@@ -117,7 +117,8 @@ fn the_backup_overdue_time_grows_while_backups_fail_and_resets_when_one_succeeds
     until("none is overdue", || (overdue_seconds(&address) == 0).then_some(()));
 }
 
-/// Story: an upload hung for a quarter of an hour, while the alarm told the operator to start a follower.
+/// Story: an upload hung for a quarter of an hour, while the alarm told the operator to start a
+/// follower.
 #[test]
 fn the_backup_alarm_names_the_bucket_when_the_bucket_never_responds() {
     let here = tempfile::tempdir().expect("a directory");

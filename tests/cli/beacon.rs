@@ -102,7 +102,7 @@ fn a_draw_waits_for_its_beacon_round_despite_faulty_relays_and_a_leader_change()
     assert!(local.draw(cluster.api(0))["randomness"].is_null());
     let round = opens_at.unix_timestamp().unsigned_abs() + 6 - beacon.genesis_time + 1;
 
-    // To some seconds before the round, in which no relay may be asked for it.
+    // Advance to a few seconds before the beacon round, when no relay may be asked for it yet.
     let left = (opens_at - OffsetDateTime::now_utc()).whole_seconds().unsigned_abs();
     advance(&cluster, &beacon, left + 3, "open");
     assert!(local.served(cluster.api(0))["randomness"].is_string());
@@ -122,7 +122,7 @@ fn a_draw_waits_for_its_beacon_round_despite_faulty_relays_and_a_leader_change()
             lines.any(|line| line["error"].as_str().unwrap().contains(reason)).then_some(())
         });
     }
-    // The liar has been asked many times by now. Each election may add a line.
+    // The lying relay has been asked many times by now, but is logged at most once per term.
     let term = cluster.terms().into_iter().map(|(_, term)| term).max().unwrap();
     let lines = complaints(&cluster, &relays[1]).concat();
     assert!(lines.len() as u64 <= term + 1, "{lines:?}");

@@ -39,7 +39,7 @@ impl Cluster {
         (self.start_at(name, [&api, &peer], more), api)
     }
 
-    /// Starts such a container with these REST and peer addresses.
+    /// Starts a container that the settings do not list, with these REST and peer addresses.
     fn start_at(&self, name: &str, [api, peer]: [&str; 2], more: &[&str]) -> Running {
         let line = format!(
             "serve --config cluster.toml --node {name} --form-or-join --stop-with-parent \

@@ -1,6 +1,6 @@
 //! A seeded sweep of damage over every kind of file, on leaders and followers, running and stopped.
 //!
-//! Each case has a number, which decides all about it. `DAMAGE_CASES=0..320` runs a range of them.
+//! Each case is fully determined by its number. `DAMAGE_CASES=0..320` runs a range of cases.
 
 use std::fs::{self, File};
 use std::io::{Read as _, Write as _};
@@ -67,8 +67,8 @@ impl Shop {
         Self { cluster, sale, sold: Vec::new(), pages }
     }
 
-    /// Asserts that no node has exited, and that this one gives no wrong response. Returns whether it
-    /// gave all of them.
+    /// Asserts that no node has exited, and that this one gives no wrong response. Returns whether
+    /// it gave all of them.
     fn check(&mut self, at: usize) -> bool {
         for node in 0..3 {
             assert_eq!(self.cluster.exit_code(node), None, "{}", self.cluster.log(node));
@@ -144,7 +144,8 @@ impl Shop {
     }
 }
 
-/// Returns a file in `dir` with this name. A name that ends with `.` or `/` stands for any that begins so.
+/// Returns a file in `dir` with this name. A name that ends with `.` or `/` stands for any that
+/// begins so.
 fn find(dir: &Path, name: &str, draw: usize) -> Option<PathBuf> {
     if !name.ends_with(['.', '/']) {
         return Some(dir.join(name)).filter(|it| it.exists());

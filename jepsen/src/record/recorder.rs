@@ -21,7 +21,7 @@ use crate::record::invocation::{Invocation, Reply};
 struct Lines {
     out: Box<dyn Write + Send>,
     next: u64,
-    /// The first line that could not be written.
+    /// The error from the first line that could not be written.
     broken: Option<String>,
 }
 
@@ -143,7 +143,7 @@ pub struct Completed {
     pub retired: bool,
 }
 
-/// The event that completes `invoke`, and what its client may conclude.
+/// Returns the event that completes `invoke`, and what its client may conclude.
 fn completion(invoke: Event, is_write: bool, class: Class, body: &Value) -> (Event, Reply) {
     match class {
         Class::Ok { refused, rev, replayed, early } => {
@@ -173,7 +173,7 @@ fn completion(invoke: Event, is_write: bool, class: Class, body: &Value) -> (Eve
             let no = body.get("executed").is_some_and(|executed| executed == "no");
             let reply = match body.get("code").and_then(Value::as_str).filter(|_| no) {
                 _ if !is_write => Reply::Never,
-                // Lets the client move on; whether the claim is true is for the checkers.
+                // Let the client move on. The checkers decide whether `executed: no` was true.
                 Some(code) => Reply::Refused { code: code.to_owned(), rev: 0, early: false },
                 None => Reply::Unknown,
             };

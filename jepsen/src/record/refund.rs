@@ -10,7 +10,7 @@ use super::rows;
 /// The operation, as in the history.
 pub const REFUND: &str = "refund";
 
-/// What staff give back. Without `amount` and `units`: all that is left.
+/// What staff refund. Without `amount` and `units`, it is everything not yet refunded.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Terms {
     /// In KRW.
@@ -48,7 +48,7 @@ pub fn refund(
     }
 }
 
-/// The part of an answer that counts; `None` if it is missing.
+/// Extracts the response fields that the history records; `None` if they are missing.
 pub(super) fn answer(body: &Value) -> Option<Value> {
     let row = rows::order_row(body).ok()?;
     Some(json!({

@@ -38,7 +38,7 @@ impl Reopening {
     }
 }
 
-/// How far the operator and the clock had got.
+/// The stage that a restored cluster has reached on its way to reopening.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Stage {
@@ -65,9 +65,9 @@ pub enum Way {
 /// One attempt to get a unit, and its answer.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct Purchase {
-    /// When.
+    /// The stage at which the attempt was made.
     pub stage: Stage,
-    /// How.
+    /// Whether it was an order or a waitlist entry.
     pub way: Way,
     /// The sale or product.
     pub pool: String,

@@ -156,7 +156,7 @@ pub fn utc_now() -> anyhow::Result<String> {
     Ok(utc(unix_ms()? / 1_000))
 }
 
-/// The same for people: `2026-11-22 21:45:00 UTC`.
+/// Formats a time for people to read: `2026-11-22 21:45:00 UTC`.
 pub fn utc_text(unix_seconds: u64) -> String {
     let text = utc(unix_seconds);
     let part = |from: usize, to: usize| text.get(from..to).unwrap_or_default();

@@ -1,4 +1,5 @@
-//! The requests of the workload `variants`, besides orders and waitlists, and the sales that they made.
+//! The requests of the workload `variants`, besides orders and waitlists, and the sales that they
+//! made.
 
 use std::collections::BTreeMap;
 
@@ -21,7 +22,7 @@ const STOCK: u64 = 1_000_000;
 /// The shortest hold that is allowed.
 pub const PAY_WITHIN_SECONDS: u64 = 60;
 
-/// Whether an operation is one of these.
+/// Whether the operation `f` is one of this module's requests.
 pub fn covers(f: &str) -> bool {
     matches!(f, PARENT | VARIANT | SALE | ADVANCE)
 }
@@ -74,7 +75,7 @@ pub fn advance(staff: &str, key: &str, seconds: u64) -> Invocation {
     Invocation { f: ADVANCE, pool: None, value, request }
 }
 
-/// The part of an answer that counts; `None` if it is missing.
+/// Extracts the response fields that the history records; `None` if they are missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
     Some(match f {
         SALE => {

@@ -18,7 +18,8 @@ pub struct Visit {
     pub order: Option<String>,
     /// Whether a page told them that it is paid.
     pub paid: bool,
-    /// The error pages that they saw, and the pages that never came: `GET /orders/ord_1: 503 no_quorum`.
+    /// The error pages that they saw, and the pages that never came:
+    /// `GET /orders/ord_1: 503 no_quorum`.
     pub errors: Vec<String>,
     /// How often the shop's script sent their click again, which they do not see.
     pub repeated_clicks: u64,

@@ -10,7 +10,7 @@ pub const JOIN: &str = "join";
 const PLACE: &str = "place";
 const LEAVE: &str = "leave";
 
-/// Whether an operation is one of waitlists.
+/// Whether `f` is a waitlist operation.
 pub fn covers(f: &str) -> bool {
     matches!(f, JOIN | PLACE | LEAVE)
 }
@@ -23,7 +23,7 @@ pub fn join(customer: &Customer, key: &str, sale: &str, quantity: u64) -> Invoca
     Invocation { f: JOIN, pool: Some(sale.to_owned()), value, request }
 }
 
-/// A customer looks what became of their place.
+/// A customer looks up the status of their waitlist entry.
 pub fn place(customer: &Customer, entry: &str) -> Invocation {
     let request = Request::get(format!("/v1/waitlist-entries/{entry}"), &customer.token);
     Invocation { f: PLACE, pool: None, value: json!({"entry": entry}), request }
@@ -35,7 +35,7 @@ pub fn leave(customer: &Customer, entry: &str) -> Invocation {
     Invocation { f: LEAVE, pool: None, value: json!({"entry": entry}), request }
 }
 
-/// The part of an answer that counts; `None` if it is missing.
+/// Extracts the response fields that the history records; `None` if they are missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
     if f == LEAVE {
         return Some(json!({}));

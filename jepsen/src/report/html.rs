@@ -13,7 +13,7 @@ const STYLE: &str = include_str!("style.css");
 pub(super) struct Contents<'a> {
     pub(super) evidence: &'a Evidence,
     pub(super) judgement: &'a Judgement,
-    /// When the first wrong thing was requested, if known.
+    /// When the request with the first error was sent, if known.
     pub(super) first_error: Option<u64>,
     pub(super) stuck: Vec<StuckObject>,
     /// What the nodes logged around the first error.

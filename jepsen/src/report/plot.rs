@@ -144,7 +144,7 @@ fn took_effect(fault: &Event) -> bool {
     fault.value.get("took_effect").is_some_and(|took| took == true)
 }
 
-/// Tells one open fault from another.
+/// Returns a key that identifies an ongoing fault: its number, or else its target.
 fn name(fault: &Event) -> String {
     fault.value.get("number").map_or_else(|| target(fault), ToString::to_string)
 }

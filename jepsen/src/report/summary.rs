@@ -10,7 +10,7 @@ use super::text::{number, seconds};
 use crate::judge::check::{Evidence, Finding, Judgement, Verdict};
 use crate::record::history::{End, Event};
 
-/// The claims, and the checkers that look for the opposite.
+/// The claims, each with the checkers that try to refute it.
 pub(super) const CLAIMS: &[(&str, &str, &[&str])] = &[
     (
         "Linearizable",

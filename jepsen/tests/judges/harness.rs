@@ -1,4 +1,5 @@
-//! The harness fails when it should: a broken run, idle faults or a lie never count as true.
+//! The harness fails when it should: a broken run, faults without effect or a falsified history
+//! never pass.
 
 use std::fs;
 use std::path::{Path, PathBuf};

@@ -1,4 +1,4 @@
-//! Accounts that cannot fail: every request is served in one step, and counts from then on.
+//! An account service that cannot fail: every request takes effect atomically.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -10,7 +10,7 @@ use serde_json::{Value, json};
 
 use crate::shop::{refusal, response};
 
-/// How long the token before the last one counts.
+/// How long the previous refresh token stays valid after a refresh.
 const GRACE_MS: u64 = 30_000;
 const TRIES: u32 = 5;
 
@@ -42,7 +42,7 @@ struct Code {
     proof: Option<String>,
 }
 
-/// Everybody, and where their mail goes.
+/// All users, sessions and codes, and the folder that receives their mail.
 #[derive(Default)]
 pub(crate) struct AccountService {
     folder: PathBuf,
@@ -52,12 +52,12 @@ pub(crate) struct AccountService {
     /// The user of each reset token.
     resets: BTreeMap<String, String>,
     sign_in_codes: BTreeMap<String, String>,
-    /// The session of each key of a sign-in by code.
+    /// The session that each sign-in by code opened, by idempotency key.
     sign_ins: BTreeMap<String, String>,
     minted: u64,
 }
 
-/// What is answered, or by which rule it is refused.
+/// The status and body of a response, or the code of a refusal.
 type Answer = Result<(u16, Value), &'static str>;
 
 impl AccountService {
@@ -90,7 +90,7 @@ impl AccountService {
         users.find(|(_, user)| user.email == email).map(|(id, _)| id.clone())
     }
 
-    /// Whose access token `acc.<session>.<user>` it is.
+    /// Returns the user of an access token of the form `acc.<session>.<user>`.
     fn caller(&self, token: Option<&str>) -> Result<String, &'static str> {
         let parts = token.and_then(|token| token.strip_prefix("acc.")?.split_once('.'));
         let (session, user) = parts.ok_or("token_invalid")?;

@@ -35,8 +35,8 @@ const fn length_s(kind: Kind) -> u64 {
     }
 }
 
-/// The length of the run for the checkers. A response of the schedule takes 60 ms, to keep the
-/// tests fast, so the clients do not reach the floors of a real run of the same length.
+/// The run length reported to the checkers. A simulated response takes 60 ms, to keep the tests
+/// fast, so the clients do not reach the coverage minimums of a real run of the same length.
 const fn judged_as_s(kind: Kind) -> u64 {
     match kind {
         Kind::Deadline => 10,
@@ -366,13 +366,13 @@ fn the_same_seed_produces_the_same_history() {
 /// Which checker must notice, in which workload, and what is falsified.
 type Canary = (&'static str, Kind, fn(&mut Run));
 
-/// An answer of this kind.
+/// Returns `line` if it is a successful response to the operation `f`.
 fn answered<'a>(line: &'a mut Value, f: &str) -> Option<&'a mut Value> {
     (line["type"] == "ok" && line["f"] == f && line["value"].get("refused").is_none())
         .then_some(line)
 }
 
-/// Whether it is such a refusal.
+/// Returns `Some` if `line` is a refusal of the operation `f` with this code.
 fn refused(line: &Value, f: &str, code: &str) -> Option<()> {
     (line["f"] == f && line["value"]["refused"] == code).then_some(())
 }

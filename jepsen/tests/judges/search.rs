@@ -219,7 +219,7 @@ impl Specification for Spec {
 fn the_linearizability_search_agrees_with_the_todc_crate() {
     compare(|spans, found| {
         if spans.iter().any(|span| span.returned.is_none()) {
-            return Ok(false); // It knows no lost answers.
+            return Ok(false); // todc does not support lost responses.
         }
         let action = |(_, returns, at): (u64, bool, usize)| {
             let exchange = Exchange(spans[at].call, spans[at].answer.filter(|_| returns));

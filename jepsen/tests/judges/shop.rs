@@ -263,7 +263,7 @@ impl Shop {
         }
     }
 
-    /// A pool, and the product its units come from.
+    /// Returns the pools that a call may change: `pool`, and the product its units come from.
     fn touched(&self, pool: &str, call: Option<&Call>) -> Vec<String> {
         let product = match call {
             Some(Call::Sale { product, .. }) => product.as_ref(),

@@ -27,7 +27,7 @@ use crate::network::protocol::{
 };
 use crate::node::stub::{self, DEADLINE};
 
-/// 24 MiB: loopback takes about 10 each way before a writer waits.
+/// 24 MiB in total. Loopback buffers about 10 MiB each way before a writer blocks.
 const MESSAGES: u64 = 1024;
 const MESSAGE_BYTES: usize = 24 << 10;
 
@@ -122,7 +122,7 @@ async fn a_peer_connection_still_works_after_the_tokio_runtime_that_opened_it_is
         })
         .await
         .unwrap();
-    // Waits until nothing of it runs any more.
+    // Wait until the handlers' runtime has shut down.
     tokio::task::spawn_blocking(move || drop(handlers)).await.unwrap();
     for answer in [answer, link.call(Request::ReadIndex, DEADLINE).await] {
         assert_eq!(answer, Ok(Response::Failed(PeerError::NotLeader)));
@@ -158,7 +158,7 @@ async fn a_peer_is_not_dialled_before_there_is_a_request() {
     }
 }
 
-/// A follower behind a network that takes a millisecond for a KiB.
+/// Runs a follower behind a slow network that takes 1 ms per KiB.
 async fn far_away(mut listener: Listener) -> io::Result<()> {
     loop {
         let (mut reader, mut writer) = listener.accept().await;
@@ -176,8 +176,8 @@ async fn far_away(mut listener: Listener) -> io::Result<()> {
     }
 }
 
-/// Story: an append that did not fit through a slow network in a second was sent again and again, and
-/// the follower never caught up.
+/// Story: an append that did not fit through a slow network in a second was sent again and again,
+/// and the follower never caught up.
 #[tokio::test]
 async fn many_small_log_entries_are_replicated_over_a_low_bandwidth_link() {
     send_through_narrow_link(600, 1 << 10).await;
@@ -274,7 +274,7 @@ async fn connecting_to_a_peer_with_an_incompatible_protocol_fails_and_names_both
     let (_, why) = dialer.incompatible_peers.majority(&[9]).expect("it is noted");
     assert!(names_both_releases(&why), "{why}");
     peer.await.unwrap().unwrap();
-    // Its binary was replaced meanwhile.
+    // The peer has since switched to a compatible binary.
     let listener = stub::listener().await;
     let address = listener.address();
     let peer = tokio::spawn(stub::run("n9", listener));
@@ -323,12 +323,12 @@ async fn an_incompatible_peer_is_refused_and_an_incompatible_majority_stops_the_
     node.shutdown().await;
 }
 
-/// The keys of a node whose file has these versions; `other` has another key under each.
+/// Returns peer keys with these version numbers. `other` selects different key bytes.
 fn versions(numbers: &[u32], other: bool) -> PeerKeys {
     PeerKeys::new(&numbers.iter().map(|it| (*it, [u8::from(other); 32])).collect())
 }
 
-/// What each end learns when a node with `from` dials one with `to`.
+/// Connects a node with the keys `from` to one with the keys `to`, and exchanges a frame.
 async fn meet(from: &PeerKeys, to: &PeerKeys) -> io::Result<()> {
     let mut listener = Listener::bind("127.0.0.1:0".parse().unwrap(), to.clone()).await?;
     let address = listener.address();
@@ -336,7 +336,7 @@ async fn meet(from: &PeerKeys, to: &PeerKeys) -> io::Result<()> {
         let (mut reader, mut writer) = listener.accept().await;
         let hello = reader.read_bytes().await?.expect("a frame");
         writer.write_bytes(&hello).await?;
-        // Until the other end is done with it.
+        // Wait until the other end closes the connection.
         reader.read_bytes().await.map(drop)
     };
     let asking = async {
@@ -429,7 +429,7 @@ async fn a_flood_of_idle_connections_from_one_ip_address_does_not_block_other_ad
 /// know.
 const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/level-8.hex");
 
-/// It can never follow this leader, so it must not ask for the same rows again and again.
+/// The node can never follow this leader, so it must not keep asking for the same snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_exits_when_it_receives_a_snapshot_from_a_newer_release() {
     let folder = tempfile::tempdir().unwrap();

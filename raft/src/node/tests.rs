@@ -41,13 +41,14 @@ fn tick() -> Command {
     Command::by_node(Action::Tick(Tick))
 }
 
-/// Asks for a decision until there is one.
+/// Proposes a tick until one is committed.
 async fn decides(node: &Node) {
     let deciding = async { while node.propose(tick()).await.is_err() {} };
     tokio::time::timeout(DEADLINE, deciding).await.expect("a decision");
 }
 
-/// Story: the watch returned when Raft's channel closed, and a process without Raft lived on.
+/// Story: the task that watches Raft just returned when Raft's channel closed, and the process kept
+/// running without Raft.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_node_exits_with_70_if_raft_stops_unexpectedly() {
     let (_folder, node) = alone().await;
@@ -95,8 +96,8 @@ async fn unreadable_raft_metadata_stops_the_node_as_corrupt() {
     assert!(reason.contains("raft's own row"), "{reason}");
 }
 
-/// Story: openraft reads what the snapshot mark names before it is up, and a disk that failed then
-/// was called a bug (70) (found by simulation, seed 1234).
+/// Story: openraft reads the last snapshot while it starts, and a disk failure at that point was
+/// reported as a bug, with exit code 70 (found by simulation, seed 1234).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_disk_failure_during_startup_is_reported_as_an_io_error_not_a_bug() {
     let disk = SimDisk::new();
@@ -166,8 +167,8 @@ const fn clock(now: i64) -> Response {
     Response::Clock { now, is_disk_low: false }
 }
 
-/// A leader, and a voter that agrees to everything and does nothing; tells when it was asked to
-/// take over leadership.
+/// Starts a leader, and a voter that acknowledges everything but does nothing. `told` is notified
+/// when the voter is asked to take over leadership.
 async fn with_idle_voter(told: Arc<Notify>) -> (TempDir, Node, JoinHandle<()>) {
     with_idle_voter_and(told, |_| ()).await
 }
@@ -241,8 +242,8 @@ impl Application for SoldOut {
     }
 }
 
-/// Story: on an overloaded node, the confirmed rows were too old by the time that a loser's task ran again.
-/// Thousands of losers then went into the log, and got 503 or 504.
+/// Story: on an overloaded node, the confirmed rows were too old by the time a losing buyer's task
+/// ran again. Thousands of sold-out orders then went into the log, and got 503 or 504.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_slow_node_refuses_an_order_for_a_sold_out_sale_without_writing_a_log_entry() {
     let folder = tempfile::tempdir().unwrap();
@@ -308,9 +309,8 @@ async fn writes_resume_after_a_leadership_transfer_that_the_target_ignores() {
     idle.abort();
 }
 
-/// Story: a new member heard its leader before it was told where that is; asked for a change of
-/// membership then, it retried in a busy loop that blocked its thread (found by simulation, short
-/// seed 14).
+/// Story: a new member heard from its leader before it knew the leader's address. A membership
+/// change then retried in a busy loop that blocked its thread (found by simulation, short seed 14).
 #[tokio::test]
 async fn a_membership_change_does_not_busy_loop_while_the_leaders_address_is_unknown() {
     let folder = tempfile::tempdir().unwrap();
@@ -421,7 +421,7 @@ async fn writes_are_refused_until_a_majority_of_voters_agrees_on_the_state_hash(
 
 /// A voter that agrees to everything, until it is told to lag.
 struct Lagging {
-    /// The next append with entries is handed over, with its connection.
+    /// If set, the next append with entries is passed to the test unanswered, with its connection.
     lags: AtomicBool,
     handed_over: mpsc::UnboundedSender<(AppendRequest, Connection)>,
     /// Heartbeats get no answer.
@@ -494,7 +494,7 @@ async fn a_read_is_not_confirmed_by_responses_to_appends_sent_before_it() {
     for append in &earlier {
         stub::acknowledge(&mut writer, append).await.unwrap();
     }
-    // The first is committed now, and an empty append says so.
+    // The first entry is committed now, and the leader announces that in an empty append.
     while !reader.expect::<AppendRequest>(DEADLINE).await.unwrap().entries.is_empty() {}
     stub::acknowledge(&mut writer, &second).await.unwrap();
     assert_eq!(read.await, Err(PeerError::NoQuorum));

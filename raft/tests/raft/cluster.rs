@@ -26,7 +26,7 @@ pub(crate) const DEADLINE: Duration = Duration::from_secs(30);
 
 static NEXT: AtomicU16 = AtomicU16::new(1);
 
-/// Waits until `ready` answers something, or fails with `what`.
+/// Polls `ready` until it returns `Some`, or fails with `what`.
 pub(crate) async fn eventually<T, F: Future<Output = Option<T>>>(
     what: &str,
     mut ready: impl FnMut() -> F,
@@ -61,7 +61,7 @@ impl Cluster {
         Self::start_on(&vec![Handle::current(); size], tune).await
     }
 
-    /// Each node on a runtime of its own: one can stand still while the others go on.
+    /// Starts each node on its own runtime, so that one can be paused while the others run.
     pub(crate) async fn start_on(runtimes: &[Handle], tune: fn(&mut Options)) -> Self {
         let size = runtimes.len();
         let peers = (1..=size)
@@ -83,7 +83,7 @@ impl Cluster {
             cluster.nodes.push(Some(node));
         }
         cluster.leader().await;
-        // Until then it needs every node.
+        // The first raise of the feature level needs every node, so wait for it.
         eventually("the cluster has its first feature level", || async {
             cluster.running().iter().all(|node| node.not_ready().is_empty()).then_some(())
         })
@@ -125,7 +125,7 @@ impl Cluster {
         (options, peer)
     }
 
-    /// Gives a node another address in the settings of those that start from now on.
+    /// Gives node `i` a new address in the settings of all nodes that start from now on.
     pub(crate) fn relocate(&mut self, i: usize) {
         self.peers[i].peer = format!("{}:7000", address());
     }
@@ -154,15 +154,16 @@ impl Cluster {
         self.peers.iter().position(|p| p.name == name).expect("a configured name")
     }
 
-    /// Stops a node in order; its directory stays.
+    /// Shuts a node down cleanly, and keeps its directory.
     pub(crate) async fn stop(&mut self, i: usize) {
         self.nodes[i].take().expect("a running node").shutdown().await;
     }
 
-    /// Stops all nodes but the leader, and waits until the leader has noticed that it has no majority.
+    /// Stops all nodes but the leader, and waits until the leader has noticed that it has no
+    /// majority.
     ///
-    /// Stopping the leader instead would hand its role to the last node. That node reports no leader for a
-    /// moment, and then accepts writes once its first acknowledgement has arrived.
+    /// Stopping the leader instead would hand its role to the last node. That node reports no
+    /// leader for a moment, and then accepts writes once its first acknowledgement has arrived.
     pub(crate) async fn stop_followers_of(&mut self, leader: usize) {
         let node = self.node(leader);
         for follower in (0..self.nodes.len()).filter(|it| *it != leader) {
@@ -183,7 +184,7 @@ impl Cluster {
         self.nodes[i] = Some(node);
     }
 
-    /// Waits until the cluster reaches every node where the settings have it.
+    /// Waits until every member is reachable at its configured address.
     pub(crate) async fn settled(&self) {
         eventually("every member is where the settings have it", || async {
             let status = self.running().first()?.cluster(false).await.ok()?;

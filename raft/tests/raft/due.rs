@@ -1,4 +1,4 @@
-//! What the leader proposes by itself, because the application says so.
+//! Commands that the leader proposes on its own when the application reports that work is due.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};

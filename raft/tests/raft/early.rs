@@ -1,4 +1,5 @@
-//! Early refusals: answered from rows that were current at most 200 ms before the command, or not at all.
+//! Early refusals: answered from rows that were current at most 200 ms before the command, or not
+//! at all.
 
 use std::time::{Duration, Instant};
 
@@ -14,10 +15,12 @@ use tokio::sync::oneshot;
 
 use crate::cluster::{Cluster, command, eventually, insist, key, open_sale, order, staff};
 
-/// The age of rows from which an early refusal may be answered: docs/internals/adr/0005-early-refusal-runs-the-rules-on-a-read.md.
+/// The maximum age of the rows that an early refusal may be based on. See
+/// docs/internals/adr/0005-early-refusal-runs-the-rules-on-a-read.md.
 const AGE_MAX: Duration = Duration::from_millis(200);
 
-/// Asks as ever new buyers until a refusal comes early: the node has fresh rows of a sold-out sale.
+/// Orders as a new buyer each time until one gets an early refusal, which shows that the node has
+/// fresh rows of a sold-out sale.
 async fn refused_early(cluster: &Cluster, at: usize, buyer: &mut u128) {
     eventually("an early refusal", || {
         *buyer += 1;
@@ -64,7 +67,7 @@ async fn an_order_for_an_unknown_sale_is_refused_without_a_log_entry() {
     }
 }
 
-/// Rows that may be 200 ms old do not say what does not exist: they say what was not there then.
+/// Rows may be up to 200 ms old, so a missing row does not prove that the product does not exist.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_order_for_a_just_created_product_is_never_refused_as_not_found() {
     let cluster = Cluster::start(3, |_| ()).await;
@@ -102,7 +105,7 @@ fn a_delayed_read_index_response_is_not_reused_for_later_requests() {
     let nodes: Vec<Runtime> = (0..3).map(|_| runtime()).collect();
     let handles: Vec<_> = nodes.iter().map(|runtime| runtime.handle().clone()).collect();
     runtime().block_on(async {
-        // Nobody else stands for election while the leader stands still.
+        // Long election timeouts, so that no election starts while the leader is paused.
         let cluster = Cluster::start_on(&handles, |options| {
             options.election_min = Duration::from_secs(2);
             options.election_max = Duration::from_secs(3);
@@ -119,12 +122,12 @@ fn a_delayed_read_index_response_is_not_reused_for_later_requests() {
             let (standing, stands) = oneshot::channel();
             let pause = handles[leader].spawn(async move {
                 standing.send(()).expect("somebody listens");
-                // The leader's process stands still: the fault, not a way to wait.
+                // This sleep is the injected fault: it blocks the leader's only worker thread.
                 std::thread::sleep(AGE_MAX * 3);
                 Instant::now()
             });
             stands.await.expect("the leader stands still");
-            // What was fresh before the pause is not any more.
+            // Wait until the rows that were confirmed before the pause are too old.
             tokio::time::sleep(AGE_MAX).await;
             let node = cluster.node(asked);
             let reply = node.propose(order(buyer + 1_000_000)).await.expect("an outcome");
@@ -132,7 +135,8 @@ fn a_delayed_read_index_response_is_not_reused_for_later_requests() {
             let resumed = pause.await.expect("the leader goes on");
             assert!(matches!(reply.outcome, Outcome::Refused(Refusal::SoldOut { .. })));
             assert!(reply.early && answered >= resumed, "it waits for the leader alone");
-            // A test machine that stalls may ask too late to meet the pause: another round.
+            // On a stalled test machine the request may miss the pause. Such a round does not
+            // count.
             if !node.is_current_since(resumed.checked_sub(AGE_MAX).expect("a past instant")) {
                 slow_rounds += 1;
             }

@@ -31,7 +31,7 @@ async fn a_command_is_encoded_once_and_decoded_once_on_each_node() {
     let mut encoded = 0;
     let mut entries = 0;
     for (before, after) in before.iter().zip(&after) {
-        // Everything since: the orders, and a tick or an entry of Raft's own in between.
+        // All new entries: the orders, and any tick or Raft-internal entry between them.
         entries = entries.max(after.0 - before.0);
         encoded += after.1 - before.1;
         let decoded = after.2 - before.2;

@@ -120,7 +120,8 @@ async fn a_follower_that_lost_acknowledged_entries_stops() {
     sell(&cluster.node(a), 5..6).await;
 }
 
-/// The third node is off before the snapshot of the disk is taken, so nobody can notice the rollback.
+/// The third node is off before the snapshot of the disk is taken, so nobody can notice the
+/// rollback.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_committed_entries_that_the_others_lost_keeps_its_data_and_does_not_rejoin() {
     let (mut cluster, [a, b, c]) =
@@ -140,7 +141,7 @@ async fn a_node_with_committed_entries_that_the_others_lost_keeps_its_data_and_d
         (cluster.node(c).poll_members().await.term > term).then_some(())
     })
     .await;
-    // They go further and purge their logs, so that they would send a snapshot.
+    // The other two nodes move ahead and purge their logs, so that they would send a snapshot.
     sell(&cluster.node(c), 10..30).await;
     for at in [b, c, b, c] {
         cluster.node(at).snapshot().await.unwrap();
@@ -155,8 +156,8 @@ async fn a_node_with_committed_entries_that_the_others_lost_keeps_its_data_and_d
     assert!(cluster.node(c).poll_members().await.members[a].conditions.contains_key(DATA_CONFLICT));
 }
 
-/// Starts a lone node with a sale, and takes a snapshot of its disk. Then sells five units, and saves a
-/// backup, whose path it returns too.
+/// Starts a lone node with a sale, and takes a snapshot of its disk. Then sells five units, and
+/// saves a backup, whose path it returns too.
 async fn lone_node_with_a_later_backup() -> (Cluster, PathBuf) {
     firstcome_fault::install_for_prove();
     let mut cluster = Cluster::start(1, |options| {
@@ -208,7 +209,8 @@ async fn a_running_single_node_stops_selling_when_it_finds_a_backup_of_writes_mi
     let node = cluster.node(0);
     sell(&node, 10..30).await;
 
-    // Its own new backup is ahead of its start too, and the alarm would name it as the later one.
+    // The node's own new backup is also ahead of the state it started from. The alarm must not name
+    // that one.
     fs::write(file.with_file_name("own.backup"), backup_of(&node).await).unwrap();
     fs::write(&file, lost).unwrap();
     let why = eventually("it closes", || async {

@@ -62,7 +62,7 @@ async fn an_interrupted_bootstrap_completes_only_once_all_founding_nodes_are_rea
     cluster.restart(1).await;
     cluster.restart(2).await;
     let leader = cluster.node(cluster.leader().await);
-    // The third may run an earlier release.
+    // The third node is down and may run an earlier release, so the level cannot be raised.
     let tick = command(Actor::Node, Action::Tick(Tick));
     let failure = leader.propose(tick).await.expect_err("nothing comes before the raise");
     assert_eq!(failure.executed, Executed::No);
@@ -132,7 +132,7 @@ async fn an_order_archive_file_created_just_before_a_feature_level_upgrade_is_th
     cluster.assert_equal_hashes().await;
 }
 
-/// In the log, it would stop every node: none of them knows that level.
+/// If the upgrade reached the log, it would stop every node, because none knows that level.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_upgrade_to_an_unknown_feature_level_is_refused_without_a_log_entry() {
     let cluster = Cluster::start(3, |_| ()).await;

@@ -1,4 +1,4 @@
-//! Growing, shrinking, handing over.
+//! Adding members, removing members, and leadership transfer.
 
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 use std::time::Duration;
@@ -20,7 +20,7 @@ async fn a_new_node_catches_up_by_snapshot_and_becomes_a_voter() {
     for n in 0..20 {
         insist(&cluster.node(0), order(n)).await;
     }
-    // Twice: the purge goes up to the mark before this one.
+    // Snapshot twice, because the log is only purged up to the previous snapshot.
     for _ in 0..2 {
         for node in cluster.running() {
             node.snapshot().await.expect("a mark");
@@ -70,7 +70,7 @@ async fn a_removed_node_exits_with_77_and_refuses_to_start_again() {
     let (code, reason) = cluster.node(gone).failed().await;
     assert_eq!(code, 77, "{reason}");
     cluster.stop(gone).await;
-    // The last tasks of the node may still have its directory.
+    // The node's last tasks may still hold the lock on its directory.
     let again = eventually("the directory is free again", || async {
         match Node::start(cluster.options(gone), Shop).await {
             Err(StartError::Storage(Error::InUse { .. }) | StartError::Listen { .. }) => None,
@@ -102,7 +102,7 @@ async fn a_leadership_transfer_can_be_requested_through_a_follower() {
     assert!(matches!(failure.reason, FailureReason::Rejected(_)), "{failure:?}");
 }
 
-/// Buyers on every node, as many as `buying` lets.
+/// Places orders at one node until `stop` is set, and counts them in `bought`.
 async fn buy_until_told(cluster: &Cluster, from: u128, stop: &AtomicBool, bought: &AtomicUsize) {
     let node = cluster.node(usize::try_from(from % 3).expect("small"));
     let mut buyer = from;
@@ -171,7 +171,8 @@ async fn a_member_whose_data_directory_was_wiped_refuses_to_start_with_its_old_c
     assert!(matches!(again.err(), Some(StartError::Bootstrap(_))));
 }
 
-/// Story: a node that had moved was looked for at its old address until an operator told the cluster.
+/// Story: a node that had moved was looked for at its old address until an operator told the
+/// cluster.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn nodes_that_restart_at_new_addresses_announce_them_to_the_cluster() {
     let mut cluster = Cluster::start(3, |_| ()).await;
@@ -180,7 +181,7 @@ async fn nodes_that_restart_at_new_addresses_announce_them_to_the_cluster() {
     cluster.relocate(moved);
     cluster.restart(moved).await;
     cluster.settled().await;
-    // All at once: nobody is where the cluster knows them.
+    // Move all nodes at once, so that every address that the cluster has stored is stale.
     for node in 0..3 {
         cluster.stop(node).await;
         cluster.relocate(node);

@@ -1,4 +1,5 @@
-//! Faults of the network that heartbeats survive: the cluster keeps selling, or says that it cannot.
+//! Faults of the network that heartbeats survive: the cluster keeps selling, or says that it
+//! cannot.
 
 use std::time::Duration;
 
@@ -39,7 +40,8 @@ async fn until_link(asked: &Node, from: &Node, to: &Node, state: LinkState) {
     .await;
 }
 
-/// Story: it stayed leader, every purchase at the others failed, and all three were ready.
+/// Story: the unreachable node stayed leader, every purchase at the other nodes failed, and all
+/// three reported ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_leader_that_followers_cannot_connect_to_is_replaced() {
     let (cluster, leader, others) = selling().await;
@@ -58,8 +60,8 @@ async fn a_leader_that_followers_cannot_connect_to_is_replaced() {
     cluster.assert_equal_hashes().await;
 }
 
-/// The others' vitals are always older than the last commit of a busy leader. That must not rule them out
-/// as its successors.
+/// The others' vitals are always older than the last commit of a busy leader. That must not rule
+/// them out as its successors.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_busy_leader_that_followers_cannot_connect_to_is_replaced() {
     let (cluster, leader, others) = selling().await;
@@ -110,7 +112,7 @@ async fn a_leader_whose_large_packets_are_dropped_is_replaced_despite_its_longer
     clicks.abort();
 }
 
-/// Story: it waited for its deadline at the old leader, and ended as 504.
+/// Story: the order waited for the old leader until its deadline, and ended with 504.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn an_order_sent_to_a_follower_succeeds_through_a_new_leader_if_the_old_one_is_unreachable() {
     let (cluster, leader, others) = selling().await;
@@ -123,7 +125,8 @@ async fn an_order_sent_to_a_follower_succeeds_through_a_new_leader_if_the_old_on
     assert!(changes.last().is_some_and(|change| !change.is_transfer), "{changes:?}");
 }
 
-/// Story: it was ready at once, refused everybody for a minute, and `drain` counted on it.
+/// Story: the node reported ready at once, refused every request for a minute, and `drain` counted
+/// it as available.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_node_that_is_still_catching_up_is_not_ready_and_does_not_count_as_an_available_voter() {
     let (mut cluster, leader, [behind, third]) = selling().await;
@@ -145,8 +148,8 @@ async fn a_node_that_is_still_catching_up_is_not_ready_and_does_not_count_as_an_
     assert!(revision(&back) >= missed);
 }
 
-/// The leader has a majority with the third node, so nothing makes it give way, and the stranded node
-/// cannot win an election.
+/// The leader has a majority with the third node, so nothing makes it give way, and the stranded
+/// node cannot win an election.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn if_the_leader_is_cut_off_from_one_follower_leadership_moves_to_the_node_that_reaches_both()
 {
@@ -166,7 +169,8 @@ async fn if_the_leader_is_cut_off_from_one_follower_leadership_moves_to_the_node
     assert!(last.is_transfer || last.was_missed, "it counts the handover as an election");
 }
 
-/// The leader keeps sending heartbeats to its last follower, which must not take them for a majority.
+/// The leader keeps sending heartbeats to its last follower, which must not take them for a
+/// majority.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn two_survivors_of_five_nodes_report_no_leader_and_two_available_voters() {
     let mut cluster = Cluster::start(5, |_| ()).await;

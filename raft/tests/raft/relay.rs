@@ -11,18 +11,18 @@ use tokio::net::{TcpListener, TcpStream};
 
 use crate::cluster::Cluster;
 
-/// What becomes of the connections that one node opens to another.
+/// A fault on the connections that one node opens to another.
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Fault {
     /// Nothing passes.
     Silent,
-    /// A connection stands still from its first large packet on.
+    /// A connection stalls at its first large packet.
     DropsLargePackets,
     /// Each connection carries this many bytes a second.
     Narrow(u32),
 }
 
-/// By the peer addresses of both nodes, which no other test uses.
+/// The current faults, by the peer addresses of both nodes. No other test uses these addresses.
 static FAULTS: Mutex<BTreeMap<(String, String), Fault>> = Mutex::new(BTreeMap::new());
 
 /// Makes a node dial all others through relays.

@@ -44,7 +44,7 @@ async fn a_retry_with_the_same_key_on_another_node_returns_the_first_outcome() {
     assert_eq!(balances(&cluster.node(2)).held, 1);
 }
 
-/// Rule D5.
+/// Rule D5 in docs/internals/rules.md.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_confirmed_order_survives_the_loss_of_any_minority() {
     let mut cluster = Cluster::start(3, |_| ()).await;
@@ -64,7 +64,7 @@ async fn a_confirmed_order_survives_the_loss_of_any_minority() {
     cluster.assert_equal_hashes().await;
 }
 
-/// Rule D15.
+/// Rule D15 in docs/internals/rules.md.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_without_a_majority_quickly_refuses_writes_and_linearizable_reads() {
     let mut cluster = Cluster::start(3, |_| ()).await;
@@ -110,8 +110,8 @@ async fn on_every_node_a_sold_out_refusal_from_local_state_reflects_all_earlier_
     insist(&cluster.node(0), order(1)).await;
     let before = revision(&cluster.node(0));
     for i in 0..3 {
-        // Through the log when the rows could not be confirmed in time; on a busy machine too.
-        // A buyer whose refusal was decided has a receipt, and gets that one from then on.
+        // A refusal goes through the log if the rows cannot be confirmed in time, as on a busy
+        // machine. That buyer then has a receipt that is replayed, so each try uses a new buyer.
         let node = cluster.node(i);
         let mut buyer = 1000 * (1 + i as u128);
         let reply = eventually("an early refusal", || {

@@ -1,4 +1,5 @@
-//! The rules of the shop for these tests: what `firstcome_services::application::Shop` does, less housekeeping.
+//! The rules of the shop for these tests: what `firstcome_services::application::Shop` does, less
+//! housekeeping.
 
 use firstcome_domain::command::{
     AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, Tick,

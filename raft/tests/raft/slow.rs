@@ -1,4 +1,4 @@
-//! Nodes whose disks take long.
+//! Nodes with slow disks.
 
 use std::ffi::OsString;
 use std::io;
@@ -85,8 +85,8 @@ fn slow_down(options: &mut Options, delays: &'static [AtomicU64]) {
     options.disk = Arc::new(SlowDisk(system_disk(), &delays[number - 1], |_| {}));
 }
 
-/// Story: followers answered heartbeats only once their disks had written what came before. A leader
-/// with slow followers lost its majority while it was busy, and no read was answered.
+/// Story: followers answered heartbeats only once their disks had written what came before. A
+/// leader with slow followers lost its majority while it was busy, and no read was answered.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_busy_leader_keeps_its_quorum_when_its_followers_have_slow_disks() {
     static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
@@ -130,7 +130,7 @@ async fn a_busy_leader_keeps_its_quorum_when_its_followers_have_slow_disks() {
     cluster.assert_equal_hashes().await;
 }
 
-/// Followers whose disks hang still answer heartbeats, so only the commits show it.
+/// Followers with hung disks still answer heartbeats, so only the stalled commits reveal the fault.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn no_node_reports_ready_while_the_leader_cannot_commit() {
     static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];
@@ -154,8 +154,8 @@ async fn no_node_reports_ready_while_the_leader_cannot_commit() {
     assert!(node.is_leader(), "another leader would have had the same disks");
 }
 
-/// Stops the node `behind`, and has the leader take orders and purge its log, so that the stopped node
-/// will need a snapshot. Returns the revision of the last order.
+/// Stops the node `behind`, and has the leader take orders and purge its log, so that the stopped
+/// node will need a snapshot. Returns the revision of the last order.
 async fn leave_behind(cluster: &mut Cluster, behind: usize, leader: &Node) -> u64 {
     cluster.stop(behind).await;
     for customer in 0..20 {
@@ -170,8 +170,8 @@ async fn leave_behind(cluster: &mut Cluster, behind: usize, leader: &Node) -> u6
     last
 }
 
-/// Story: openraft answers no heartbeat while it installs a snapshot, so the follower forgot its leader
-/// and refused purchases (found by the soak).
+/// Story: openraft answers no heartbeat while it installs a snapshot, so the follower forgot its
+/// leader and refused purchases (found by the soak).
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_follower_forwards_purchases_while_it_installs_a_snapshot() {
     static NO_DELAY: AtomicU64 = AtomicU64::new(0);
@@ -208,7 +208,8 @@ async fn a_follower_forwards_purchases_while_it_installs_a_snapshot() {
     cluster.assert_equal_hashes().await;
 }
 
-/// Story: a snapshot that took longer to check than the leader waited was thrown away, and sent again.
+/// Story: a snapshot that took longer to check than the leader waited was thrown away, and sent
+/// again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_snapshot_that_the_follower_is_slow_to_verify_is_installed_without_being_resent() {
     static DELAYS: [AtomicU64; 3] = [const { AtomicU64::new(0) }; 3];

@@ -1,5 +1,6 @@
-//! A later release on files of this one, and what it leaves for this one to read or to refuse
-//! (`../storage/next_build.rs`): `cargo test -p firstcome-storage --features next --test next`.
+//! Runs a simulated later release on this release's files, and records the files that this release
+//! must read or refuse (see `../storage/next_build.rs`). Run it with
+//! `cargo test -p firstcome-storage --features next --test next`.
 
 #![expect(clippy::unwrap_used, reason = "a test fails by panicking")]
 
@@ -36,7 +37,7 @@ use crate::recorded::{
 };
 use crate::shop::{buy, by_staff, committed, done, product, raise, tick};
 
-/// The level of notes.
+/// The feature level that adds order notes.
 const NOTES: Level = Level::KNOWN;
 
 fn annotate(order: OrderId) -> Command {
@@ -44,7 +45,7 @@ fn annotate(order: OrderId) -> Command {
     by_staff(Action::OrderAnnotate(OrderAnnotate { order, text }))
 }
 
-/// What a command led to, decided one second after the last one.
+/// Applies `command` one second after the last entry, and returns the decision.
 fn ask(node: &Node, command: Command) -> Decided {
     let applied = node.state.applied();
     let entry = committed(node.applied() + 1, applied.now.get() + 1_000, Some(command));
@@ -60,7 +61,7 @@ fn order_in(outcome: Outcome) -> Order {
     Arc::unwrap_or_clone(order)
 }
 
-/// All orders, the first placed first.
+/// All orders, oldest first.
 fn orders(view: &ReadView) -> Vec<Order> {
     let last = (Revision::new(u64::MAX), OrderId::new(u128::MAX));
     let found = view.scan::<OrdersByTicket>((Revision::new(0), OrderId::new(0)), last, usize::MAX);
@@ -91,7 +92,7 @@ fn versions(node: &Node) -> BTreeMap<OrderId, u8> {
     versions
 }
 
-/// Nothing is wrong with a stopped node; in particular, every index is complete.
+/// Asserts that a stopped node passes the integrity check, so every index is complete.
 #[track_caller]
 fn sound(home: &Home) {
     assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);
@@ -123,7 +124,7 @@ fn indexed(node: &Node) {
     assert!(node.state.read(read).unwrap() > 20);
 }
 
-/// The first half of what both builds do with the files of version 1.
+/// Opens the recorded level 1 node, and applies the first half of the shared history.
 fn at_level_1() -> (Home, Node) {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
@@ -132,7 +133,7 @@ fn at_level_1() -> (Home, Node) {
     (home, node)
 }
 
-/// Goes on as the build of this release did, to the same hashes and answers.
+/// Applies the shared history, and asserts the same hashes and outcomes as this release recorded.
 fn goes_on_alike(node: &Node) {
     node.goes_on_as_recorded(&further(node.applied()), "v1/further.txt");
 }
@@ -277,7 +278,8 @@ fn logged(entry: &Committed, level: Level) -> Entry {
     Entry { index: entry.stamp.revision.get(), bytes: bytes.freeze() }
 }
 
-/// Stops the node and records what it leaves and its snapshot, or compares with the record.
+/// Stops the node and compares it with its fixture. With `UPDATE_GOLDENFILES`, first records its
+/// files and snapshot as that fixture.
 fn record(home: &Home, node: Node, name: &str) {
     let applied = node.state.applied();
     let snapshot = hex_lines(&node.snapshot());
@@ -294,7 +296,8 @@ fn record(home: &Home, node: Node, name: &str) {
     assert_eq!(Inspection::open(&home.path()).unwrap().applied(), applied);
 }
 
-/// For the plain build: a node that stopped at level 1, with the way to level 8 in its log.
+/// Fixture for the build without `next`: a node that stopped at level 1, with the raises up to
+/// level 8 in its log.
 #[test]
 fn replaying_the_log_of_the_level_1_fixture_raises_the_node_to_feature_level_8() {
     let home = Home::copy_of("v1/node");
@@ -334,7 +337,7 @@ fn replaying_the_log_of_the_level_1_fixture_raises_the_node_to_feature_level_8()
     assert!(node.state.read(|view| view.get::<OrderNote>(order)).unwrap().is_some());
 }
 
-/// For the plain build: a node at level 8.
+/// Fixture for the build without `next`: a node at level 8.
 #[test]
 fn a_new_node_raised_to_feature_level_8_matches_the_recorded_fixture() {
     let home = Home::empty();

@@ -1,9 +1,10 @@
-//! What the tests of both builds share: recorded directories and snapshots, and one history that
-//! both go on with.
+//! Helpers for the tests of the builds with and without the feature `next`: recorded data
+//! directories and snapshots, and one history of commands that both builds apply to them.
 //!
-//! The recorded files are in `tests/golden`: `v1` to `v6` are what this release writes at each level
-//! (`../storage/golden.rs`), `next` what the build with the feature `next` does. To write those anew:
-//! `UPDATE_GOLDENFILES=1 cargo test -p firstcome-storage --features next --test next is_recorded`.
+//! The recorded files are in `tests/golden`. `v1` to `v7` hold what this release writes at each
+//! feature level (see `../storage/golden/mod.rs`), and `next` holds what the `next` build writes.
+//! To regenerate `next`, run
+//! `UPDATE_GOLDENFILES=1 cargo test -p firstcome-storage --features next --test next fixture`.
 
 use std::fmt::Write as _;
 use std::path::{Path, PathBuf};
@@ -19,8 +20,8 @@ use xxhash_rust::xxh3::xxh3_64;
 
 use crate::shop::{LOG, STATE, Stream, committed, identity, meta, raise};
 
-/// Entries that both builds apply to what version 1 left: enough that every kind of command is done
-/// and refused, and that orders expire and keys are used again.
+/// The number of entries that both builds apply to the recorded level 1 node: enough that every
+/// kind of command succeeds and is refused, orders expire, and keys are reused.
 pub(crate) const FURTHER: usize = 300;
 
 /// A recorded file or directory.
@@ -28,13 +29,13 @@ pub(crate) fn golden(name: &str) -> PathBuf {
     Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/golden").join(name)
 }
 
-/// Whether recorded files are to be written anew.
+/// Whether the recorded files should be regenerated.
 pub(crate) fn updating() -> bool {
     std::env::var_os("UPDATE_GOLDENFILES").is_some()
 }
 
-/// Returns what a recorded text file holds, or held before it was rewritten just now. Levels 1 to 6
-/// are released.
+/// Returns the contents of a recorded text file. When updating, first overwrites it with `now`,
+/// unless it belongs to a released level (1 to 6).
 pub(crate) fn recorded(name: &str, now: &str) -> String {
     let is_released = (1..=6).any(|level| name.starts_with(&format!("v{level}/")));
     if updating() && !is_released {
@@ -66,7 +67,7 @@ pub(crate) fn unhex(name: &str) -> Vec<u8> {
 /// The files of a node.
 pub(crate) const FILES: [&str; 3] = ["node.json", "log.00000001", "state.redb"];
 
-/// A directory of a test, with a node or room for one.
+/// A temporary data directory, which may not hold a node yet.
 pub(crate) struct Home {
     folder: TempDir,
 }
@@ -126,7 +127,7 @@ impl Node {
         self.state.apply(std::slice::from_ref(entry), meta(entry.stamp.revision.get()))
     }
 
-    /// Applies entries that can be applied, and tells of each what it led to.
+    /// Applies `entries`, and returns a line for each: revision, state hash and outcome checksum.
     pub(crate) fn account_of(&self, entries: &[Committed]) -> Vec<String> {
         let line = |entry| {
             let decided = self.apply(entry).unwrap();
@@ -156,28 +157,28 @@ impl Node {
         chunk
     }
 
-    /// Takes a snapshot of one chunk.
+    /// Installs a snapshot that consists of one chunk.
     pub(crate) fn install(&self, chunk: &[u8]) -> Result<(), Error> {
         let mut writer = self.state.receive()?;
         writer.write_chunk(chunk)?;
         self.state.install(writer).map(drop)
     }
 
-    /// Stops it in order.
+    /// Shuts the node down cleanly.
     pub(crate) fn close(self) {
         self.state.close().unwrap();
         self.log.close();
     }
 }
 
-/// What comes after the history that is recorded as version 1.
+/// Returns the entries that follow the recorded level 1 history.
 pub(crate) fn further(after: u64) -> Vec<Committed> {
     let mut stream = Stream::new(2024);
     (0..after).for_each(|_| drop(stream.entry()));
     (0..FURTHER).map(|_| stream.entry()).collect()
 }
 
-/// The same, but its first entry raises the level to 2.
+/// Like `further`, but the first entry raises the level to 2.
 pub(crate) fn raised(after: u64) -> Vec<Committed> {
     let mut entries = further(after);
     entries[0].command = Some(raise(Level::SECOND));

@@ -46,7 +46,7 @@ impl Store {
         Self { disk, dir, log, state }
     }
 
-    /// Ends it without a last checkpoint, and opens it again.
+    /// Drops the store without a final checkpoint, and opens it again.
     pub(crate) fn reopened(self) -> Self {
         let Self { disk, dir, log, state } = self;
         drop((state, log, dir));
@@ -101,7 +101,7 @@ fn redb_and_in_memory_state_make_the_same_decisions() {
         let mut store = Store::new();
         for step in 0..400 {
             let mut entry = stream.entry();
-            // Half of the histories go on at level 2, with rows of both.
+            // Half of the histories continue at level 2, so they have rows of both levels.
             if step == 100 && seed % 2 == 1 {
                 entry.command = Some(raise(Level::SECOND));
             }
@@ -112,7 +112,7 @@ fn redb_and_in_memory_state_make_the_same_decisions() {
                 assert_eq!(decided.decided, expected.decided);
                 assert_eq!(decided.replayed, expected.replayed);
             });
-            // Both levels, and the file below them.
+            // Checkpoint now and then, so that rows are both in memory and in the file.
             if step % 23 == 5 {
                 store.state.checkpoint().unwrap();
             }

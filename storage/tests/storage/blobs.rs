@@ -1,5 +1,5 @@
-//! Pictures, whose bytes are in `blobs.redb`: they are whole after any crash and any snapshot, and
-//! nothing stays of those that are gone.
+//! Pictures, whose bytes are in `blobs.redb`: they are intact after any crash and any snapshot, and
+//! deleted pictures leave nothing behind.
 
 use firstcome_domain::command::{ImageAdd, ImageChunkPut, ImageRemove};
 use firstcome_domain::image::{
@@ -19,7 +19,7 @@ use crate::snapshot::{chunks, copy_to};
 
 const MINUTE: i64 = 60_000;
 
-/// Picture `n` has a whole chunk of this byte, and a short one.
+/// Returns a chunk of picture `n`, filled with the byte `n`. Chunk 0 is full, and others are short.
 fn chunk(n: u8, number: u8) -> ImageChunk {
     let bytes = ChunkBytes(vec![n; if number == 0 { CHUNK_BYTES } else { 10 }]);
     ImageChunk { image: ImageId::new(n.into()), number, bytes }
@@ -112,7 +112,7 @@ fn a_crash_at_any_point_leaves_no_partial_images_and_no_orphaned_blobs() {
 fn installing_a_snapshot_replaces_all_pictures_with_those_of_the_sender() {
     let sender = with_pictures(&[1, 2, 3]);
     let receiver = with_pictures(&[3, 4]);
-    // One that is given up leaves nothing.
+    // An abandoned snapshot transfer leaves no blobs behind.
     let mut writer = receiver.state.receive().unwrap();
     writer.write_chunk(&chunks(sender.state.snapshot().unwrap())[0]).unwrap();
     assert_eq!(stored(&receiver), 8, "a checkpoint leaves what is being received");

@@ -1,4 +1,4 @@
-//! When the pages of a state are compared with their checksums: before a node works, or beside that.
+//! When the state file's page checksums are verified: before a node starts, or in the background.
 
 use std::sync::{Arc, mpsc};
 use std::time::Duration;
@@ -11,7 +11,7 @@ use firstcome_storage::{DataDir, Error, Log, PageCheck, State};
 use crate::apply::Store;
 use crate::shop::{LOG, STATE, Stream, done, entries, file, sim_path};
 
-/// What a node with some orders left behind.
+/// Returns the disk of a stopped node with some orders.
 fn left(is_closed: bool) -> SimDisk {
     let mut stream = Stream::new(1);
     let store = Store::new();
@@ -27,7 +27,7 @@ fn left(is_closed: bool) -> SimDisk {
     store.disk.copy()
 }
 
-/// The same with a damaged page.
+/// Like `left`, but with a damaged page.
 fn damaged(is_closed: bool) -> SimDisk {
     let disk = left(is_closed);
     disk.damage(&file("state.redb"), |bytes| flip(bytes)).unwrap();
@@ -76,7 +76,7 @@ fn reading_a_damaged_row_fails_even_before_the_background_check_reaches_it() {
     }
 }
 
-/// A rule takes it for a bug if a row that it needs is missing.
+/// A business rule treats a missing row that it needs as a bug, and panics.
 #[test]
 fn a_reader_panic_caused_by_corruption_is_reported_as_damage() {
     let state = start(&open(&damaged(false), false).unwrap());

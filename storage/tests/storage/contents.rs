@@ -244,7 +244,7 @@ fn scan<I: Index<Key: Ends>>(view: &ReadView) -> impl Iterator<Item = (TableId, 
     keys.into_iter().map(|key| (I::TABLE, Key::of(&key)))
 }
 
-/// The first and the last key part of a type.
+/// The lowest and the highest value of a type that is part of a key.
 trait Ends {
     const FIRST: Self;
     const LAST: Self;

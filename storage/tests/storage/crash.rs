@@ -20,13 +20,14 @@ use crate::shop::{STATE, Stream, done, entry, file, identity, meta, refused, sim
 /// Small files, so that the script fills several.
 const LOG: LogOptions = LogOptions { cache_bytes: 1024, segment_bytes: 1024 };
 
-/// The state's entries come from the log: index and revision are one number, and term 1 wins.
+/// The number of entries to apply. Each revision equals its log index, and the entries of term 1
+/// are the committed ones.
 const ENTRIES: u64 = 60;
 
 /// Something the caller was told, and how many disk calls had happened by then.
 #[derive(Clone, Debug)]
 enum Fact {
-    /// The log holds exactly these from the first on, up to the last.
+    /// The log holds exactly these entries.
     Log(Vec<Entry>),
     Vote(u64),
     Purged(u64),
@@ -38,7 +39,7 @@ enum Fact {
 struct Run {
     disk: SimDisk,
     facts: Arc<Mutex<Vec<(usize, Fact)>>>,
-    /// Whether the log said of a write that it failed.
+    /// Whether the log reported a failed write.
     failed: Arc<Mutex<bool>>,
     /// How many disk calls had happened before the snapshot took the state's place.
     replacing: Mutex<u64>,
@@ -47,7 +48,7 @@ struct Run {
     /// The hash after each revision.
     hashes: Vec<StateHash>,
     commands: Vec<Committed>,
-    /// A foreign state at a later revision, as chunks, and where it is.
+    /// The snapshot of another state at a later revision: its chunks, revision and hash.
     snapshot: (Vec<Bytes>, u64, StateHash),
 }
 
@@ -95,7 +96,7 @@ impl Run {
         self.facts.lock().push((self.disk.journal_len(), fact));
     }
 
-    /// A callback that writes down what it was told.
+    /// Returns a callback that records `fact` when the log reports the result of the write.
     fn noting(&self, fact: Fact) -> firstcome_storage::log::OnDurable {
         let disk = self.disk.clone();
         let facts = Arc::clone(&self.facts);
@@ -107,7 +108,7 @@ impl Run {
                 disk.journal_len()
             } else {
                 *failed.lock() = true;
-                // What fails first may be on the disk all the same, but nobody was told.
+                // The first failed write may still have reached the disk, but was not acknowledged.
                 usize::MAX
             };
             if !is_over {
@@ -116,7 +117,7 @@ impl Run {
         })
     }
 
-    /// The whole script, or as far as the disk lets it.
+    /// Runs the whole script, or stops at the first disk error.
     fn perform(&self) -> Result<(), Error> {
         let disk = Arc::new(self.disk.clone());
         let dir = DataDir::create_on(disk, &sim_path(), &identity())?;
@@ -141,7 +142,7 @@ impl Actor<'_> {
         self.log.save_committed(Bytes::from_static(b"20"));
         self.truncate(10);
         self.append(11..=25, 1);
-        // Applied before the local disk has it: the checkpoint must wait.
+        // These entries are applied before they are on the local disk, so the checkpoint must wait.
         self.apply(9, 25)?;
         self.checkpoint(25)?;
         self.append(26..=40, 1);
@@ -216,13 +217,13 @@ impl Actor<'_> {
     }
 }
 
-/// What a directory must show that was found after these facts.
+/// What a recovered directory must contain, given what was acknowledged before the crash.
 struct Expected {
     vote: u64,
     checkpoint: u64,
     purged: u64,
     log: Vec<Entry>,
-    /// Every log that was ever queued: the found one is a prefix of one of them.
+    /// Every version of the log that was ever queued. The recovered log is a prefix of one of them.
     later: Vec<Vec<Entry>>,
     created: bool,
 }
@@ -294,7 +295,7 @@ fn check(run: &Run, disk: &SimDisk, calls: usize, told: &str) {
         return;
     }
     assert_eq!(applied.hash, run.hashes[usize::try_from(revision).unwrap()], "{told}");
-    // Never ahead of its own log: what it has applied is there, of the winning term.
+    // The state is never ahead of the log, which has every applied entry in the committed term.
     assert!(log.last_index().unwrap_or(0) >= revision, "{told}: ahead of the log");
     for entry in found.iter().filter(|entry| entry.index > 0 && entry.index <= revision) {
         assert_eq!(*entry, crate::shop::entry(entry.index, 1), "{told}: applied another entry");
@@ -352,7 +353,7 @@ fn the_event_feed_is_unchanged_after_a_crash_at_any_point_and_a_replay() {
             let state = State::open_inline(&dir, STATE, log).unwrap();
             let applied = state.applied().revision.map_or(0, Revision::get);
             if applied == run.snapshot.1 {
-                continue; // It is another shop's by now.
+                continue; // The snapshot of another shop has replaced the state.
             }
             for entry in &run.commands[usize::try_from(applied).unwrap()..] {
                 let revision = entry.stamp.revision.get();
@@ -363,7 +364,7 @@ fn the_event_feed_is_unchanged_after_a_crash_at_any_point_and_a_replay() {
     }
 }
 
-/// The power goes again while the first crash is being repaired.
+/// A second power loss, during the recovery from the first.
 #[test]
 fn a_second_crash_during_crash_recovery_leaves_a_consistent_state() {
     let run = Run::new();
@@ -420,12 +421,12 @@ fn a_disk_error_at_any_io_call_never_loses_an_acknowledged_write() {
         run.disk.fail_call(call, os_error);
         let result = run.perform();
         if !run.disk.has_failed() {
-            // A run in which redb wrote a few pages less.
+            // In this run redb wrote fewer pages, so the failing call was never reached.
             assert!(result.is_ok());
             continue;
         }
         let told = format!("call {call} failed with {os_error}");
-        // redb ends a file that is replaced or closed without a word; nothing depends on it then.
+        // redb ignores errors while it closes a file; nothing depends on that file any more.
         let is_told = result.is_err() || *run.failed.lock();
         // Nor does anything depend on the saved indexes, once they are removed.
         let is_harmless = call > *run.replacing.lock() || !*run.had_indexes.lock();
@@ -468,7 +469,7 @@ fn a_checkpoint_never_contains_entries_that_are_not_yet_durable_in_the_log() {
     assert!(checkpoints > 0, "the checkpoint never became durable");
 }
 
-/// The same with a disk that refuses the log's commit: no checkpoint then.
+/// If the disk fails the log's commit, no checkpoint may be written.
 #[test]
 fn a_checkpoint_fails_and_leaves_the_state_file_unchanged_if_the_log_cannot_be_written() {
     let run = Run::new();

@@ -16,7 +16,7 @@ fn open(disk: &SimDisk) -> Result<DataDir, Error> {
     DataDir::open_on(Arc::new(disk.clone()), &sim_path())
 }
 
-/// A directory of a node that worked and stopped in order.
+/// Returns the disk of a node that did some work and shut down cleanly.
 fn stopped() -> SimDisk {
     let mut stream = Stream::new(1);
     let store = Store::new();
@@ -54,7 +54,7 @@ fn an_empty_or_missing_directory_cannot_be_opened_but_a_node_can_be_created_in_i
     std::fs::create_dir_all(volume.join("lost+found")).unwrap();
     assert!(DataDir::is_vacant(&volume).unwrap());
     drop(DataDir::create(&volume, &identity()).unwrap());
-    // Files of others are neither vacant nor a node.
+    // A directory with unrelated files is neither vacant nor a node.
     let strange = home.path().join("strange");
     std::fs::create_dir(&strange).unwrap();
     std::fs::write(strange.join("notes.txt"), "mine").unwrap();
@@ -129,7 +129,7 @@ fn a_crash_while_updating_the_node_identity_leaves_either_the_old_or_the_new_ide
     drop(dir);
     let dir = open(&disk).unwrap();
     assert_eq!(dir.identity(), &removed);
-    // Crash at every call of a replacement: the old one or the new one, never neither.
+    // Crash at every disk call of a replacement. The old or the new identity must survive.
     drop(dir);
     let disk = disk.copy();
     let mut dir = open(&disk).unwrap();
@@ -265,8 +265,8 @@ fn a_data_file_from_another_cluster_or_a_log_from_another_node_is_refused() {
     refused(open(&ours), "Foreign");
 }
 
-/// Story: a flipped bit in the name of the cluster passed for a file of another one, and the operator
-/// was told so (found by simulation, seed 2113).
+/// Story: a flipped bit in the cluster's name was reported to the operator as a file of another
+/// cluster (found by simulation, seed 2113).
 #[test]
 fn a_corrupt_identity_row_is_reported_as_damage_not_as_another_cluster() {
     let uuid = identity().cluster_uuid;
@@ -305,7 +305,7 @@ fn a_bit_flip_in_a_file_header_is_either_detected_or_harmless() {
                 }
                 Err(other) => panic!("byte {place} of {name}: {other:?}"),
                 Ok(dir) => {
-                    // A byte that does not count, or one that the other commit slot repairs.
+                    // The byte is unused, or the other commit slot repairs it.
                     let log = Log::open_inline(&dir, LOG).unwrap();
                     let state = State::open_inline(&dir, STATE, log.clone()).unwrap();
                     assert_eq!(log.last_index(), Some(49), "byte {place} of {name}");
@@ -333,8 +333,8 @@ fn holds(disk: &SimDisk) -> Holdings {
     (inspection.recomputed_hash().unwrap(), log, inspection.check().unwrap())
 }
 
-/// Flips one bit after another of a file; answers how often that was refused. Where it was not,
-/// the directory must be `fine`.
+/// Flips bits throughout a file, one at a time, and returns how often opening it was refused. If it
+/// opens, its contents must satisfy `fine`.
 fn flip_through(disk: &SimDisk, name: &str, fine: impl Fn(Holdings) -> bool) -> usize {
     let mut refusals = 0;
     let len = disk.bytes_of(&file(name)).unwrap().len();
@@ -353,9 +353,9 @@ fn flip_through(disk: &SimDisk, name: &str, fine: impl Fn(Holdings) -> bool) -> 
     refusals
 }
 
-/// Story: redb takes a file that was closed in order, or allows quick repair, as it is. A node
-/// whose state was damaged while it stood still came back and served it: its hash was not that of
-/// the others (found by flipping bits under `conservation`).
+/// Story: redb does not verify a file that was closed cleanly or allows quick repair. A node whose
+/// state was damaged while it was stopped came back and served that state, with another hash than
+/// the other nodes (found by flipping bits under `conservation`).
 #[test]
 fn a_bit_flip_while_the_node_is_stopped_is_either_detected_or_harmless() {
     let closed = stopped();

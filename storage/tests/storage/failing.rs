@@ -1,4 +1,4 @@
-//! A state whose disk fails: it says so, once to the hook and then to everybody.
+//! A state whose disk fails calls the failure hook once, and then returns an error to every caller.
 
 use std::sync::Arc;
 use std::sync::mpsc;
@@ -38,7 +38,7 @@ fn after_a_failed_checkpoint_every_further_operation_on_the_state_fails() {
     assert!(receiver.try_recv().is_err(), "the hook is called once");
 }
 
-/// The checkpoint thread fails on its own time; the hook hears of it without anybody asking.
+/// The checkpoint thread fails in the background, so no caller is there to get the error.
 #[test]
 fn a_background_checkpoint_failure_calls_the_failure_hook() {
     let disk = SimDisk::new();
@@ -65,7 +65,7 @@ fn a_background_checkpoint_failure_calls_the_failure_hook() {
     refused(state.close(), "code: 5");
 }
 
-/// Damage below a read is an error, and never an outcome.
+/// Reading a damaged row must give an error, never a command outcome.
 #[test]
 fn applying_a_command_that_reads_a_corrupt_row_returns_an_error_instead_of_an_outcome() {
     use redb::{ReadableDatabase, ReadableTable, TableDefinition};
@@ -156,7 +156,7 @@ fn log_operations_fail_instead_of_hanging_after_the_log_thread_panics() {
     log.append(crate::shop::entries(0..3, 1), Box::new(|_| panic!("a bug in a callback")));
     let (vote, voted) = crate::shop::done();
     log.save_vote(bytes::Bytes::from_static(b"vote"), vote);
-    // Either it was committed together with the append, whose callback then took the thread.
+    // The vote may have been committed together with the append, before its callback panicked.
     assert!(voted.recv().is_err() || log.wait_durable().is_err());
     while log.wait_durable().is_ok() {
         std::thread::yield_now();
@@ -164,13 +164,13 @@ fn log_operations_fail_instead_of_hanging_after_the_log_thread_panics() {
     assert!(log.read(0..1, 1).is_err());
 }
 
-/// Story: redb asserts that pages agree, also while it writes. A node whose pages were flipped
-/// ended as if by a bug of ours (70) and not as damaged (65), because only opening and deciding
-/// were guarded (found by flipping bits under load). Here they are flipped right after
-/// the directory was checked.
+/// Story: redb asserts that pages are consistent, also while it writes. A node with flipped bits
+/// exited with 70 (bug) instead of 65 (damaged), because panics were only caught while opening and
+/// deciding (found by flipping bits under load). Here the bits are flipped right after the
+/// directory was checked.
 ///
-/// Where the pages are hit that say which others are free, redb 4.6 may panic a second time while
-/// it unwinds, which ends the process. Nothing can catch that; this stream does not bring it about.
+/// If the pages that track free space are hit, redb 4.6 may panic again while it unwinds, which
+/// aborts the process. Nothing can catch that; this command stream does not trigger it.
 #[test]
 fn inconsistent_pages_found_during_a_write_are_reported_as_damage_not_as_a_bug() {
     let mut refused = 0;
@@ -205,7 +205,7 @@ fn inconsistent_pages_found_during_a_write_are_reported_as_damage_not_as_a_bug()
     assert!(refused > 5 && kept > 0, "{refused} refused, {kept} went on");
 }
 
-/// Opens the files, applies more than a checkpoint has to change, and makes it.
+/// Opens the files, applies 99 more entries, and saves a checkpoint.
 fn go_on(dir: &DataDir, stream: &mut Stream) -> Result<(), Error> {
     let log = Log::open_inline(dir, LOG)?;
     let state = State::open_inline(dir, STATE, log)?;

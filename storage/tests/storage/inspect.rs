@@ -167,7 +167,7 @@ fn inspection_reports_a_missing_directory_as_empty_and_a_missing_log_as_an_error
     refused(inspect(&firstcome_sim_disk::SimDisk::new()).map(drop), "Empty");
     let disk = killed(filled());
     disk.remove(&file("log.00000001")).unwrap();
-    // The state can be looked at all the same.
+    // The state can still be inspected.
     let look = inspect(&disk).unwrap();
     assert!(look.applied().revision.is_some());
     refused(look.log(), "it is missing");

@@ -1,4 +1,4 @@
-//! Files and snapshots of other releases: indexes that one lacks are made, and what a later one wrote
+//! Files and snapshots of other releases: missing indexes are built, and data from a later release
 //! is refused as foreign, never as damaged.
 
 use std::collections::BTreeMap;
@@ -49,10 +49,10 @@ struct Trailer {
     checksum: u128,
 }
 
-/// Makes of something what another release would have written.
+/// Changes a value into what another release would have written.
 type Change<T> = fn(&mut T);
 
-/// What a later release calls itself.
+/// The version of a later release.
 const LATER: &str = "7.0.1";
 /// The first level, table, index and command that this release does not know.
 const LEVEL: u16 = Level::KNOWN.0 + 1;
@@ -118,8 +118,8 @@ fn foreign<T>(result: Result<T, Error>, words: &[&str]) {
     }
 }
 
-/// As if an earlier release, which had neither of the two indexes, had written the file: what is in
-/// them is older still. And a later one had a further index.
+/// Simulates a file last written by an earlier release that did not maintain two indexes, so their
+/// rows are stale. The file also has an unknown index from a later release.
 #[test]
 fn missing_indexes_are_rebuilt_and_unknown_ones_are_dropped() {
     let home = tempfile::tempdir().unwrap();
@@ -143,7 +143,7 @@ fn missing_indexes_are_rebuilt_and_unknown_ones_are_dropped() {
         meta.indexes.push(INDEX);
     });
     meddle(&path, "of_later", |rows| rows.push((b"a key".to_vec(), Vec::new())));
-    // What the next start makes anew is not damaged.
+    // Indexes that the next start will rebuild are not reported as damaged.
     assert_eq!(Inspection::open(&path).unwrap().check().unwrap(), vec![]);
 
     let (state, log) = open(&path).unwrap();
@@ -154,7 +154,7 @@ fn missing_indexes_are_rebuilt_and_unknown_ones_are_dropped() {
     assert_eq!((now.release.as_str(), now.indexes), (RELEASE, stored_indexes()));
     assert!(!tables_of(&path).contains(&"of_later".to_owned()), "an index stayed in the file");
     assert_eq!(Inspection::open(&path).unwrap().check().unwrap(), vec![]);
-    // They are kept up from then on.
+    // The rebuilt indexes are maintained from then on.
     let (state, log) = open(&path).unwrap();
     let mut stream = Stream::new(33);
     for _ in 0..300 {
@@ -196,7 +196,7 @@ fn a_file_of_a_later_release_is_refused_as_incompatible_and_the_error_names_both
         foreign(open(&path), &[LATER, name]);
         foreign(Inspection::open(&path), &[LATER, name]);
     }
-    // Of what is in another form altogether, not even the release can be read.
+    // If the format number is unknown, not even the writer's release can be read.
     let path = home.path().join("form");
     stopped(&path);
     for table in ["applied", "identity"] {
@@ -206,7 +206,7 @@ fn a_file_of_a_later_release_is_refused_as_incompatible_and_the_error_names_both
     }
 }
 
-/// The rows that a start reads, and those that only a command meets.
+/// Covers rows that are read at startup, and rows that only a command reads.
 #[test]
 fn a_row_of_a_later_version_is_reported_as_incompatible() {
     let home = tempfile::tempdir().unwrap();
@@ -238,7 +238,7 @@ fn a_row_of_a_later_version_is_reported_as_incompatible() {
     }
 }
 
-/// The error that a reader of a file makes from one of the codec.
+/// Converts a codec error into the error that a file reader returns.
 fn as_error<T>(decoded: Result<T, codec::DecodeError>) -> Result<T, Error> {
     decoded.map_err(|error| Error::undecodable("log".as_ref(), error))
 }
@@ -360,7 +360,7 @@ impl Parts {
     }
 }
 
-/// A store and a snapshot of it, changed.
+/// Returns a store, and its snapshot after `change` was applied to it.
 fn sent(change: impl FnOnce(&mut Parts)) -> (Store, Vec<u8>) {
     let mut stream = Stream::new(32);
     let sender = Store::new();
@@ -375,7 +375,7 @@ fn sent(change: impl FnOnce(&mut Parts)) -> (Store, Vec<u8>) {
     (sender, parts.chunk())
 }
 
-/// What becomes of a snapshot at a state that has nothing yet.
+/// Installs a snapshot that consists of one chunk.
 fn install(state: &State, chunk: &[u8]) -> Result<(), Error> {
     let mut writer: SnapshotWriter = state.receive()?;
     writer.write_chunk(chunk)?;
@@ -390,7 +390,7 @@ fn a_snapshot_of_a_later_release_is_refused_as_incompatible_and_changes_nothing(
             parts.meta.counts.insert(TABLE, 1);
             parts.add(TABLE, b"key", b"value");
         }),
-        // Not even counted.
+        // The unknown table is missing from the row counts too.
         ("table", |parts| parts.add(TABLE, b"key", b"value")),
     ];
     for (word, change) in changes {
@@ -400,13 +400,13 @@ fn a_snapshot_of_a_later_release_is_refused_as_incompatible_and_changes_nothing(
         });
         let receiver = Store::new();
         foreign(install(&receiver.state, &chunk), &[LATER, word]);
-        // It was a refusal, not a failure.
+        // The refusal leaves the state usable.
         receiver.apply(&crate::shop::committed(1, 0, None));
     }
 }
 
-/// Story: only rows with indexes in memory were decoded before an install, and a snapshot with other
-/// rows that nobody can read replaced a state that worked.
+/// Story: only rows with indexes in memory were decoded before an install, and a snapshot with
+/// other rows that nobody can read replaced a state that worked.
 #[test]
 fn a_snapshot_with_a_row_that_cannot_be_read_is_refused_and_changes_nothing() {
     const POOLS: u16 = 4;

@@ -150,7 +150,7 @@ fn a_ledger_page_stops_at_its_scan_limit_when_most_journal_rows_have_no_stock_mo
     let pool = PoolId::Product(product(1));
     store.apply(&committed(1, 0, Some(create_product(1, 2))));
     for n in 2..=2500_u64 {
-        // The first two get the units, and the last one more.
+        // The first two buyers get the units, and the last entry restocks.
         if n == 2500 {
             store.apply(&committed(n, 0, Some(restock(pool))));
         } else {
@@ -379,7 +379,7 @@ fn an_event_page_stops_at_its_scan_limit_when_most_journal_rows_have_no_events()
     assert_eq!(pages, 3, "a page looks at a bounded number of rows");
 }
 
-/// The oldest entry with events, and what was removed before it.
+/// Returns the revision of the oldest event, and the revision up to which events were removed.
 fn oldest_event(state: &State) -> (Option<Revision>, Revision) {
     let view = state.view().unwrap();
     let oldest = view.events(Revision::new(0), 1).items.first().map(|row| row.stamp.revision);
@@ -480,7 +480,7 @@ fn addresses_are_listed_in_the_order_in_which_they_were_saved() {
     let mut store = Store::new();
     for n in 0..20 {
         let revision = 1 + 2 * u64::try_from(n).unwrap();
-        // Ids that run the other way.
+        // The ids descend, so their order differs from the order of saving.
         store.apply(&committed(revision, 0, Some(save_address(99 - n, 1))));
         store.apply(&committed(revision + 1, 0, Some(save_address(n, 2 + n))));
     }

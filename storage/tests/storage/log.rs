@@ -150,7 +150,7 @@ fn a_purge_keeps_later_entries_and_accepts_an_index_beyond_the_end_of_the_log() 
 fn purges_interleaved_with_thousands_of_appends_leave_only_the_unpurged_entries() {
     let (disk, dir) = directory();
     let log = Log::open_inline(&dir, LogOptions { cache_bytes: 0, ..LOG }).unwrap();
-    // One row each, because one commit each.
+    // Each entry has its own commit, and so its own record.
     let big = |index| Entry { index, bytes: vec![3; 200].into() };
     for index in 0..5000 {
         log.append(vec![big(index)], done().0);
@@ -182,7 +182,7 @@ fn an_append_that_leaves_a_gap_or_overlaps_the_log_is_refused_and_changes_nothin
     appended.recv().unwrap().unwrap();
 }
 
-/// Red if the callback runs before the commit: the crash drops whatever was not synced by then.
+/// Fails if the callback runs before the commit: the crash drops whatever was not synced by then.
 #[test]
 fn acknowledged_entries_survive_losing_unsynced_writes() {
     let (disk, dir) = directory();
@@ -193,7 +193,7 @@ fn acknowledged_entries_survive_losing_unsynced_writes() {
         let acknowledged = Arc::clone(&acknowledged);
         let note = move |result: std::io::Result<()>| {
             result.unwrap();
-            // The power goes the moment the caller hears of it.
+            // Power is lost at the moment the append is acknowledged.
             acknowledged.lock().push((index, disk.journal_len()));
         };
         log.append(entries(index..index + 1, 1), Box::new(note));
@@ -267,9 +267,8 @@ fn open(disk: &SimDisk) -> Result<DataDir, firstcome_storage::Error> {
     DataDir::open_on(Arc::new(disk.clone()), &sim_path())
 }
 
-/// A process that was killed, or that ended because of an error, may leave writes behind that the
-/// next one reads although they are not on disk. What the next one shows is answered to others, and
-/// must survive losing power.
+/// A process that was killed or failed may leave unsynced writes that the next process can read.
+/// The next process reports these entries to other nodes, so they must survive a power loss.
 #[test]
 fn entries_that_are_readable_after_a_restart_survive_a_power_loss() {
     let mut calls = 0;
@@ -384,8 +383,8 @@ fn a_missing_log_file_is_detected() {
     }
 }
 
-/// Story: the files that were left held no entry, so nothing was missed between those that were
-/// purged and the next one.
+/// Story: the remaining files held no entries, so no gap showed between the purged entries and the
+/// next one.
 #[test]
 fn opening_a_partly_purged_log_fails_if_its_first_file_is_missing_and_still_needed() {
     let (disk, dir) = directory();
@@ -429,7 +428,7 @@ fn a_truncated_log_file_is_detected() {
     }
 }
 
-/// Frames that end where the file ended at that time: what comes behind them makes it longer.
+/// A frame ends exactly at the file's reserved length, and later frames extend the file.
 #[test]
 fn a_log_file_truncated_at_a_frame_boundary_is_detected() {
     const RESERVED: usize = 64 * 1024;
@@ -448,7 +447,7 @@ fn a_log_file_truncated_at_a_frame_boundary_is_detected() {
     refused(open(&disk), "the file was cut short");
 }
 
-/// Only the last write can be incomplete, and then whole sectors of it are.
+/// Only the last write can be torn, and a torn write lacks whole sectors.
 #[test]
 fn a_torn_last_write_is_discarded_but_a_bit_flip_in_it_is_reported_as_corruption() {
     let (disk, dir) = directory();
@@ -469,7 +468,7 @@ fn a_torn_last_write_is_discarded_but_a_bit_flip_in_it_is_reported_as_corruption
         let dir = open(&torn).unwrap();
         let log = Log::open_inline(&dir, LOG).unwrap();
         assert_eq!(log.last_index(), Some(9), "sector {sector}");
-        // What is left of it is gone for good.
+        // The rest of the torn write never reappears.
         log.append(entries(10..12, 2), done().0);
         drop((log, dir));
         let dir = open(&torn).unwrap();
@@ -484,7 +483,7 @@ fn a_torn_last_write_is_discarded_but_a_bit_flip_in_it_is_reported_as_corruption
     }
 }
 
-/// A frame begins anywhere in a sector, also so that the sector holds nothing of it but its header.
+/// A frame can begin anywhere in a sector, even so late that only its header fits there.
 #[test]
 fn the_log_opens_after_a_torn_last_write_at_any_offset_within_a_sector() {
     for len in (0..512).step_by(32) {
@@ -506,7 +505,7 @@ fn the_log_opens_after_a_torn_last_write_at_any_offset_within_a_sector() {
     }
 }
 
-/// A file that was being made when the power went holds nothing; one that is not the last does.
+/// A file that was being created at a power loss has no entries, unlike the files before it.
 #[test]
 fn a_partly_created_log_file_is_recreated() {
     let disk = several_files();
@@ -526,7 +525,7 @@ fn a_partly_created_log_file_is_recreated() {
         let log = Log::open_inline(&dir, SMALL).unwrap();
         assert_eq!(log.read(0..999, usize::MAX).unwrap(), entries(0..300, 1));
     }
-    // But not if it holds entries: then the end of the one before it was lost.
+    // If the next file has entries, a missing seal is damage: the end of this file was lost.
     let first = files(&disk)[0].clone();
     disk.damage(&first, |bytes| {
         let seal = bytes.iter().rposition(|byte| *byte != 0).unwrap() / 32 * 32 - 32;

@@ -1,4 +1,5 @@
-//! The list of products by a part of their name: what a filtered full scan finds, and without one.
+//! Searching products by part of their name finds the same as a filtered full scan, without
+//! scanning.
 
 use std::cell::Cell;
 use std::sync::Arc;
@@ -31,11 +32,11 @@ const NAMES: [&str; 14] = [
     "\u{39f}\u{394}\u{39f}\u{3a3} 7",
 ];
 
-/// More products with this in their names than the index of names is used for.
+/// A word that is in too many product names for the name index to be used.
 const COMMON: &str = "saucer";
 const COMMON_MAX: u64 = 1100;
 
-/// Ids stand in another order than the products were made.
+/// Returns an id whose sort order differs from the order of creation.
 fn id(n: u128) -> ProductId {
     product(n ^ 0b101)
 }
@@ -95,7 +96,7 @@ fn all(state: &State) -> Vec<Product> {
     all
 }
 
-/// What a request for a part of a name lists, and how many products were looked at for it.
+/// Returns the products whose name contains `part`, and how many products were examined.
 fn list(
     state: &State,
     part: &str,
@@ -152,7 +153,7 @@ fn a_search_by_name_substring_returns_the_same_products_as_a_full_scan() {
         // Short words, and numbers.
         ("b", 4),
         ("42", 22),
-        // Nothing has it; the former name of one.
+        // No matches: an unknown word, and a product's former name.
         ("zzzz", 0),
         ("kettle", 0),
         // Too many for the index.

@@ -1,4 +1,5 @@
-//! The entry that raises a new cluster's level also writes its settings, which level 1 cannot encode.
+//! The entry that raises a new cluster's level also writes its settings, which level 1 cannot
+//! encode.
 
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::kernel::version::Level;

@@ -1,5 +1,6 @@
-//! What the build with the feature `next` wrote, read by this one: at level 1 it is like our own, at
-//! level 8 it is refused. `../next` writes it, and reads what this build wrote.
+//! Reads the files that the build with the feature `next` wrote: at level 1 they work like this
+//! build's own, and at level 8 they are refused. `../next` writes them, and tests the other
+//! direction.
 
 use firstcome_domain::kernel::version::Level;
 use firstcome_storage::codec::RELEASE;
@@ -8,10 +9,10 @@ use firstcome_storage::{Error, codec};
 
 use crate::recorded::{FILES, Home, Node, further, golden, unhex, unlogged};
 
-/// What the build that recorded the files called itself.
+/// The version of the build that recorded the files.
 const NEXT: &str = "0.7.0-next";
 
-/// Asserts that it is of another release, and that both are named.
+/// Asserts that the result is a `Foreign` error that names both releases.
 #[track_caller]
 fn foreign<T>(result: Result<T, Error>) {
     let error = result.err().expect("an error");
@@ -28,7 +29,7 @@ fn a_directory_at_a_newer_feature_level_is_refused_and_its_state_is_not_modified
     let after = FILES.map(|file| std::fs::read(home.path().join(file)).unwrap());
     assert!(before == after, "a file changed");
     foreign(home.open());
-    // The log was opened, and may be: redb writes to a file that it opens.
+    // The log was opened, so its file may have changed. No other file may.
     for (file, before) in FILES.into_iter().zip(before).filter(|(file, _)| *file != "log.00000001")
     {
         assert!(std::fs::read(home.path().join(file)).unwrap() == before, "{file} changed");
@@ -43,7 +44,7 @@ fn a_feature_level_1_directory_from_the_next_release_opens_and_gives_the_expecte
     sound();
     let node = home.open().unwrap();
     let applied = node.applied();
-    // It is behind the history of version 1 by ten entries, and goes on with it.
+    // The node is ten entries into the history that follows the level 1 fixture. Apply the rest.
     let began = applied - 10;
     let account = node.account_of(&further(began)[10..]);
     let expected = std::fs::read_to_string(golden("v1/further.txt")).unwrap();
@@ -52,7 +53,7 @@ fn a_feature_level_1_directory_from_the_next_release_opens_and_gives_the_expecte
     sound();
 }
 
-/// The entries of a leader at level 8: the one that raises the level to it is the last that is read.
+/// Replays the entries of a level 8 leader. The raise to level 8 is the last that can be decoded.
 #[test]
 fn log_entries_of_an_unsupported_feature_level_stop_the_node_without_changing_its_data() {
     let home = Home::copy_of("next/level-1");
@@ -78,11 +79,11 @@ fn log_entries_of_an_unsupported_feature_level_stop_the_node_without_changing_it
         assert_eq!(done.len(), 16, "those at levels 1 to 7 were applied");
         assert!(matches!(raise, Error::Foreign { .. }));
         foreign(Err::<(), _>(raise));
-        // What comes behind is not even read.
+        // The entry after the raise cannot even be decoded.
         let unknown = read.next().unwrap().expect_err("a command of level 8");
         assert!(matches!(unknown, Error::Foreign { .. }), "{unknown:?}");
         assert!(unknown.to_string().contains(RELEASE), "{unknown}");
-        // Nothing else is done: neither a checkpoint nor a read.
+        // The state now refuses checkpoints and reads too.
         foreign(node.state.checkpoint());
         foreign(node.state.view());
     };
@@ -118,7 +119,7 @@ fn a_snapshot_from_the_next_release_installs_at_feature_level_1_but_is_refused_a
     assert_eq!(home.open().unwrap().state.applied(), applied);
 }
 
-/// A leader that takes forwarded commands looks no further than their head.
+/// A leader only checks the header of a forwarded command.
 #[test]
 fn an_unknown_command_is_recognized_from_its_header_alone() {
     let home = Home::copy_of("next/level-1");

@@ -68,11 +68,10 @@ fn purchase(revision: u64) -> Command {
     }
 }
 
-/// Counted is every row of redb that a checkpoint inserts, replaces or removes, in all tables: what
-/// is different in the file before and after it. That are the rows of new keys (a packed row holds
-/// many keys and counts once), and per checkpoint the rows that all purchases share: the pool, and
-/// how far the file is. A table has ascending keys if all that a checkpoint inserts follow those
-/// that are there.
+/// Counts every redb row that a checkpoint inserts, replaces or removes, in all tables, by
+/// comparing the file before and after it. These are the rows of new keys (a packed row holds many
+/// keys and counts once), and per checkpoint the rows that all purchases share: the pool and the
+/// applied position. A table has ascending keys if all inserted keys sort after the existing ones.
 #[test]
 fn a_purchase_writes_at_most_five_rows() {
     let home = tempfile::tempdir().unwrap();
@@ -117,7 +116,7 @@ fn a_purchase_writes_at_most_five_rows() {
     let told = format!("inserted {inserted:?}, changed {changed:?}");
     assert!(written <= 5 * PURCHASES, "{written} rows: {told}");
     assert!(scattered.len() <= 2, "{scattered:?} are not in order: {told}");
-    // What was counted were purchases, and all that was written is what the file has.
+    // Check that the purchases really happened, and that the file is complete.
     assert!(written >= 3 * PURCHASES, "{told}");
     let look = Inspection::open(&path).unwrap();
     assert_eq!(look.check().unwrap(), vec![]);

@@ -72,14 +72,14 @@ fn journal(state: &State) -> Vec<Journal> {
     rows
 }
 
-/// The first entry of the list of events, and the mark before it.
+/// Returns the revision of the first event, and the revision up to which events were removed.
 fn first_event(state: &State) -> (Option<Revision>, Revision) {
     let view = state.view().unwrap();
     let first = view.events(Revision::new(0), 1).items.first().map(|row| row.stamp.revision);
     (first, view.events_removed_until())
 }
 
-/// All that must hold of a state whose first entries are beyond their retention.
+/// Asserts the invariants of a state whose entries up to `old` are past their retention.
 fn check(state: &State, old: Revision, movements: &[LedgerRow]) {
     let rows = journal(state);
     let is_old = |row: &&Journal| row.stamp.revision <= old;
@@ -126,8 +126,7 @@ fn retention_permanently_deletes_expired_idempotency_records_and_events_but_keep
     let state = |shop: &Shop| shop.store.state.clone();
     check(&state(&shop), old, &movements);
 
-    // Across a restart from the middle of it, a checkpoint, and a snapshot to a state that still had
-    // everything.
+    // The result must survive a checkpoint, a restart, and a snapshot install on another store.
     let receiver = Store::new();
     shop.store.state.checkpoint().unwrap();
     let before = contents(&shop.store.state);
@@ -140,7 +139,8 @@ fn retention_permanently_deletes_expired_idempotency_records_and_events_but_keep
     let receiver = receiver.reopened();
     check(&receiver.state, old, &movements);
 
-    // Keys of the receipts that are gone decide anew; those that are there replay, on both.
+    // On both stores, a key whose receipt was removed is decided again, and other keys are
+    // replayed.
     let mut other = Shop { store: receiver, revision: shop.revision };
     for (n, replayed) in [(8, true), (9, false), (9, true), (10, false)] {
         let here = shop.buy(now + 1, n);

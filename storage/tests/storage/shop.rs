@@ -94,7 +94,7 @@ pub(crate) fn sale(n: u128) -> SaleId {
     SaleId::new(2000 + n)
 }
 
-/// Neighbours stand in another order than their numbers, as ids of nodes do whose clocks differ.
+/// Returns an order id. Nearby ids are out of order, like those from nodes whose clocks differ.
 pub(crate) fn order(n: u128) -> OrderId {
     OrderId::new(3000 + (n ^ 5))
 }
@@ -207,7 +207,7 @@ fn session(n: u128) -> SessionId {
     SessionId::new(5000 + n)
 }
 
-/// Everything of a person, and everything that is sent to them, is so many equal bytes.
+/// Returns an account whose encrypted fields and email index are filled with the byte `n`.
 fn account(n: u8) -> Account {
     Account {
         email_index: EmailIndex([n; 32]),
@@ -225,7 +225,7 @@ pub(crate) fn committed(revision: u64, now: i64, command: Option<Command>) -> Co
     Committed { stamp: Stamp { revision: Revision::new(revision), now: Millis::new(now) }, command }
 }
 
-/// Asks for a report about a day's payments, or has one.
+/// Returns a request for a day's reconciliation report at even revisions, else the report itself.
 fn reconcile(revision: u64) -> Command {
     let day = 0;
     let provider = Provider::Stripe;
@@ -238,7 +238,7 @@ fn reconcile(revision: u64) -> Command {
     Command::by_node(action)
 }
 
-/// A repeatable stream of commands that hit each other: few products, sales and customers.
+/// A repeatable stream of conflicting commands over a few products, sales and customers.
 pub(crate) struct Stream {
     seed: u64,
     next: u64,
@@ -305,7 +305,7 @@ impl Stream {
             9 if self.below(4) == 0 => {
                 by_staff(Action::SaleClose(SaleClose { id: sale(nth_sale), if_version: None }))
             }
-            // Of the others there is always something to buy.
+            // Only product 2 is discontinued, so that there is always something to buy.
             9 if nth_product == 2 => discontinue(product(nth_product)),
             10 => by_staff(Action::SaleUpdate(SaleUpdate {
                 id: sale(nth_sale),
@@ -321,7 +321,7 @@ impl Stream {
                 admission: AdmissionChanges::default(),
                 extra: SaleUpdateExtra::default(),
             })),
-            // Some buyers only wish. That draws nothing, so the others stay as they are.
+            // Wishlist commands. They draw no random numbers, so the other commands stay the same.
             _ if revision.is_multiple_of(9) => match revision / 9 % 8 {
                 0 => by_customer(who, None, Action::WishlistClear(WishlistClear)),
                 1 => {
@@ -331,7 +331,7 @@ impl Stream {
                 2 => order_wishes(u128::from(revision), who, key),
                 _ => wish(who, pool, quantity),
             },
-            // Nor do those who only move house.
+            // Address commands, also without random numbers.
             _ if revision.is_multiple_of(13) => {
                 let id = AddressId::new(who / 3);
                 let body = Sealed(vec![8; 100]);
@@ -352,7 +352,7 @@ impl Stream {
                 };
                 by_customer(who / 3, None, action)
             }
-            // Nor do those who wait for more than there ever is. Some of them give up.
+            // Waitlist joins for more units than exist, and some leaves. No random numbers.
             _ if revision.is_multiple_of(7) => {
                 let leaves = revision.is_multiple_of(21);
                 let nth = u128::from((revision / 21).saturating_sub(leaves.into()));
@@ -374,7 +374,7 @@ impl Stream {
                 };
                 by_customer(who, key, action)
             }
-            // Nor do staff who look at the books of a payment provider.
+            // Payment reconciliation, also without random numbers.
             _ if revision.is_multiple_of(17) => reconcile(revision),
             _ => buy(u128::from(revision), who, pool, quantity, key),
         }

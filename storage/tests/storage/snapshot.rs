@@ -56,7 +56,7 @@ fn an_installed_snapshot_reproduces_every_row_of_the_sender() {
     receiver = receiver.reopened();
     assert_eq!(receiver.state.applied(), applied);
     assert_eq!(contents(&receiver.state), contents(&sender.state));
-    // Both go on alike.
+    // Sender and receiver apply the next entry with the same result.
     let entry = committed(401, 0, Some(create_product(8, 9)));
     sender.apply(&entry);
     receiver.apply(&entry);
@@ -65,8 +65,8 @@ fn an_installed_snapshot_reproduces_every_row_of_the_sender() {
     assert_eq!(contents(&receiver.reopened().state), contents(&sender.state));
 }
 
-/// The rows may be the same to the last byte, and the way to them lost: the receiver would then
-/// decide a repeated request a second time, and no hash would tell before that.
+/// The rows may be identical while the index of their idempotency keys is lost. The receiver would
+/// then execute a retry a second time, and no hash would reveal the problem before that.
 #[test]
 fn idempotency_keys_are_still_recognized_after_a_snapshot_install() {
     firstcome_fault::install_for_prove();
@@ -159,7 +159,7 @@ fn a_snapshot_older_than_the_receivers_state_is_refused() {
     let receiver = filled(4, 30);
     let writer = received(&receiver.state, &chunks(sender.state.snapshot().unwrap()));
     refused(receiver.state.install(writer), "cannot replace");
-    // It was a refusal, not a failure.
+    // The refusal leaves the state usable.
     receiver.apply(&committed(31, 0, None));
     assert_eq!(receiver.state.applied().meta, meta(31));
 }

@@ -152,7 +152,7 @@ fn an_open_view_is_unaffected_by_later_applies_checkpoints_and_snapshot_installs
     assert!(installs > 10, "{installs} installs");
 }
 
-/// The same beside real threads: every view is one revision, while apply and checkpoints go on.
+/// With real threads: every view shows exactly one revision, while apply and checkpoints run.
 #[test]
 fn views_stay_consistent_during_concurrent_applies_and_checkpoints() {
     let home = tempfile::tempdir().unwrap();
@@ -260,7 +260,7 @@ fn a_reader_in_the_middle_of_a_scan_does_not_delay_apply() {
     assert_eq!(contents(state).count::<Product>() as u64, 2 * PRODUCTS);
 }
 
-/// A view that outlives its state keeps the directory locked: nobody opens files that are read.
+/// A view that outlives its state keeps the directory locked, so files in use cannot be reopened.
 #[test]
 fn a_directory_stays_locked_while_a_view_is_open() {
     let Store { disk, dir, log, state } = Store::new();
@@ -276,8 +276,8 @@ fn a_directory_stays_locked_while_a_view_is_open() {
     open().unwrap();
 }
 
-/// Rows of a random stream, wherever they are: on disk, in memory, after a restart, after a snapshot.
-/// Every index, the ones in memory too, is what the rows say.
+/// Rows of a random stream, wherever they are: on disk, in memory, after a restart, after a
+/// snapshot. Every index, the ones in memory too, is what the rows say.
 #[test]
 fn every_index_matches_its_rows_after_a_restart_and_a_snapshot() {
     for seed in 40..44 {
@@ -310,7 +310,7 @@ fn every_index_matches_its_rows_after_a_restart_and_a_snapshot() {
             assert!(found == before, "seed {seed}");
             assert_eq!(found.indexes, found.derived_indexes());
         }
-        // Both go on alike, and their files are sound.
+        // Both stores continue with the same results, and their files pass the integrity check.
         for _ in 0..60 {
             let entry = stream.entry();
             store.apply(&entry);

@@ -13,7 +13,7 @@ use firstcome_storage::{DataDir, Error, Log, State};
 
 use crate::shop::{LOG, STATE, Stream, done, entries, identity, meta};
 
-/// Repeatable draws; the oldest generator there is.
+/// Repeatable random numbers from a linear congruential generator.
 struct Draws(u64);
 
 impl Draws {
@@ -173,7 +173,7 @@ fn a_directory_sync_persists_a_new_file_with_only_its_synced_contents() {
     assert!(disk.open_read_only(&path).unwrap().write_at(0, b"x").is_err());
 }
 
-/// The machine gets a sync in pieces and out of order, so that a kill tears it.
+/// A sync reaches the underlying disk in pieces and out of order, so that a kill tears it.
 #[test]
 fn a_sync_writes_its_data_in_pieces_and_in_random_order() {
     let machine = SimDisk::new();
@@ -210,7 +210,7 @@ fn a_sync_writes_its_data_in_pieces_and_in_random_order() {
     assert_ne!(images, torn(6));
 }
 
-/// The files of a directory as a killed process leaves them; dropping would close redb well.
+/// Copies a directory as a killed process would leave it. Dropping would close redb cleanly.
 fn as_killed(from: &Path, to: &Path) {
     std::fs::create_dir(to).unwrap();
     for entry in std::fs::read_dir(from).unwrap() {

@@ -66,8 +66,8 @@ fn viewing_customers_or_saving_a_backup_on_a_clone_does_not_close_the_original_s
     buyers[1].buy(&original, &sale);
 }
 
-/// Story: the clone uploaded the entries of its own starts together with the order, so the original's
-/// log no longer matched the bucket.
+/// Story: the clone uploaded the entries of its own starts together with the order, so the
+/// original's log no longer matched the bucket.
 #[test]
 fn a_clone_that_uploads_an_order_from_before_the_copy_does_not_close_the_original_shop() {
     let (world, bucket, mut original) = shop();
@@ -152,7 +152,8 @@ fn a_clone_detects_the_original_node_through_the_shop_url_without_using_the_peer
     clone.start();
 }
 
-/// Story: with release 0.6.0, two clones uploaded one history, and `init --from` then exited with 65.
+/// Story: with release 0.6.0, two clones uploaded one history, and `init --from` then exited with
+/// 65.
 #[test]
 fn a_restore_does_not_mix_the_log_files_of_a_node_and_its_clone_even_if_they_lack_writer_ids() {
     let (world, bucket, mut original) = shop();

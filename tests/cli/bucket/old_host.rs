@@ -1,4 +1,4 @@
-//! A host that was given up for lost returns, or one is set back to a snapshot.
+//! A host that was presumed lost returns, or a host is rolled back to a snapshot.
 
 use std::fs;
 use std::process::Command;
@@ -25,7 +25,7 @@ fn a_restored_shop_refuses_to_reopen_if_the_old_host_took_an_order_after_the_res
     new.refuses("alarm clear restored --yes", "a change of orders or money");
     buyers[0].pay(&old, &order);
 
-    // The operator gives up what the old host has done.
+    // The operator discards the old host's changes.
     new.ok("reopen --yes --force --refund-unknown");
     let payment =
         buyers[1].order(&old.api, &sale).and_then(|it| buyers[1].enter_card(&old.api, &it));
@@ -79,7 +79,7 @@ fn a_replaced_host_that_restarts_issues_no_refunds_even_if_the_backup_bucket_is_
 
     bucket.state().lasting_fault = |_| Some(Fault::Dropped);
     old.start();
-    // To the old host, the money of an order that it has ended has come too late.
+    // The old host cancels the order, so it treats the payment as late and wants to refund it.
     old.ok(&format!("order cancel {order} --staff"));
     old.until_prints("alarm list", "alarm refunds_waiting");
     let before = bucket.state().objects.clone();

@@ -238,7 +238,8 @@ fn concurrent_reopen_commands_refund_each_unknown_payment_once_and_mail_its_buye
     assert_eq!(host.ok("audit list --json").matches("UnknownPaymentRefund").count(), 2);
 }
 
-/// Story: a staging copy with the real Stripe key refunded the orders that the real shop had sold since.
+/// Story: a staging copy with the real Stripe key refunded the orders that the real shop had sold
+/// since.
 #[test]
 fn a_staging_copy_refuses_to_refund_the_payments_of_the_production_shop() {
     let (world, bucket, real) = shop();

@@ -196,7 +196,8 @@ fn a_restore_from_the_bucket_has_the_orders_from_before_and_after_an_upgrade() {
     host.ok("upgrade finalize --yes");
     let after = buyers[1].order(&host.api, &sale).expect("an order");
     until_uploaded(&bucket, &host);
-    // A round that began before the upgrade may have uploaded the order, so the claim can come later.
+    // A round that began before the upgrade may have uploaded the order, so the claim can come
+    // later.
     until("the leader claims to be the writer", || bucket.state().keys(".writer").pop());
     host.kill();
 

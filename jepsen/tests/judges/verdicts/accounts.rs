@@ -10,13 +10,13 @@ use super::{False, True, Unknown, Verdict};
 pub(super) const CHECKERS: [&str; 6] =
     ["revocation", "renewal", "one_account", "tries", "sign_in_code", "last_admin"];
 
-/// One access: what, asked, answered, and when it began and ended.
+/// One request: its operation, arguments, response, and start and end times.
 type Access = (&'static str, Value, Response, (u64, u64));
 
-/// What came back.
+/// The outcome of a request.
 #[derive(Clone)]
 enum Response {
-    /// At a revision.
+    /// A successful response, and its revision.
     Ok(Value, u64),
     Refused(&'static str),
     Lost,
@@ -119,7 +119,7 @@ fn a_session_must_stay_unusable_once_the_server_has_reported_it_as_reused_or_rev
         says("revocation", &[closed.clone(), me(done(), (31, 32))], False, "ses_1");
         says("revocation", &[closed, me(done(), (29, 32))], True, "");
     }
-    // Another user of the session is nobody.
+    // A `user_blocked` refusal alone does not show that the session was revoked.
     let blocked = ("me", of("ses_1"), Refused("user_blocked"), (20, 30));
     says("revocation", &[blocked, me(done(), (31, 32))], Unknown, "nothing was revoked");
 }
@@ -147,7 +147,8 @@ fn a_blocked_user_must_be_refused_until_an_unblock_may_have_taken_effect() {
     says("revocation", &after(&[], me(done(), (31, 32))), False, "blocked since 30 ns");
     says("revocation", &after(&[], opened((31, 32))), False, "login of a@x");
     says("revocation", &after(&[], opened((29, 32))), True, "");
-    // Let in again, or perhaps; the old session stays closed.
+    // After an unblock, even one with a lost response, the user may log in again. The old session
+    // stays revoked.
     for told in [done(), Lost] {
         says("revocation", &after(&[unblock(5, told.clone())], opened((45, 60))), True, "");
         let old = after(&[unblock(5, told)], me(done(), (55, 60)));
@@ -191,7 +192,7 @@ fn a_password_reset_must_revoke_the_old_password_and_its_sessions_and_tokens() {
         says("revocation", &all, False, "password reset since 30 ns");
     }
     says("revocation", &[set.clone(), opened((31, 32))], False, "login of a@x");
-    // It was opened while the password changed: before it or after it.
+    // The login was concurrent with the password change, so it may be ordered before or after it.
     says("revocation", &[opened((10, 25)), set.clone(), use_of("ses_1")], True, "");
     let new = json!({"email": "a@x", "password": 1});
     let new = ("login", new, Done(json!({"user": "usr_a", "session": "ses_3"}), 4), (31, 32));
@@ -345,7 +346,8 @@ fn ask_code(told: Response) -> Access {
     ("ask_code", json!({"email": "a@x"}), told, (1, 2))
 }
 
-/// A code under two keys, a repeat, and a sign-up that came too late.
+/// Returns a race followed by `more`: one sign-in code used with two idempotency keys, a retry, and
+/// a sign-up that came too late.
 fn signed_in(more: &[Access]) -> Vec<Access> {
     let race = [
         ask_code(done()),
@@ -423,7 +425,8 @@ fn the_last_admin_must_not_be_demoted_or_blocked() {
     judge(&[promoted(Lost), a.clone()], True, "");
     judge(&[promoted(Never), a.clone()], False, "usr_a");
     judge(&[promoted(rev(5)), b(rev(7)), a.clone()], False, "usr_a");
-    // What was done to a later version settles what became of an earlier request.
+    // A successful change to version 2 proves that the promotion with the lost response took
+    // effect.
     judge(&[promoted(Lost), b(rev(7)), a.clone()], False, "usr_a");
     judge(&[promoted(rev(5))], Unknown, "no admin was demoted");
     let mut block = a;

@@ -51,7 +51,7 @@ const CASES: &[Case] = &[
     (|run| reopened(run).purchases[1].answer = Answer::Accepted(56), False, &["Join", "56"]),
     (|run| reopened(run).purchases[0].answer = refused("sold_out"), False, &["sold_out"]),
     (|run| reopened(run).purchases[0].answer = refused("sale_paused"), True, &[]),
-    // Once staff have resumed it, only the closed shop stands in the way.
+    // Once staff have resumed the sale, `sale_paused` is no longer a valid refusal.
     (|run| reopened(run).purchases[1].answer = refused("sale_paused"), False, &["sale_paused"]),
     (
         |run| {
@@ -65,9 +65,9 @@ const CASES: &[Case] = &[
     (|run| _ = reopened(run).purchases.pop(), Unknown, &["after the release"]),
     (|run| reopened(run).events[2].subject = "wle_b".into(), False, &["wle_a", "not served"]),
     (|run| reopened(run).events[2].revision = 62, False, &["61", "wle_a", "62"]),
-    // The buyer's own entry may be the one that serves the line.
+    // The waitlist may be served by the same log entry as the buyer's order.
     (|run| reopened(run).events[2].revision = 61, True, &[]),
-    // A buyer of something else passes nobody.
+    // A buyer of another product does not jump the waitlist.
     (
         |run| {
             let reopening = reopened(run);

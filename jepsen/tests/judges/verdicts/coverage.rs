@@ -1,4 +1,4 @@
-//! Did the run do enough? Every floor is compared with what was seen.
+//! The checker `coverage`: compares what a run exercised with the required minimums (floors).
 
 use firstcome_jepsen::judge::check::Finding;
 use firstcome_jepsen::record::run_event::{FINALIZED, SOLD_OUT_PHASE};
@@ -8,7 +8,7 @@ use super::Unknown;
 use super::closed_shop::reopened;
 use super::fixture::*;
 
-/// What is changed, the name of a floor, and the numbers seen and wanted if it is not reached.
+/// A change to the run, the name of a floor, and the actual and required counts if it is missed.
 type FloorCase = (fn(&mut Run), &'static str, Option<(u64, u64)>);
 
 const FLOORS: &[FloorCase] = &[
@@ -130,7 +130,7 @@ const FLOORS: &[FloorCase] = &[
         "answers before the first fault",
         Some((12, 80)),
     ),
-    // It was answered at the time of the fault.
+    // A response at the exact time of the fault does not count as before it.
     (
         |run| {
             run.keyed(20, "stock", "", Value::Null, stock(2, [0, 0, 1, 1]), 30);
@@ -175,7 +175,7 @@ fn finalized(run: &mut Run) {
     run.record_event(FINALIZED, json!({"from": 1, "to": 2}));
 }
 
-/// What is changed, and how many orders are then older than the run.
+/// A change to the run, and how many orders then predate the run.
 type OlderCase = (fn(&mut Run), u64);
 
 const OLDER: &[OlderCase] = &[

@@ -1,6 +1,7 @@
-//! The checker `draw`, on `regressions/valid/draw`: two units, and four entries that are named after
-//! their places. `wle_0` wins, `wle_1` has left, `wle_2` wants two units and is passed, and `wle_3` wins.
-//! Of the units that come back, the first goes to `wle_late` and the second to a direct order.
+//! The checker `draw`, on `regressions/valid/draw`: two units, and four entries that are named
+//! after their places. `wle_0` wins, `wle_1` has left, `wle_2` wants two units and is passed, and
+//! `wle_3` wins. Of the units that come back, the first goes to `wle_late` and the second to a
+//! direct order.
 
 use std::path::Path;
 
@@ -39,7 +40,7 @@ fn line(run: &mut Evidence) -> &mut Vec<WaitRow> {
     &mut run.dumps[0].waiting
 }
 
-/// Has an entry ask for another quantity.
+/// Changes the quantity that a draw entry asks for.
 fn wants(run: &mut Evidence, entry: &str, quantity: u64) {
     let joined = line(run).iter().rfind(|it| it.entry == entry && it.name == "waitlist.joined");
     let revision = joined.expect("it joined").revision;

@@ -190,7 +190,7 @@ impl Run {
         (checker.check)(&self.evidence())
     }
 
-    /// One more request, of which only this was seen.
+    /// Adds a request with an unknown outcome, and records `seen` as its response.
     pub(super) fn last_answer_is(&mut self, seen: Value) {
         self.keyed(50, "stock", "", Value::Null, seen, 0);
         self.lose_last_response();
@@ -263,7 +263,7 @@ pub(super) fn fail_last_request(run: &mut Run) {
     run.last().as_object_mut().unwrap().remove("rev");
 }
 
-/// A new customer is refused this many units at this revision.
+/// Adds an order by a new customer that is refused as sold out at `revision`.
 pub(super) fn sold_out_at(run: &mut Run, revision: u64, quantity: u64) {
     let asked = json!({"customer": "usr_c", "qty": quantity});
     run.keyed(20, "order", "k-20", asked, json!({"refused": "sold_out"}), revision);
@@ -293,7 +293,7 @@ pub(super) fn product(run: &mut Run) {
     shows(run, 1, 1);
 }
 
-/// A product of price 1 is read with this price.
+/// Adds a product with price 1, and a read of it that returns `price`.
 pub(super) fn priced(run: &mut Run, price: u64) {
     product(run);
     run.keyed(61, "read", "", Value::Null, json!({"price": price, "version": 1}), 32);
@@ -324,7 +324,7 @@ pub(super) fn changed(run: &mut Run, product: &str, version: u64, price: u64) {
     shows(run, 2, 2);
 }
 
-/// Every node shows the product like this.
+/// Makes every node's dump show the product with this price and version.
 pub(super) fn shows(run: &mut Run, price: u64, version: u64) {
     run.each_dump(|dump| {
         let row = json!({"price": price, "version": version, "accounts": stock(0, [0; 4])});

@@ -1,5 +1,5 @@
-//! The checker `line`, on `regressions/valid/waitlist`: `wle_b` is served at revision 30, and `wle_a`,
-//! which had joined before it, at 31.
+//! The checker `line`, on `regressions/valid/waitlist`: `wle_b` is served at revision 30, and
+//! `wle_a`, which had joined before it, at 31.
 
 use std::path::Path;
 
@@ -9,7 +9,8 @@ use serde_json::json;
 
 use super::{False, True};
 
-/// The verdict if `wle_a` would have fitted, and a customer had an unpaid order until some revision.
+/// Returns the verdict if `wle_a` asks for only one unit, and `customer` has an order in `sale`
+/// that is unpaid until revision `paid_at`.
 fn judged(customer: &str, sale: &str, paid_at: u64) -> Verdict {
     let place = Path::new(env!("CARGO_MANIFEST_DIR")).join("regressions/valid/waitlist");
     let mut run = Evidence::read(&place).expect("a run");

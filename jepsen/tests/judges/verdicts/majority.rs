@@ -42,7 +42,7 @@ fn stall(run: &mut Run, nodes: &[&str], from: u64, to: u64) {
     });
 }
 
-/// Adds a fault of these nodes between two seconds. Its number is the first of them.
+/// Adds a fault of `nodes` from second `from` to second `to`. `from` is also the fault's number.
 fn fault(run: &mut Run, kind: &str, nodes: &[&str], from: u64, to: u64) {
     for (second, phase) in [(from, "begin"), (to, "end")] {
         event_at(run, second * 1000, kind, json!({"phase": phase, "number": from, "nodes": nodes}));
@@ -55,8 +55,8 @@ fn stalls_after(run: &mut Run, kind: &str, lasts_until: u64, until: u64) {
     stall(run, &NODES, 10, until);
 }
 
-/// Kills n3 for good, and n2 from 10 s to 14 s. n2 has opened its data at `opens`, and sales resume at
-/// `sells`.
+/// Kills n3 for good, and n2 from 10 s to 14 s. n2 has opened its data at `opens`, and sales resume
+/// at `sells`.
 fn restart_beside_a_dead_node(run: &mut Run, opens: u64, sells: u64) {
     fault(run, "stop", &["n3"], 2, 39);
     stall(run, &["n3"], 2, 40);
@@ -86,7 +86,7 @@ const CASES: &[Case] = &[
     (|run| stall(run, &["n2"], 10, 15), True, &["5.0 s"]),
     (|run| stall(run, &["n2"], 10, 16), False, &["n2", "10.0 s", "16.0 s"]),
     (|run| stall(run, &["n2"], 30, 99), False, &["n2", "30.0 s", "40.0 s"]),
-    // A crash is noticed at once, and a pause only by silence, unless it ends earlier.
+    // A crash is detected at once. A pause is only detected by a timeout, unless it ends earlier.
     (|run| stalls_after(run, "kill", 30, 15), True, &["5.0 s"]),
     (|run| stalls_after(run, "kill", 30, 16), False, &["n1", "16.0 s"]),
     (|run| stalls_after(run, "pause", 30, 20), True, &["10.0 s"]),

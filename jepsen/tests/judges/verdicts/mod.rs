@@ -29,8 +29,8 @@ use firstcome_jepsen::judge::check::{CHECKERS, Checker, RunMetadata, Verdict};
 use fixture::{Run, stock as balances};
 use serde_json::{Value, json};
 
-/// What is changed, the verdict, and the facts that one note names. A fact that starts with `!`
-/// must not be named. A true finding without facts has no notes at all.
+/// A change to the run, the expected verdict, and the facts that one note must name. A fact that
+/// starts with `!` must not be named. A true finding without facts has no notes at all.
 type Case = (fn(&mut Run), Verdict, &'static [&'static str]);
 
 /// Checks every case with this checker.

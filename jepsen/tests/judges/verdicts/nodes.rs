@@ -158,7 +158,7 @@ fn damaged_before(run: &mut Run, ms: u64) {
     run.logs.alarms.push(alarm("n1", "is damaged", Some(at)));
 }
 
-/// The same with a fault that lasts until 20 s into the run; the node logged damage at this time.
+/// Adds a bit-flip fault from 10 s to 20 s, on a node that logged damage `ms` into the run.
 fn damaged_at(run: &mut Run, ms: u64) {
     for (phase, at) in [("begin", 10_000), ("end", 20_000)] {
         run.record_event(

@@ -162,12 +162,12 @@ const ONCE: &[Case] = &[
     ),
 ];
 
-/// A key is refused as used with another body.
+/// Adds an order that is refused because its idempotency key was used with another body.
 fn refused_as_used(run: &mut Run, asked: Value) {
     run.keyed(21, "order", "k-9", asked, json!({"refused": "idempotency_key_reused"}), 30);
 }
 
-/// The key of the first order is refused from a read, by a copy sent at this time.
+/// Adds a duplicate of the first order, sent at the time `called`, that gets an early refusal.
 fn refused_early(run: &mut Run, called: u64) {
     run.keyed(20, "order", "k-1", buys("usr_a"), json!({"refused": "sold_out"}), 19);
     run.last()["early"] = json!(true);

@@ -1,4 +1,4 @@
-//! Do the orders agree with the provider's books?
+//! Do the orders agree with the payment provider's transactions?
 
 use firstcome_jepsen::record::dump::OrderRow;
 use firstcome_jepsen::record::payment::Charge;
@@ -8,7 +8,8 @@ use super::fixture::{Run, order_row};
 use super::refunds::refund_row;
 use super::{False, True, Unknown, check};
 
-/// `ord_a` is paid at its second attempt, `ord_b` is refunded, and the refund of `ord_c` has failed.
+/// `ord_a` is paid at its second attempt, `ord_b` is refunded, and the refund of `ord_c` has
+/// failed.
 fn paid(run: &mut Run) {
     run.metadata.workload = "payments".into();
     run.each_dump(|dump| {

@@ -39,7 +39,7 @@ fn refund(run: &mut Run, key: &str, terms: &Value, answer: Value, revision: u64)
     run.keyed(30, "refund", key, asked, answer, revision);
 }
 
-/// Then its buyer cancels the rest.
+/// Like `refunded`, and then the buyer cancels the rest of the order.
 fn canceled(run: &mut Run) {
     refunded(run);
     run.keyed(31, "cancel", "k-c", json!({"order": "ord_a"}), json!({"status": "canceled"}), 35);
@@ -115,7 +115,8 @@ fn a_refund_response_that_differs_from_the_models_prediction_fails_the_check() {
 
 #[test]
 fn from_feature_level_3_a_buyer_refunded_in_full_must_keep_the_units_not_named_in_the_refund() {
-    /// One of two units goes back with all the money, and then the other without any.
+    /// Of the last two units, one is refunded with all the remaining money, then the other with
+    /// none.
     fn one_by_one(run: &mut Run, level: u64) {
         refunded(run);
         run.metadata.feature_level = level;

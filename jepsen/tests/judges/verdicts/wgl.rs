@@ -1,4 +1,4 @@
-//! The search for any order: what it accepts, rejects and skips.
+//! The linearizability search: what it accepts, rejects and skips.
 
 use serde_json::{Value, json};
 
@@ -59,7 +59,7 @@ fn lost_answers(run: &mut Run, count: usize) {
     }
 }
 
-/// Reads of a price beside changes whose responses were lost: too many orders to try.
+/// Adds reads of a price, and price changes with lost responses: too many orderings to search.
 fn puzzled(run: &mut Run) {
     product(run);
     for n in 0..9 {

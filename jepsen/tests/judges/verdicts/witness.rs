@@ -23,8 +23,8 @@ const WITNESS: &[Case] = &[
         False,
         &["n2", "prd_1"],
     ),
-    // A first attempt that did not run does not count, so its retry comes too late; one with a lost
-    // response does.
+    // If the first attempt failed, only the retry can have taken effect, and it comes too late. If
+    // its response was lost, the first attempt may have taken effect.
     (|run| bought_after(run, "fail"), False, &["11", "12"]),
     (|run| bought_after(run, "info"), True, &[]),
     (|run| run.dumps[1].pools.get_mut("sal_1").unwrap().available += 1, False, &["n2", "sal_1"]),
@@ -63,7 +63,7 @@ const WITNESS: &[Case] = &[
         False,
         &["12", "sal_2", "2026-01-01T01:00:00.000Z", "1"],
     ),
-    // The entry that refused it also expired the hold.
+    // The log entry that refused the order also expired the hold.
     (
         |run| {
             refused_at(run, "2026-01-01T01:00:00.000Z");
@@ -96,8 +96,8 @@ const WITNESS: &[Case] = &[
     ),
 ];
 
-/// The first attempt of the first order ended like this; its retry was answered after the second
-/// order.
+/// Makes the first attempt of the first order end as `ended`, and adds a retry that is answered
+/// after the second order.
 fn bought_after(run: &mut Run, ended: &str) {
     let at = run.lines.iter().position(|line| line["key"] == "k-1").unwrap();
     let asks = run.lines[at].clone();
@@ -145,7 +145,7 @@ fn refused_at(run: &mut Run, at: &str) {
     });
 }
 
-/// A stock correction that ended like this.
+/// Adds a stock correction that ends as `ended`.
 fn adjusted(run: &mut Run, ended: &str) {
     run.keyed(20, "adjust", "k-20", json!({"delta": 1, "scrap": false}), Value::Null, 0);
     fail_last_request(run);

@@ -36,7 +36,7 @@ impl Authority {
             .unwrap()
     }
 
-    /// A node that trusts this authority, and shows `own`.
+    /// Returns the TLS identity of a node that trusts this authority and presents `own`.
     fn trusted_by(&self, own: CertifiedKey) -> NodeCertificate {
         let mut roots = RootCertStore::empty();
         roots.add(self.0.der().clone()).unwrap();

@@ -1,4 +1,4 @@
-//! What is purged while a snapshot is on its way, and after.
+//! Log purging during and after a snapshot transfer.
 
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering};
@@ -82,7 +82,7 @@ fn append_to(has: &mut Option<LogId>, append: &AppendRequest) -> AppendReply {
     AppendReply::Matches(prev)
 }
 
-/// Decides something, and purges what may be purged.
+/// Commits five entries and takes a snapshot, so that the log can be purged.
 async fn go_on(node: &Node) {
     for _ in 0..5 {
         let tick = Command::by_node(Action::Tick(Tick));
@@ -107,7 +107,7 @@ async fn receive() {
     let own = stub::own_address();
     let mut options = stub::options(&folder, &own);
     options.retain_entries = 0;
-    // Nothing here is late: a link that breaks was broken by the test.
+    // Rule out timeouts, so that only the test breaks links.
     options.rpc_timeout = DEADLINE;
     let node = Node::start(options, Idle).await.unwrap();
     while purged(&node) == 0 {

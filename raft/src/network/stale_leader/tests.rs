@@ -88,7 +88,8 @@ async fn a_stale_leader_does_not_send_a_snapshot_from_a_newer_term() {
     node.shutdown().await;
 }
 
-/// Story: openraft asserts that no leader sends one, and the follower ended with a panic.
+/// Story: openraft asserts that no leader sends a snapshot from a newer term than its own, so the
+/// follower panicked.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_follower_survives_a_stale_leader_sending_a_snapshot_from_a_newer_term() {
     let (_folder, node, (mut reader, mut writer)) = follower(Channel::Snapshot).await;

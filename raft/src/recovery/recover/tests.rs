@@ -1,4 +1,4 @@
-//! Which survivor goes on, and what a power loss does to its recovery.
+//! Which survivor a cluster is recovered from, and power loss during the recovery.
 
 use std::path::Path;
 use std::sync::Arc;

@@ -1,4 +1,4 @@
-//! What a chunk of committed entries leaves behind in Raft's own row.
+//! The Raft metadata that is stored after a batch of committed entries is applied.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -40,7 +40,7 @@ async fn the_id_of_a_member_added_and_removed_in_one_batch_of_log_entries_is_not
     assert_eq!(nodes, [1]);
 }
 
-/// A command of a later release, in a chunk of one leader of that release.
+/// Returns a log entry with `command`, as a leader of a later release would send it.
 fn proposal(index: u64, command: Bytes) -> EntryResponder<TypeConfig> {
     entry(index, Payload::Normal(Proposal { now: 1, command }))
 }
@@ -57,14 +57,14 @@ fn raise_to(to: u16) -> Bytes {
     codec::encode_command(&Command::new(actor, raise), Level::KNOWN)
 }
 
-/// A tag that nobody has.
+/// Returns a command with a tag that no release uses.
 fn unknown() -> Bytes {
     [&[0xff, 0xff], &raise()[2..]].concat().into()
 }
 
 /// A leader of a later release raised the level, or sent a command that only its release has.
-/// Story: when both came at once, the node said that it does not know command 900, and not whose
-/// command that is.
+/// Story: when both came at once, the error named the unknown command 900, but not the release that
+/// sent it.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_log_entry_from_a_newer_release_is_not_applied_and_the_node_exits_with_76() {
     let unnamed = "command 65535, version 1,";
@@ -91,7 +91,7 @@ async fn a_log_entry_from_a_newer_release_is_not_applied_and_the_node_exits_with
     }
 }
 
-/// Story: it was noticed only when the rows that worked were gone.
+/// Story: the mismatch was noticed only after the snapshot had replaced the working state.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_snapshot_whose_metadata_has_the_wrong_log_position_is_refused_and_changes_nothing() {
     let (_sender_dir, _log, mut sender) = OnDisk::real().build().await.unwrap();
@@ -112,7 +112,7 @@ async fn a_snapshot_whose_metadata_has_the_wrong_log_position_is_refused_and_cha
     assert_eq!(machine.meta, stored::Meta::default());
 }
 
-/// Story: a row of a later release was called damaged (65).
+/// Story: a row from a later release was reported as damaged (exit code 65).
 #[tokio::test]
 async fn metadata_from_a_newer_release_is_reported_as_incompatible_not_as_corrupt() {
     let (_dir, _log, machine) = OnDisk::real().build().await.unwrap();

@@ -14,7 +14,7 @@ fn path() -> &'static Path {
     Path::new("/data/state.redb")
 }
 
-/// Now and then one that takes several pages.
+/// Returns the value for `key`. One in 200 spans several pages.
 fn value(key: u32) -> Vec<u8> {
     format!("<row {key:04}>").repeat(if key % 200 == 7 { 1_000 } else { 20 }).into_bytes()
 }
@@ -69,7 +69,7 @@ fn is_damage<T>(result: &Result<T, Error>) -> bool {
     matches!(result, Err(Error::Corrupt { .. }))
 }
 
-/// Used and unused bytes of every page, the header and redb's own tables included.
+/// Flips used and unused bytes of every page, including the header and redb's own tables.
 #[test]
 fn the_page_check_finds_the_same_damage_as_redbs_integrity_check() {
     let whole = crashed();

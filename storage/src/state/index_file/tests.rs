@@ -35,7 +35,8 @@ struct Node {
     changes: Changes,
     file: IndexFile,
     step: u64,
-    /// Of each checkpoint: the keys, and after how many disk calls its rows could be committed.
+    /// For each checkpoint: its keys, and the number of disk calls before its rows could be
+    /// committed.
     checkpoints: Vec<(Keys, usize)>,
 }
 

@@ -1,4 +1,4 @@
-//! The cache of signed-in buyers has what the rows have, for every reader.
+//! The cache of signed-in buyers matches the stored rows, for every reader.
 
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{

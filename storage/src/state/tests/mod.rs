@@ -199,14 +199,14 @@ fn orders(revisions: std::ops::Range<u64>) -> impl Iterator<Item = Committed> {
     })
 }
 
-/// The most earlier versions of one row: of the pool, that every entry writes.
+/// Returns the most old versions kept for any row. Here that is the pool, which every entry writes.
 fn older(state: &State) -> usize {
     let applier = state.shared().applier.lock();
     let active = applier.layers.active.read();
     active.older().max().unwrap_or(0)
 }
 
-/// Notes of keys that were added or removed, for readers that began before.
+/// Returns the number of undo records for added or removed keys, which older readers need.
 fn undo_records(state: &State) -> usize {
     state.shared().applier.lock().layers.live.read().undo_records()
 }
@@ -242,8 +242,9 @@ fn old_row_versions_are_kept_only_while_an_open_view_can_read_them() {
     assert_eq!(older(&state), 1, "in one call");
 }
 
-/// Story: apply failed in the middle of a call, while a checkpoint waited for its rows. That would
-/// have saved half a call without Raft's place in the log: the node could not have started again.
+/// Story: apply failed in the middle of a call, while a checkpoint waited for its rows. The
+/// checkpoint would have saved half of the call's changes without the Raft log position, and the
+/// node could not have started again.
 #[test]
 fn a_checkpoint_saves_nothing_from_a_failed_apply() {
     let dir = directory();

@@ -3,8 +3,9 @@
 //!
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
-//! history that continues from it. `golden/v2` has the same for level 2. `golden/v3` to `golden/v7` have the
-//! values of levels 3 to 7. Levels 1 to 6 are released, so nothing rewrites them. For a level that is not released,
+//! history that continues from it. `golden/v2` has the same for level 2, except `node/`.
+//! `golden/v3` to `golden/v7` have the values of levels 3 to 7. Levels 1 to 6 are released, so
+//! nothing rewrites them. For a level that is not released,
 //! `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` writes its folder.
 
 mod values;
@@ -101,7 +102,7 @@ fn every_table_and_every_command_has_golden_bytes() {
     }
 }
 
-/// The variants that are read of an enum: the error for a name that none has lists them.
+/// Returns the variant names of an enum, parsed from serde's error for an unknown name.
 fn variants<'de, T: Deserialize<'de> + Debug>() -> Vec<String> {
     let error = T::deserialize(StrDeserializer::<serde::de::value::Error>::new("?")).unwrap_err();
     let error = error.to_string();
@@ -232,8 +233,8 @@ fn applying_commands_across_an_upgrade_to_feature_level_2_reproduces_the_recorde
     assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);
 }
 
-/// A restore makes a file again from its rows, and cannot tell at which level it was made.
-/// Story: it tried level 1 first, which panics at an order with a field of level 2.
+/// A restore rebuilds an archive file from its rows, without knowing which level wrote it. Story:
+/// it tried level 1 first, which panics on an order with a level 2 field.
 #[test]
 fn an_order_archive_file_is_rebuilt_byte_for_byte_whichever_level_wrote_it() {
     let home = Home::empty();

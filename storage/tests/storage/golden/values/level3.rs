@@ -27,7 +27,7 @@ pub(crate) fn contents() -> Vec<Content> {
     ]
 }
 
-/// The way a notice gets its id is format, too.
+/// How a notice's id is derived is part of the stored format too.
 pub(super) fn mailing(content: Content) -> Mailing {
     Mailing {
         id: content.notice_id(POOL),

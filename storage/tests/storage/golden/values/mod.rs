@@ -395,7 +395,7 @@ fn audit_entry() -> AuditEntry {
         previous: [8; 32],
         hash: [0; 32],
     };
-    // The way an entry is hashed is format, too.
+    // How an entry is hashed is part of the stored format too.
     entry.hash = entry.chained();
     entry
 }
