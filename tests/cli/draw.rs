@@ -1,4 +1,5 @@
-//! `verify draw`: on the example of docs/reference/draw-formats.md, on forgeries of it, and on a real node.
+//! Tests `verify draw` on the example in docs/reference/draw-formats.md, on forgeries of that
+//! example, and on a real node.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -14,7 +15,7 @@ use crate::support::process::{code, stderr, stdout};
 /// Changes to the example's document that are signed with its key, as a cheating shop would.
 const FORGERIES: &str = include_str!("draw_forgeries.json");
 
-/// The three files of the example, and its document before the draw as `frozen.json`.
+/// A directory with the example's three files, plus `frozen.json`, its document before the draw.
 struct Example(TempDir);
 
 impl Example {
@@ -70,7 +71,7 @@ impl Example {
     }
 }
 
-/// Returns all that the command printed.
+/// Runs `verify draw`, asserts that it exits with `exit`, and returns its output.
 #[track_caller]
 pub(crate) fn exits(directory: &Path, exit: i32, arguments: &str) -> String {
     let output = verify(directory, arguments);
@@ -97,7 +98,7 @@ fn the_example_draw_in_the_docs_verifies_and_produces_the_documented_ranking() {
     assert!(PAGE.contains(seed.as_str().expect("a seed")));
     assert!(example.exits(75, "frozen.json --receipt receipt.json").contains("Not drawn yet"));
 
-    // What `>` writes in Windows PowerShell.
+    // Encodes the files as `>` does in Windows PowerShell: UTF-16 with a byte order mark and CRLF.
     for name in ["draw.json", "leaves.txt", "receipt.json"] {
         let text = format!("\u{feff}{}", example_file(name).replace('\n', "\r\n"));
         example.write(name, text.encode_utf16().flat_map(u16::to_le_bytes).collect::<Vec<_>>());
@@ -259,7 +260,7 @@ fn a_postponed_draw_uses_a_later_beacon_round_and_verifies_with_a_warning() {
     let printed = exits(&home, 0, &format!("{verify} --receipt entered.json --earlier early"));
     assert!(printed.contains("off after people had entered"), "{printed}");
 
-    // An opening that the shop does not list is still a forgery.
+    // An earlier opening time that the shop does not list is still reported as a forgery.
     let file = home.join("early").join("draw.json");
     let mut early: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
     early["opens_at"] = "2020-01-01T00:00:00.000Z".into();

@@ -1,4 +1,5 @@
-//! `verify draw` names each way past the entrants of a draw, and staff are warned before they take it.
+//! `verify draw` reports each way in which staff can bypass a draw's entrants, and staff are warned
+//! before they do so.
 
 use std::fs;
 
@@ -8,7 +9,8 @@ use crate::draw::{exits, report, scripted_shop};
 use crate::support::draw::DrawShop;
 use crate::support::process::{code, program, stderr, stdout};
 
-/// A drawn sale of one unit with four entrants. A pause over its opening is one intervention.
+/// A drawn sale of one unit with four entrants. If the sale is paused when it opens, that counts as
+/// one intervention.
 struct Drop<'s> {
     shop: &'s DrawShop,
     sale: String,
@@ -32,7 +34,7 @@ impl<'s> Drop<'s> {
         Self::entered(shop, shop.sale("local"), is_paused)
     }
 
-    /// A field of the entry at a place.
+    /// Returns a field of the entry that was drawn at position `place`.
     fn at(&self, place: u32, field: &str) -> String {
         let entries = self.shop.json(&format!("sale entries {}", self.sale));
         let entry =
@@ -51,7 +53,8 @@ impl<'s> Drop<'s> {
         );
     }
 
-    /// It still verifies, but not strictly. Returns what the first place reads.
+    /// Asserts that the draw verifies with `named` in the verdict, and that `--strict` fails if
+    /// there are interventions. Returns the output for the first-placed entrant's receipt.
     #[track_caller]
     fn shows(&self, interventions: u64, named: &str) -> String {
         let home = self.shop.home();

@@ -1,5 +1,5 @@
-//! A node that speaks TLS with its clients, the command line as its client, and certificates of a
-//! cluster's own authority. docs/runbook/certificates.md rehearses their rotation.
+//! TLS between a node and its clients, including the CLI, and certificates from a cluster's own CA.
+//! The test of docs/runbook/certificates.md covers their rotation.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;

@@ -14,7 +14,7 @@ const SEED: u64 = 1;
 const ROUNDS: u64 = 6;
 const COMMANDS_PER_ROUND: usize = 70;
 
-/// What the reader keeps, by the id of the order, the refund or the pool.
+/// The state that the reader builds from events. The maps are keyed by order, refund or pool id.
 #[derive(Clone, Default, PartialEq, Debug)]
 struct State {
     statuses: BTreeMap<String, Value>,
@@ -85,7 +85,7 @@ struct World {
     random: u64,
     state: State,
     position: String,
-    /// The types of the events that were read, and the reasons for reading the state again.
+    /// The event types and the reasons for a state reload that the test has seen so far.
     met: BTreeSet<String>,
 }
 
@@ -232,7 +232,8 @@ fn state_rebuilt_from_the_event_feed_matches_the_api_across_event_expiry_and_res
             0 => drop(world.shop.ends(0, "backup save shop.backup")),
             1 => world.restore(),
             _ => {
-                // The timer of an order also removes old events, which would otherwise wait for a minute.
+                // Old events are pruned once a minute, or when an order's timer fires. An unpaid
+                // order saves the wait.
                 while !world.shown().0.statuses.values().any(|it| it == "payment_pending") {
                     world.act();
                 }

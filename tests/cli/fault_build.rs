@@ -1,4 +1,4 @@
-//! What a plain build must not contain. `tests/fault` tests the fault build.
+//! A normal build must contain no fault injection code. `tests/fault` tests the fault build.
 
 use crate::support::markers::{MARKERS, search_in};
 use crate::support::process::{run, stdout};

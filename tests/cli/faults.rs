@@ -1,4 +1,4 @@
-//! Nodes that are paused and killed: what buyers are told, and what is true afterwards.
+//! Pauses and kills nodes, then checks the responses that buyers got against the resulting state.
 
 use std::collections::BTreeMap;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
@@ -48,7 +48,8 @@ fn with_a_paused_majority_orders_get_504_and_a_retry_returns_the_real_outcome() 
     let mut doubtful = Vec::new();
     let mut refused = Vec::new();
     // The leader accepts orders for two election timeouts after its last contact with a majority,
-    // so nearly every round has a "maybe". If the machine stalls longer, there is another round.
+    // so nearly every round has an order with an unknown outcome. If the machine stalls for longer,
+    // the test tries another round.
     for round in 0..5 {
         let leader = cluster.leader();
         let followers: Vec<usize> = (0..3).filter(|at| *at != leader).collect();
@@ -143,7 +144,7 @@ fn check_alone(cluster: &Cluster, alone: usize, sale: &str) {
 fn without_a_quorum_requests_are_refused_quickly_and_reported_as_not_executed() {
     let mut cluster = Cluster::start(&[]);
     let sale = cluster.sale(10, LONG_AGO);
-    // Once the leader remains, once a follower.
+    // The surviving node is the leader in one round, and a follower in the other.
     for leader_stays in [true, false] {
         let leader = cluster.leader();
         let alone = if leader_stays { leader } else { (leader + 1) % 3 };
@@ -160,7 +161,7 @@ fn without_a_quorum_requests_are_refused_quickly_and_reported_as_not_executed() 
     assert_eq!(stock.body["available"], 10, "a refused order took units: {stock:?}");
 }
 
-/// RFC 3339 of the time this many minutes from now.
+/// Returns the time `minutes` from now in RFC 3339 format.
 fn in_minutes(minutes: i64) -> String {
     let at = OffsetDateTime::now_utc() + time::Duration::minutes(minutes);
     let (year, month, day) = at.to_calendar_date();
@@ -198,14 +199,14 @@ fn a_node_whose_clock_is_ten_minutes_off_never_opens_a_sale_early() {
     let wrong = 1;
     let mut cluster = Cluster::start(&[(wrong, &["--clock-offset-ms", "600000"])]);
     let sale = cluster.sale(10, &in_minutes(5));
-    // A node may be ready before that, and then shows the time of its own clock.
+    // A node may be ready before it has checked its clock, and until then reports its own time.
     until("the node has compared its clock", || {
         let log = std::fs::read_to_string(&cluster.nodes[wrong].log).ok()?;
         log.contains("clock is more than").then_some(())
     });
     check_closed(&cluster, &[0, 1, 2], &sale);
 
-    // It does not become leader when leadership is transferred to it.
+    // The node with the wrong clock does not become leader when leadership is transferred to it.
     let to = json!({"to": wrong + 1}).to_string();
     let asked = Request::post("/v1/cluster/leader-transfers", &to).by(&cluster.admin);
     let asked = asked.send(cluster.api(0)).expect("an answer");
@@ -215,7 +216,7 @@ fn a_node_whose_clock_is_ten_minutes_off_never_opens_a_sale_early() {
     });
     assert_ne!(leader, wrong, "{asked:?}");
 
-    // Nor when the leader dies and only one other clock is left for comparison.
+    // The sale also stays closed when the leader dies and only two clocks are left to compare.
     cluster.kill(&[leader]);
     let alive: Vec<usize> = (0..3).filter(|at| *at != leader).collect();
     check_closed(&cluster, &alive, &sale);
@@ -238,7 +239,7 @@ fn a_killed_cluster_keeps_every_acknowledged_order() {
     let acknowledged = AtomicUsize::new(0);
     let killed = AtomicBool::new(false);
 
-    // By buyer's token: the acknowledged order, or nothing if there was no response.
+    // Maps each buyer's token to the acknowledged order, or to `None` if there was no response.
     let mut bought: BTreeMap<&str, Option<Value>> = BTreeMap::new();
     thread::scope(|scope| {
         let cluster_now = &cluster;
@@ -300,7 +301,7 @@ fn a_killed_cluster_keeps_every_acknowledged_order() {
     assert!(hashes.iter().all(|hash| *hash == hashes[0]), "{hashes:?}");
 }
 
-/// Story: a node that waited for its peers refused connections, like one that was not there.
+/// Story: a node that was waiting for its peers refused connections, so it appeared to be down.
 #[test]
 fn a_starting_node_passes_the_liveness_probe_and_its_readiness_probe_names_the_missing_peers() {
     let health = format!("127.0.0.1:{}", free_ports(1)[0]);
@@ -331,7 +332,7 @@ fn a_starting_node_passes_the_liveness_probe_and_its_readiness_probe_names_the_m
     assert_eq!((refused.status, refused.text("code")), (404, "not_found"));
 }
 
-/// Story: somebody removed a node, and was woken by the error that it logged.
+/// Story: a node that was removed on purpose logged an error, which woke the operator.
 #[test]
 fn a_removed_node_exits_with_77_without_logging_an_error() {
     let mut cluster = Cluster::start(&[]);
@@ -365,7 +366,7 @@ fn followers_do_not_wait_for_the_lease_of_a_leader_that_was_killed() {
     until("another node leads", || cluster.leader_seen_by(followers[0]).filter(|at| *at != leader));
 }
 
-/// Story: the leader logged every attempt to reach it, nine lines a second.
+/// Story: the leader logged every attempt to reach a member that was down, nine lines a second.
 #[test]
 fn the_leader_logs_only_a_few_lines_about_a_member_that_is_down() {
     let mut cluster = Cluster::start(&[]);

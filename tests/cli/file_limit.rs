@@ -1,4 +1,4 @@
-//! Connections and streams follow the limit on open files.
+//! The limits on connections and streams are derived from the limit on open files.
 
 use crate::support::http::Request;
 use crate::support::process::{OWN, program};

@@ -1,4 +1,4 @@
-//! No flag is accepted and then ignored in silence.
+//! The CLI never accepts a flag and then silently ignores it.
 
 use crate::orders::Shop;
 use crate::support::process::stderr;

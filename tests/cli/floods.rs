@@ -1,4 +1,4 @@
-//! Clients that take their time, send too much, or flood a node.
+//! Clients that send too slowly, send too much, or flood a node.
 
 use std::io::{ErrorKind, Read as _, Write as _};
 use std::net::TcpStream;
@@ -10,8 +10,8 @@ use crate::support::cluster::{Cluster, PATIENCE, assert_keeps_its_leader};
 use crate::support::http::{Reader, Request};
 use crate::support::serve::development_node;
 
-/// Sends a head, and then a byte every half second until the node hangs up. Returns what it said,
-/// and how long that took.
+/// Sends a request head, then one byte every half second until the node closes the connection.
+/// Returns the node's response and the elapsed time.
 fn trickle(address: &str, head: &str) -> (String, Duration) {
     let mut stream = TcpStream::connect(address).expect("a connection");
     stream.set_read_timeout(Some(Duration::from_millis(500))).expect("a timeout");
@@ -24,7 +24,7 @@ fn trickle(address: &str, head: &str) -> (String, Duration) {
         match stream.read(&mut part) {
             Ok(count @ 1..) => said.extend_from_slice(&part[..count]),
             Err(error) if matches!(error.kind(), ErrorKind::WouldBlock | ErrorKind::TimedOut) => {
-                // An error shows in the next read.
+                // A write error will surface in the next read.
                 drop(stream.write_all(b"x"));
             }
             Err(error) if error.kind() == ErrorKind::Interrupted => {}
@@ -35,7 +35,8 @@ fn trickle(address: &str, head: &str) -> (String, Duration) {
     }
 }
 
-/// Claims a body of a gigabyte, and sends it until the node hangs up. Returns how much it took.
+/// Announces a 1 GiB body, and sends it until the node closes the connection. Returns the number of
+/// bytes sent.
 fn pour(address: &str) -> usize {
     let mut stream = TcpStream::connect(address).expect("a connection");
     stream.set_write_timeout(Some(PATIENCE)).expect("a timeout");
@@ -79,7 +80,7 @@ fn a_request_flood_does_not_cause_a_leader_change() {
 
 /// Floods the leader of a new cluster with reads, and returns whether it is still the leader.
 fn flood_the_leader() -> bool {
-    /// Six of the longest election timeouts.
+    /// Six times the maximum election timeout.
     const FLOOD: Duration = Duration::from_secs(5);
     let cluster = Cluster::start(&[]);
     let leader = cluster.leader();
@@ -92,7 +93,7 @@ fn flood_the_leader() -> bool {
             scope.spawn(|| {
                 let mut reader = Reader::new(address);
                 while Instant::now() < end {
-                    // 503 is an answer, too: the node sheds what it cannot serve.
+                    // A 503 is fine too: the node sheds load that it cannot serve.
                     reader.get("/v1/products?consistency=linearizable").expect("an answer");
                     served.fetch_add(1, Ordering::Relaxed);
                 }

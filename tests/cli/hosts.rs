@@ -1,4 +1,4 @@
-//! The commands of the manual against the three hosts of `init --hosts`, which speak TLS.
+//! Runs the manual's commands against the three hosts of `init --hosts`, which use TLS.
 
 use std::path::Path;
 use std::process::Output;
@@ -81,7 +81,7 @@ fn a_login_remembers_the_node_urls_and_the_certificate_authority() {
     drop(nodes.remove(0));
     eventually(here, "cluster status");
 
-    // Release 0.3.0 wrote no such field.
+    // Release 0.3.0 saved sessions without the `tls` field.
     let new = read();
     let mut old = read();
     old["sessions"][&urls[0]].as_object_mut().expect("a session").remove("tls");
@@ -91,7 +91,8 @@ fn a_login_remembers_the_node_urls_and_the_certificate_authority() {
     assert_eq!(eventually(here, "logout"), format!("logged out at {}\n", urls[0]));
 }
 
-/// Story: the error advised `--ca`, and a certificate for the new host dropped the three others.
+/// Story: the error suggested `--ca`, and reissuing the certificate for the new host dropped the
+/// other three hosts from it.
 #[test]
 fn a_host_missing_from_the_api_certificate_is_reported_with_a_command_that_adds_it() {
     let here = tempfile::tempdir().expect("a directory");

@@ -1,4 +1,4 @@
-//! `firstcome image`: what it prints, and how it refuses.
+//! The output and the errors of `firstcome image`.
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;

@@ -1,4 +1,5 @@
-//! `firstcome init`: what it writes starts in production as it is, and bad input leaves nothing.
+//! `firstcome init`: its files start a production shop without edits, and invalid input creates no
+//! files.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::path::Path;
@@ -31,7 +32,7 @@ fn mode(path: &Path) -> u32 {
     std::fs::metadata(path).expect("a file").permissions().mode() & 0o777
 }
 
-/// The command of the first step that `init` has printed.
+/// Extracts the first command from the steps that `init` printed.
 fn start_command(printed: &str) -> &str {
     printed.lines().find_map(|line| line.strip_prefix("  ")).expect("a command")
 }
@@ -82,7 +83,8 @@ fn a_node_set_up_by_init_logs_a_setup_link_at_every_start_until_it_has_an_admin(
     assert!(!node.log().contains("token="));
 }
 
-/// Story: the shop of `init` refused the sandbox, and nothing said how else to try a purchase.
+/// Story: a shop created by `init` rejected the sandbox provider, and nothing explained how else to
+/// try a purchase.
 #[test]
 fn a_buyer_in_the_trial_shop_signs_in_with_a_code_from_a_mail_file_and_pays() {
     let here = tempfile::tempdir().expect("a directory");

@@ -1,5 +1,5 @@
-//! `init --address` and `join` without systemd, each host at a loopback address of its own.
-//! `tests/browser/hosts.js` has them on real hosts, with a certificate.
+//! Tests `init --address` and `join` without systemd, with one loopback address per host.
+//! `tests/browser/hosts.js` tests these commands on real hosts, with a certificate.
 
 use std::fs;
 use std::io::{BufRead as _, BufReader, Write as _};
@@ -133,7 +133,7 @@ fn an_invitation_token_admits_only_one_host_and_each_join_error_explains_its_fix
     shop.refuses(&host, token, "port 7410");
     drop(listener);
 
-    // The reply was lost, or the command was interrupted.
+    // Repeats the join, as if the response had been lost or the command interrupted.
     let join =
         format!("join --json --dir c --address {host} --set payments.stripe.client_key=pk_test_2");
     fs::create_dir(here.join("c")).expect("a folder");
@@ -233,7 +233,8 @@ fn doctor_reports_an_acme_domain_setting_that_differs_from_the_domain_of_the_sho
         let (code, printed) = run(&shop, line);
         assert!(code == 1 && printed.contains(words), "{line}: {code} {printed}");
     }
-    // The authority cannot be used, so the name stays listed without a certificate, and is not the address.
+    // The ACME server is unusable, so the name stays listed without a certificate and does not
+    // become the shop's address.
     let (code, printed) = run(&shop, "name use new.localhost --force");
     assert!(code == 1 && printed.contains("new.localhost has no certificate"), "{printed}");
 

@@ -1,5 +1,5 @@
-//! The master key of a cluster of real nodes: another key is refused, a new version is added under
-//! load, and an old one is retired.
+//! The master key on a cluster of real nodes: a wrong key is rejected, a new version is added under
+//! load, and an old version is retired.
 
 use std::io::Write as _;
 use std::os::unix::fs::OpenOptionsExt as _;
@@ -13,7 +13,7 @@ use crate::support::cluster::{Cluster, one_unit, until};
 use crate::support::http::Request;
 use crate::support::process::{code, run, stderr, stdout};
 
-/// Runs a `keys` verb against a node; its exit code and all it printed.
+/// Runs a `keys` subcommand against a node. Returns its exit code and output.
 fn keys(cluster: &Cluster, key_file: &str, verb: &[&str]) -> (i32, String) {
     let url = format!("http://{}", cluster.api(0));
     let mut arguments = vec!["keys"];
@@ -51,7 +51,7 @@ fn key_file_with(directory: &Path, name: &str, start: &str) {
     file.write_all(text.as_bytes()).expect("the lines");
 }
 
-/// Ends a client when the test is over, also if it fails.
+/// Sets a client thread's stop flag when dropped, so that the thread also ends if the test fails.
 struct StopAtEnd<'a>(&'a AtomicBool);
 
 impl Drop for StopAtEnd<'_> {
@@ -65,7 +65,8 @@ fn a_node_restarted_with_the_wrong_master_key_exits_with_78() {
     let mut cluster = Cluster::start(&[]);
     let made = run(cluster.directory(), &["keys", "init", "other.key"]);
     assert_eq!(code(&made), 0, "{}", stderr(&made));
-    // It has to know the cluster's keys, and to have them on disk: it will not hear of them again.
+    // The node must have the cluster's keyring on disk before it restarts, because it will not
+    // receive the keyring again.
     until("the node has the keyring", || {
         let ask = Request::get("/v1/admin/keys").by(&cluster.admin);
         ask.send(cluster.api(2)).ok().filter(|answer| answer.status == 200)
@@ -90,7 +91,7 @@ fn a_node_restarted_with_the_wrong_master_key_exits_with_78() {
     cluster.restart(&[2]);
 }
 
-/// Replaces a key of the cluster while somebody is logged in.
+/// Rotates the cluster key `name`, and asserts that `session` and new logins keep working.
 fn replace(cluster: &Cluster, name: &str, session: &Value) {
     let (exit, shown) = keys(cluster, "master.key", &["rotate", name, "--after", "1"]);
     assert_eq!(exit, 0, "{shown}");
@@ -205,7 +206,7 @@ fn rotating_the_master_key_under_load_causes_no_401() {
     assert_eq!(exit, 1, "{text}");
     assert!(text.contains("key_version_in_use"), "{text}");
 
-    // An hour later.
+    // Restarts the cluster with its clocks one hour ahead.
     cluster.kill(&[0, 1, 2]);
     for node in &mut cluster.nodes {
         node.extra.extend(["--clock-offset-ms".to_owned(), "3600000".to_owned()]);
@@ -222,7 +223,7 @@ fn rotating_the_master_key_under_load_causes_no_401() {
         assert_eq!(status_of(&cluster, at, &new), 200);
     }
 
-    // Nothing needs the old line any more, and a repeat is still the same request.
+    // The old key version is no longer needed, and a retry of the first order is still recognized.
     cluster.kill(&[0, 1, 2]);
     for node in &mut cluster.nodes {
         node.key_file = "second.key".to_owned();

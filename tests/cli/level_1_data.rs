@@ -1,4 +1,4 @@
-//! What the last release at feature level 1 stored (`tests/fixtures/level-1`), opened by this one.
+//! Opens the data written by the last release at feature level 1 (`tests/fixtures/level-1`).
 //!
 //! [`Shop`] also serves the data of later levels.
 
@@ -16,7 +16,7 @@ use crate::support::http::{Request, Response};
 use crate::support::process::{Running, code, firstcome, run, stderr, stdout};
 use crate::support::serve::{SERVE, development_node, serving, terminate};
 
-/// The level that an upgrade leads to.
+/// The feature level after an upgrade.
 pub(crate) const NEWEST: u64 = firstcome_domain::kernel::version::Level::NEWEST.0 as u64;
 
 /// The unpacked files, and the node that runs on them.
@@ -126,7 +126,7 @@ impl Shop {
         });
     }
 
-    /// All four timers are one day, and `doctor` names each.
+    /// Asserts that all four order timers are one day, and that `doctor` gives advice about each.
     #[track_caller]
     fn keeps_the_timers_of_level_1(&self) {
         let settings = self.get("/v1/admin/settings");
@@ -142,7 +142,8 @@ impl Shop {
         self.get("/v1/cluster")["feature_level"].clone()
     }
 
-    /// Responses have everything that the old release showed, and may have more.
+    /// Asserts that responses contain everything that the old release returned. New fields are
+    /// allowed.
     #[track_caller]
     pub(crate) fn shows_what_it_did(&self, except: &str) {
         for (who, token) in [("staff_saw", &self.admin), ("customer_saw", &self.customer)] {
@@ -159,7 +160,7 @@ impl Shop {
         }
     }
 
-    /// The archived orders are there, and all files are intact.
+    /// Asserts that the archived orders exist, and that all archive files are intact.
     #[track_caller]
     pub(crate) fn has_its_archive(&self) {
         for order in self.facts["archived"].as_object().expect("orders by name").values() {
@@ -169,7 +170,7 @@ impl Shop {
         self.run("archive verify");
     }
 
-    /// Every command of the shop's life is decided again, and must store the same bytes.
+    /// Replays the shop's whole log, and asserts that this produces the same stored bytes.
     #[track_caller]
     pub(crate) fn replays_its_log(&self) {
         let point = format!("--archive=logs --to-revision={}", self.facts["revision"]);
@@ -189,7 +190,7 @@ impl Shop {
         assert_eq!(files("new"), files("data"), "the names are checksums");
     }
 
-    /// The command is refused until the upgrade is finalized.
+    /// Asserts that the command is refused because the upgrade is not finalized yet.
     #[track_caller]
     pub(crate) fn is_unavailable(&self, line: &str) {
         let refused = self.output(&format!("{line} --json"));
@@ -283,10 +284,10 @@ fn old_data_stays_at_level_1_until_the_upgrade_is_finalized_and_its_orders_still
     let entry = format!("/v1/waitlist-entries/{}", text(&shop.facts["waitlist_entry"]));
     assert_eq!(shop.send(Request::get(&entry).by(customer)).body["status"], "promoted");
 
-    // The sandbox answers at last, after the order has expired.
+    // The sandbox provider responds late, after the order has expired.
     shop.run("clock advance 2h");
     shop.reaches("confirming", "expired", "refunded");
-    // Rows of both levels go into one more file of the archive.
+    // Orders from before and after the upgrade go into a new archive file.
     shop.run("clock advance 200h");
     let path = format!("/v1/admin/archive/orders/{}", text(&shop.facts["orders"]["paid"]));
     until("more orders are archived", || {
@@ -317,7 +318,7 @@ fn a_level_1_backup_is_restored_at_level_1_and_can_then_be_upgraded() {
     shop.run("backup restore shop.backup");
     let node = shop.start();
     assert_eq!(shop.level(), 1);
-    // The previous release has to read what is saved at its level.
+    // The previous release must be able to read a backup saved before the upgrade is finalized.
     assert!(shop.run("backup save plain.backup --json").contains(r#""encrypted":false"#));
     shop.has_its_archive();
     shop.run("upgrade finalize");
@@ -435,7 +436,7 @@ fn level_1_orders_keep_their_automatic_status_changes_after_an_upgrade_and_a_par
     shop.run("inspect check");
 }
 
-/// Such a shop has no row for them, like a new cluster before its bootstrap.
+/// A shop with default settings has no settings row, like a new cluster before its bootstrap.
 #[test]
 fn a_shop_with_default_settings_keeps_the_feature_level_1_defaults_after_an_upgrade() {
     let mut shop = Shop::unpack(1);

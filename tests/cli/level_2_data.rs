@@ -1,4 +1,4 @@
-//! What the last release at feature level 2 stored (`tests/fixtures/level-2`), opened by this one.
+//! Opens the data written by the last release at feature level 2 (`tests/fixtures/level-2`).
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -31,7 +31,7 @@ impl Shop {
         mails.collect()
     }
 
-    /// Waits for this many mails with some words in them; returns their recipients, sorted.
+    /// Waits until `count` mails contain `words`, and returns their recipients, sorted.
     fn told(&self, words: &str, count: usize) -> Vec<String> {
         until(&format!("{count} mails say {words}"), || {
             let mails = self.mails().into_values().filter(|mail| mail.contains(words));
@@ -88,7 +88,7 @@ fn old_data_stays_at_level_2_until_the_upgrade_is_finalized_and_the_shop_still_w
     shop.run(&buy);
     assert!(stderr(&shop.output(&buy)).contains("access_code_invalid"), "it had one use");
 
-    // The unit goes to the first of those who had lost the draw.
+    // The refunded unit goes to the first entrant who lost the draw.
     let line = format!("/v1/sales/{}/line", shop.sale("drawn"));
     assert_eq!(shop.get(&line)["lines"][0]["waiting"], 2);
     shop.act(&shop.admin, "won", "refunds", &json!({}));
@@ -184,7 +184,7 @@ fn finalizing_the_upgrade_sends_no_mail_and_changes_no_setting_or_price() {
         );
     }
 
-    // A message takes the same way as notices, so any of those would be sent by then.
+    // Messages and notices share a queue, so any unwanted notice would be sent before this message.
     let path = format!("/v1/admin/sales/{}/messages", shop.sale("drop"));
     let message = json!({"to": "line", "subject": "Thank you", "text": "More lamps soon."});
     shop.send(Request::post(&path, &message.to_string()).by(&shop.admin).key("message"));

@@ -1,4 +1,4 @@
-//! What the last release at feature level 3 stored (`tests/fixtures/level-3`), opened by this one.
+//! Opens the data written by the last release at feature level 3 (`tests/fixtures/level-3`).
 
 use std::fs;
 

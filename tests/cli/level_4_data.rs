@@ -1,6 +1,7 @@
-//! What the last release at feature level 4 stored (`tests/fixtures/level-4`), opened by this one.
+//! Opens the data written by the last release at feature level 4 (`tests/fixtures/level-4`).
 //!
-//! Its relay, its other shop and its ACME authority are on loopback port 1, where nothing answers.
+//! The fixture's mail relay, other shop and ACME server are on loopback port 1, where nothing
+//! listens.
 
 use std::fs;
 
@@ -11,7 +12,7 @@ use crate::support::cluster::until;
 use crate::support::http::Request;
 use crate::support::serve::terminate;
 
-/// Without this, a node does not use a bridge on loopback.
+/// Allows a node to call a payment bridge on a loopback address.
 pub(crate) const LOOPBACK: &str = "--set=webhooks.private_networks=127.0.0.0/8";
 
 impl Shop {
@@ -157,7 +158,8 @@ fn level_4_data_reads_the_same_and_stays_usable_after_the_upgrade() {
         .expect("a file");
     shop.run(&format!("verify draw {sale} --strict --receipt receipt.json"));
 
-    // The reminder comes halfway through the six days to pay. Its mail waits for the relay.
+    // The reminder is due halfway through the six-day payment period. Its mail stays queued,
+    // because the relay is down.
     let has_mail = || {
         let effects = shop.get("/v1/admin/effects?limit=100");
         let mut effects = effects["data"].as_array().expect("a list").iter();

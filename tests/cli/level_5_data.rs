@@ -1,7 +1,7 @@
-//! What the last release at feature level 5 stored (`tests/fixtures/level-5`), opened by this one.
+//! Opens the data written by the last release at feature level 5 (`tests/fixtures/level-5`).
 //!
-//! Every server that it knows is on loopback port 1, where nothing answers, so mail stays queued.
-//! The functions that take a level also serve later fixtures, which have the same open orders.
+//! All servers in the fixture are on loopback port 1, where nothing listens, so mail stays queued.
+//! The functions that take a level also work for later fixtures, which have the same open orders.
 
 use std::fs;
 
@@ -21,7 +21,7 @@ use crate::support::transcript::own_host;
 const PRICE: i64 = 15_000;
 /// One unit and the shipping fee.
 pub(crate) const TOTAL: i64 = 18_000;
-/// What has arrived for each order that is paid in part.
+/// The amount received for each partly paid order.
 const DEPOSIT: i64 = 5_000;
 
 /// Starts a node on the fixture's data, and finalizes the upgrade.
@@ -63,7 +63,8 @@ impl Shop {
         contains(&order, &json!({"status": "paid", "payment": payment}), name);
     }
 
-    /// Records that staff have paid back what the order owed, and asserts that it was `amount`.
+    /// Records that staff have refunded the order by hand, and asserts that the refund was
+    /// `amount`.
     #[track_caller]
     pub(crate) fn pays_back(&self, name: &str, amount: i64) {
         let payment = self.payment_id(name);
@@ -163,7 +164,7 @@ fn level_5_data_reads_the_same_before_and_after_the_upgrade() {
     let served = Request::get(text(&thumbnail["path"])).text_from(&shop.address).expect("a file");
     assert_eq!(served, String::from_utf8_lossy(&bytes));
 
-    // The bucket is gone, so only the stored response can say that it has passed its test.
+    // The bucket no longer exists, so a successful connection test must be the stored response.
     let stored = &shop.facts["stored_response"];
     let operator = shop.run(&format!("token --role=admin --subject={}", text(&stored["by"])));
     let retry =

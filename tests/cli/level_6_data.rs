@@ -1,6 +1,6 @@
-//! What the last release at feature level 6 stored (`tests/fixtures/level-6`), opened by this one.
+//! Opens the data written by the last release at feature level 6 (`tests/fixtures/level-6`).
 //!
-//! Every server that it knows is on loopback port 1, where nothing answers, so mail stays queued.
+//! All servers in the fixture are on loopback port 1, where nothing listens, so mail stays queued.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -121,7 +121,7 @@ fn the_tls_certificate_stored_at_level_6_is_served_without_requesting_a_new_one(
 fn level_6_data_reads_the_same_before_and_after_the_upgrade() {
     let (shop, node) = upgraded_with_the_same_data(6);
     assert!(shop.run("order search B001PM --json").contains(shop.id("lost")));
-    // That was the reference of the erased buyer's transfer.
+    // "Gone" is from the reference of the erased buyer's bank transfer.
     assert!(!shop.run("order search Gone --json").contains(shop.id("erased")));
 
     let checklist = shop.get("/v1/admin/checklist");
@@ -197,7 +197,7 @@ fn after_the_upgrade_a_level_6_draft_sale_can_be_published_and_a_pre_order_can_b
         (shop.order("pre_order_of_round")["ships_from"] == "2093-04-05").then_some(())
     });
 
-    // The old release has added one day to the six days to pay.
+    // The old release extended this order's six-day payment period by one day.
     shop.run("clock advance 156h");
     shop.reaches("reserved", "expired", "canceled");
     shop.is_paid_by("extended", TOTAL);
@@ -221,7 +221,7 @@ fn mails_and_reminders_queued_at_level_6_are_sent_after_the_upgrade() {
     let news = shop.old_mails_about(&relay, &Value::Null);
     assert!(news.contains(shop.sale("postponed")), "{news}");
 
-    // Entrants who were not drawn hear of it two hours after the draw.
+    // Entrants who were not drawn are notified two hours after the draw.
     shop.run("clock advance 2h");
     until("both entrants have their place", || (relay.with("not drawn").len() == 2).then_some(()));
 

@@ -248,7 +248,8 @@ fn a_restore_that_is_killed_at_any_point_can_be_run_again() {
     Host::start(here, &written, &address);
 }
 
-/// Story: the key saved before a rotation replaced the host's, and `keys add` then made another version 2.
+/// Story: a master key saved before a rotation overwrote the host's newer key file, and `keys add`
+/// then created a second, different version 2.
 #[test]
 fn a_restore_in_place_keeps_a_copy_of_the_old_config_file_and_any_newer_master_key_versions() {
     let mut shop = Shop::start();
@@ -296,7 +297,8 @@ fn a_cloned_host_stops_serving_while_the_original_is_reachable() {
     let host = Host::start(here, &written, &original);
     until("the clone stops serving", || (clone.readiness() == Some(503)).then_some(()));
     until("the admin is told", || shop.relay.with("cloned, n1").pop());
-    // A node that is killed before it has recorded the mail rightly sends it again.
+    // If the node were killed before recording that it sent the mail, it would rightly send it
+    // again.
     until("the clone has recorded its mail", || {
         fs::read(here.join("b/data/n1/outage-mailed")).ok().filter(|time| !time.is_empty())
     });

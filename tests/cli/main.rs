@@ -1,4 +1,4 @@
-//! The program as its users see it: arguments in, text and exit codes out.
+//! End-to-end tests of the CLI: they pass arguments, and check the output and the exit code.
 
 mod accounts;
 mod admission;

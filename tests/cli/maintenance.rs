@@ -1,4 +1,4 @@
-//! Rolling restarts, and what a node tells an operator.
+//! Rolling restarts, and the status that a node reports to an operator.
 
 use std::sync::atomic::{AtomicBool, AtomicU64, Ordering::Relaxed};
 
@@ -9,8 +9,8 @@ use crate::support::http::Request;
 use crate::support::process::{code, firstcome, run, stderr, stdout};
 use crate::support::serve::{SERVE, serving, terminate};
 
-/// Buyers act like a load balancer that is one check behind: a node gets an order if it was ready the
-/// time before. `ROUNDS=20` makes it a long run.
+/// Buyers act like a load balancer that lags by one health check: a node gets an order if it was
+/// ready at the previous check. Set `ROUNDS=20` for a long run.
 #[test]
 fn no_connection_fails_in_a_rolling_restart() {
     let grace: &[&str] = &["--set=node.stop_grace=5s"];

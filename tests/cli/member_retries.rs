@@ -1,4 +1,5 @@
-//! A change of the membership has one effect for one idempotency key, even if the retry goes to another node.
+//! A membership change takes effect once per idempotency key, even if the retry goes to another
+//! node.
 
 use serde_json::json;
 

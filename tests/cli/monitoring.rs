@@ -1,4 +1,4 @@
-//! What Prometheus reads from a node.
+//! The metrics that Prometheus scrapes from a node.
 
 use serde_json::Value;
 
@@ -29,7 +29,7 @@ fn the_stock_metrics_of_sales_are_shown_on_the_ops_port_but_not_the_public_one()
     let here = here.path();
     let inside = format!("127.0.0.1:{}", free_ports(1)[0]);
     let port = format!("node.listen.ops={inside}");
-    // With limits, this machine is a client like any other.
+    // With `limits.loopback`, local requests are treated like those of any other client.
     let more = ["--set", &port, "--set", "limits.loopback=true"];
     let (_node, address, _log) = serving(firstcome(here, &[SERVE, &more].concat()));
     let url = format!("http://{address}");

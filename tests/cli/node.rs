@@ -128,8 +128,8 @@ fn a_customer_joins_views_and_leaves_a_waitlist() {
     assert_eq!(terminate(node), 0);
 }
 
-/// Lets time pass, because its length is what this tests: a node that is down for longer than
-/// `outage_grace_min_seconds` gives unpaid orders that time back.
+/// This test waits in real time, because the length of the outage matters: a node that is down for
+/// longer than `outage_grace_min_seconds` extends the deadlines of unpaid orders by that time.
 #[test]
 fn an_outage_extends_the_payment_deadline_of_unpaid_orders() {
     let here = tempfile::tempdir().expect("a directory");
@@ -338,7 +338,7 @@ fn the_demo_command_kills_the_leader_under_load_and_reports_no_invariant_violati
     assert!(verdict["leader_killed"].is_string(), "the leader was never killed: {verdict}");
 }
 
-/// Starts a cluster in one terminal; the process, and its URL once it serves.
+/// Runs `cluster start`, and returns the process and its URL once it serves requests.
 fn start_cluster(directory: &Path) -> (Running, String) {
     let mut command = firstcome(directory, &["cluster", "start", "--nodes", "1", "--dir", "here"]);
     let mut child = command.stdout(Stdio::piped()).spawn().expect("the program starts");
@@ -413,8 +413,8 @@ fn grows_shrinks_and_starts_again(here: &Path) {
     until("n3 votes", || stdout(&ask(&url, &["members"])).lines().any(is_voter).then_some(()));
 }
 
-/// Story: a container whose name was not known yet when it started ended as if its settings were wrong,
-/// and was not started again.
+/// Story: a container whose host name did not resolve yet at startup exited with a configuration
+/// error, and was not restarted.
 #[test]
 fn a_node_keeps_retrying_if_its_listen_host_name_does_not_resolve_yet() {
     let here = tempfile::tempdir().expect("a directory");
@@ -429,8 +429,8 @@ fn a_node_keeps_retrying_if_its_listen_host_name_does_not_resolve_yet() {
     assert!(!here.path().join("data").exists());
 }
 
-/// Story: a large node was gone for as long as it took to read all of its files, whenever it was
-/// restarted.
+/// Story: on every restart, a node with a large database was unavailable until it had read all its
+/// files.
 #[test]
 fn a_node_checks_all_database_pages_at_startup_only_if_the_verify_flag_is_given() {
     let here = tempfile::tempdir().expect("a directory");
@@ -487,7 +487,7 @@ fn a_node_restarted_at_a_new_peer_address_becomes_ready_after_cluster_set_addres
     assert_eq!(code(&of_another), 1, "{}", stdout(&of_another));
     assert!(stderr(&of_another).contains("is not member"), "{}", stderr(&of_another));
     until("it answers at its new address", || (code(&ask(&peer)) == 0).then_some(()));
-    // Here the command and the node tell the cluster the same.
+    // Both the command and the node report the same new address to the cluster.
     until("it is ready", || {
         let ready = Request::get("/readyz").send(cluster.api(away)).ok()?;
         (ready.status == 200).then_some(())
@@ -508,7 +508,7 @@ fn raft_and_the_api_run_on_threads_of_their_own() {
         .map(|task| std::fs::read_to_string(task.path().join("comm")).unwrap_or_default())
         .collect();
     let count = |name: &str| names.iter().filter(|comm| comm.trim() == name).count();
-    // A runtime names the threads for its blocking work alike.
+    // A runtime gives its blocking threads the same name as its workers, so these are lower bounds.
     assert!(count("raft") >= 5, "{names:?}");
     assert!(count("api") >= 3, "{names:?}");
     assert_eq!(terminate(node), 0);

@@ -1,4 +1,4 @@
-//! No input is "a bug": every argument of every command gets values that nobody planned for.
+//! No input may cause an internal error: every argument of every command is given unusual values.
 
 use std::collections::BTreeSet;
 use std::ffi::{OsStr, OsString};
@@ -12,9 +12,9 @@ use crate::support::http::Request;
 use crate::support::process::{code, firstcome, stderr};
 use crate::support::serve::development_node;
 
-/// What any text or path accepts. None is a URL, and none leads out of the test's directory.
+/// Values for any text or path argument. None is a URL or points outside the test's directory.
 const TEXTS: [&[u8]; 3] = [b"", " a\r\n\x1b[2J\u{d55c}%/?#=".as_bytes(), b"\xff"];
-/// For arguments that refuse the first of those, or are times.
+/// Values for time arguments, and for arguments that reject arbitrary text.
 const VALUES: [&str; 9] = [
     "0",
     "4294967295",
@@ -26,9 +26,11 @@ const VALUES: [&str; 9] = [
     "9999-12-31 23:59",
     "a=18446744073709551615",
 ];
-/// For the other arguments that a command needs; each takes the first that it can parse.
+/// Valid values for a command's other required arguments. Each uses the first one that it can
+/// parse.
 const PLAIN: [&str; 4] = ["1", "a=1", "admin", "{}"];
-/// These start nodes or load, have a node connect to an address, or never end: they are only parsed.
+/// Commands that are parsed but not run, because they start nodes, generate load, make a node
+/// connect to an address, or never exit.
 const NOT_RUN: [&str; 9] = [
     "serve",
     "demo",
@@ -41,7 +43,7 @@ const NOT_RUN: [&str; 9] = [
     "event tail",
 ];
 
-/// A command without verbs below it, and the words that name it.
+/// The words that name a runnable command, and its clap definition.
 type Verb = (Vec<String>, Command);
 
 #[test]
@@ -82,7 +84,8 @@ fn lines() -> Vec<Vec<OsString>> {
     let mut seen = BTreeSet::new();
     let mut lines = Vec::new();
     let mut all = verbs(&tree, &[]);
-    // So that the arguments that all share meet a node.
+    // Puts `order list` first, so that the global arguments are tested with a command that calls a
+    // node.
     all.sort_by_key(|(words, _)| words.join(" ") != "order list");
     for (words, mut verb) in all {
         let is_run = !NOT_RUN.iter().any(|name| words.join(" ").starts_with(name));
@@ -116,7 +119,7 @@ fn odd_values(argument: &Arg) -> Vec<&'static OsStr> {
     let values = VALUES.into_iter().filter(|_| !is_text).map(OsStr::new);
     let mut values: Vec<_> = values.filter(|value| accepts(argument, value)).collect();
     if !is_time && values.len() > 2 {
-        // The smallest and the largest.
+        // Keeps only the first and the last accepted value.
         values.drain(1..values.len() - 1);
     }
     values.extend(TEXTS.map(OsStr::from_bytes).into_iter().filter(|it| accepts(argument, it)));
@@ -129,7 +132,7 @@ fn accepts(argument: &Arg, value: &OsStr) -> bool {
     Command::new("alone").arg(alone).try_get_matches_from(line).is_ok()
 }
 
-/// The argument with its value, and whatever clap asks for besides.
+/// Builds a command line with `odd` set to `value`, plus any other arguments that clap requires.
 fn complete(verb: &mut Command, odd: &Arg, value: &OsStr) -> Vec<OsString> {
     let mut given: Vec<Arg> =
         verb.get_arguments().filter(|it| it.is_required_set()).cloned().collect();
@@ -156,7 +159,7 @@ fn complete(verb: &mut Command, odd: &Arg, value: &OsStr) -> Vec<OsString> {
     }
 }
 
-/// An argument with this value, or else with a plain one.
+/// Formats an argument with `value`, or with a valid value from `PLAIN` if there is none.
 fn word(argument: &Arg, value: Option<&OsStr>) -> OsString {
     let mut word = OsString::from(argument.get_long().map_or_default(|it| format!("--{it}")));
     if !argument.get_action().takes_values() {

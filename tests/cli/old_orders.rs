@@ -1,4 +1,4 @@
-//! The orders and queued mails that each release stored go on after the upgrade.
+//! Orders and queued mails stored by each earlier release are still processed after an upgrade.
 
 use serde_json::{Value, json};
 
@@ -10,7 +10,7 @@ use crate::support::process::{code, stderr, stdout};
 use crate::support::relay::Relay;
 use crate::support::serve::terminate;
 
-/// Steps of staff whose entry in `actions` is also their verb on the command line.
+/// Staff actions whose name in an order's `actions` is also their CLI subcommand.
 const STEPS: [&str; 4] = ["settle", "pack", "ship", "deliver"];
 
 /// Returns the mails about orders that are in the outbox.

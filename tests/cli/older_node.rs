@@ -1,4 +1,4 @@
-//! What the command line says when the shop is too old for a command.
+//! The CLI's error message when the shop is too old for a command.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;

@@ -20,7 +20,7 @@ const SETTINGS: &[&str] = &[
     "--set=snapshot.retain_entries=0",
 ];
 
-/// Runs a command against a node; its exit code and all it printed.
+/// Runs a command against a node. Returns its exit code and output.
 fn ask(cluster: &Cluster, at: usize, line: &str) -> (i32, String) {
     let url = format!("--url=http://{}", cluster.api(at));
     let words: Vec<_> = line.split(' ').chain([&url, "--key-file=master.key"]).collect();
@@ -61,7 +61,8 @@ fn old_orders_are_archived_only_after_a_majority_of_nodes_has_stored_the_archive
         logs.any(|log| log.contains("could not store the file")).then_some(())
     });
 
-    // Killed between writing the file and removing its rows.
+    // Kills the leader after it has written the archive file, but before the archived rows are
+    // removed.
     cluster.kill(&[leader]);
     fs::remove_file(folder(broken)).expect("the file");
     cluster.restart(&[leader]);

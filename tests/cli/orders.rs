@@ -1,4 +1,4 @@
-//! The life of an order on the command line: what buyers and staff can put right.
+//! The order lifecycle on the command line, and the corrections that buyers and staff can make.
 
 use std::process::Output;
 
@@ -13,7 +13,7 @@ use crate::support::serve::{SERVE, serving};
 pub(crate) const HOME: &str = r#"{"recipient":"Kim","phone":"01012345678","line1":"Sejong-daero"}"#;
 const OFFICE: &str = r#"{"recipient":"Kim","phone":"01012345678","line1":"Teheran-ro"}"#;
 
-/// A development node with a test clock, and without relays to ask for a beacon.
+/// A development node with a test clock and no beacon relays.
 pub(crate) struct Shop {
     _node: Running,
     here: TempDir,
@@ -39,7 +39,7 @@ impl Shop {
         run(self.here.path(), &words)
     }
 
-    /// The same with this exit code; returns all that it printed.
+    /// Runs a command line, asserts that it exits with `exit`, and returns its output.
     #[track_caller]
     pub(crate) fn exits(&self, exit: i32, line: &str) -> String {
         let output = self.output(line);
@@ -63,12 +63,12 @@ impl Shop {
         std::fs::write(self.here.path().join(name), content).expect("it is written");
     }
 
-    /// Ten lamps at 12.50EUR.
+    /// Creates a product with ten units at 12.50EUR, and returns its id.
     pub(crate) fn lamp(&self) -> String {
         self.field("product create --name Lamp --price 12.50EUR --stock 10", "id")
     }
 
-    /// The number of a new, paid order.
+    /// Creates and pays an order, and returns its number.
     fn paid(&self, product: &str, quantity: u32) -> String {
         let create = format!("order create --product {product} --quantity {quantity}");
         let number = self.field(&format!("{create} --address {HOME}"), "number");
@@ -233,7 +233,8 @@ fn the_shop_url_can_be_set_and_cleared_and_doctor_asks_for_it_when_missing() {
     assert_eq!(shop.json("shop set url=null")["url"], Value::Null);
 }
 
-/// Story: each call acted as a new member of staff, whose keys are their own, and so bought again.
+/// Story: each call acted as a new staff member. Idempotency keys are per user, so a retry created
+/// a second order.
 #[test]
 fn an_order_that_staff_retry_with_the_same_idempotency_key_is_created_once() {
     let shop = Shop::start();

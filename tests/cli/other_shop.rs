@@ -1,4 +1,4 @@
-//! A rush through the pages of three nodes, whose buyers pay in a stand-in for WooCommerce.
+//! Many buyers order at once through the web pages of three nodes, and pay in a mock WooCommerce.
 
 use std::sync::atomic::{AtomicUsize, Ordering};
 

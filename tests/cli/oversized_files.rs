@@ -1,4 +1,4 @@
-//! Files past a limit are refused with its number, and the node goes on selling.
+//! An oversized file is rejected with an error that states the limit, and the node keeps selling.
 
 use std::io::{Cursor, Write as _};
 
@@ -9,7 +9,7 @@ use crate::orders::{HOME, Shop};
 
 const HEAD: &str = "name,price,stock\n";
 
-/// A few KiB that unpack to 40 MiB.
+/// Returns a ZIP archive of a few KiB that unpacks to 40 MiB.
 fn bomb() -> Vec<u8> {
     let mut archive = ZipWriter::new(Cursor::new(Vec::new()));
     for (name, bytes) in [("_rels/.rels", 0), ("xl/sharedStrings.xml", 40 << 20)] {

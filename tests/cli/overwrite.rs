@@ -10,7 +10,7 @@ use crate::support::process::{code, run, stderr};
 #[test]
 fn a_commands_output_file_may_overwrite_an_older_file_but_never_a_key_file_or_node_data() {
     let mut cluster = Cluster::start(&[]);
-    // The files of a stopped node can be compared, and `recover plan` needs one.
+    // Stops a node, so that its files do not change and `recover plan` can read them.
     cluster.kill(&[2]);
     let directory = cluster.directory();
     let read = |name: &str| fs::read(directory.join(name)).unwrap();

@@ -1,4 +1,5 @@
-//! A follower needs one read index for a page, which still sees all earlier writes and its own.
+//! A follower requests one read index per web page, and the page still sees all earlier writes and
+//! its own.
 
 use serde_json::json;
 

@@ -7,7 +7,7 @@ use std::time::{Duration, Instant};
 
 use crate::support::process::{code, firstcome, stderr, stdout};
 
-/// What follows the prefix of each key.
+/// The part of each test key after its prefix.
 const TAIL: &str = "4eC39HqLyjWDarjtT1zdp7dc";
 
 /// A node with keys that have these prefixes. Its provider is a closed port on this machine.
@@ -23,7 +23,7 @@ fn serve(here: &Path, provider: &str, secret: &str, client: &str) -> Command {
     command
 }
 
-/// A secret key in `client_key` was served to every buyer.
+/// Story: a secret key that was put in `client_key` by mistake was served to every buyer.
 #[test]
 fn a_wrong_provider_key_fails_startup_and_is_not_printed() {
     for (provider, secret, client, setting) in [

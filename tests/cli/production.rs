@@ -1,4 +1,5 @@
-//! An operator's tools on nodes in production mode, where the master key is no login.
+//! Operator commands against nodes in production mode, where the master key does not replace a
+//! login.
 
 use std::path::Path;
 use std::process::Output;
@@ -26,7 +27,7 @@ fn ask(here: &Path, line: &str) -> Output {
     run(here, &line.split(' ').collect::<Vec<_>>())
 }
 
-/// The same on one that has it.
+/// Runs a command line on a machine that has the master key.
 fn ask_with_key(here: &Path, line: &str) -> Output {
     let mut command = firstcome(here, &line.split(' ').collect::<Vec<_>>());
     command.env("FIRSTCOME_MASTER_KEY_FILE", "master.key").output().expect("the program starts")
@@ -78,7 +79,7 @@ fn backup_and_diagnostic_commands_accept_the_master_key_while_there_is_no_leader
     let here = &cluster.directory().to_owned();
     for_admins_with_a_leader(here, &n1);
     cluster.kill(&[1, 2]);
-    // The node takes the session for 10 seconds more, and may reach that limit during this command.
+    // The node accepts the session for another 10 seconds, which may run out during this command.
     let early = ask(here, &format!("backup save early.backup --url {n1}"));
     assert!(code(&early) == 0 || stderr(&early).contains("stale_node"), "{early:?}");
     let refused = until("the session is refused", || {
@@ -89,7 +90,7 @@ fn backup_and_diagnostic_commands_accept_the_master_key_while_there_is_no_leader
     for (line, exit, printed) in [
         ("backup save key.backup --key-file master.key", 0, "revision"),
         ("debug dump --key-file master.key", 0, "no_quorum"),
-        // Logged in, with the key at hand.
+        // These commands have a session, and find the master key through the environment.
         ("backup save session.backup", 0, "revision"),
         ("debug dump", 0, "no_quorum"),
         ("doctor", 1, "1 of 3 voters available"),
@@ -136,7 +137,7 @@ fn a_cli_login_at_one_node_is_valid_at_every_node_of_the_cluster() {
     }
     cluster.restart(&[0]);
 
-    // It is renewed through any node, and stays one session.
+    // The session can be renewed through any node, and is still saved as a single session.
     let first = sessions(here)[&n1].clone();
     let file = std::fs::read_to_string(here.join("session.json")).expect("the file");
     let spoiled = file.replace(first["access_token"].as_str().expect("a token"), "expired");
@@ -190,7 +191,7 @@ fn a_node_that_waits_to_be_added_picks_up_its_corrected_certificate() {
     });
     assert!(eventually(here, &format!("whoami --url {n3}")).contains("Ann"));
 
-    // Now that it has an id, it keeps it.
+    // Once the node has an id, it rejects a certificate for another id.
     deliver(5);
     let why = "n3: tls.cert: the certificate is for node 5, not for node 4";
     let reload = format!("certs reload --url {n1}");
@@ -246,7 +247,7 @@ fn a_production_node_raises_an_alarm_if_its_data_was_written_with_the_test_clock
     assert!(!doctor().contains("test_clock"));
     assert_eq!(terminate(node), 0);
 
-    // Not even a node outside production runs ahead any more.
+    // After the reset, the clock no longer runs ahead, even outside production mode.
     let _node = start(&[]);
     assert_eq!(stands_still(), stopped_at);
 }

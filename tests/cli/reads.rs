@@ -1,4 +1,4 @@
-//! Reads of the catalogue beside purchases.
+//! Catalogue reads that run concurrently with purchases.
 
 use std::collections::BTreeMap;
 use std::sync::Barrier;
@@ -52,8 +52,8 @@ fn fill(cluster: &Cluster) {
     });
 }
 
-/// Reads without pause until it is `over`, or a read fails; returns how often each status was seen.
-/// After the first read it waits until all readers have read.
+/// Reads continuously until `over` is set or a read fails, and returns the count of each status.
+/// After the first read, waits until every other reader has also read once.
 fn read_until(
     over: &AtomicBool,
     all_read: &Barrier,
@@ -66,7 +66,7 @@ fn read_until(
         let path = READS[(number + turn) % READS.len()];
         let read = reader.get(path);
         let label = read.map_or_else(|error| format!("{path}: {error}"), |read| read.to_string());
-        // 503 is an answer, too: reads give way to purchases.
+        // A 503 is fine too: the node sheds reads in favor of purchases.
         let failed = label != "200" && label != "503";
         *seen.entry(label).or_default() += 1;
         if turn == 0 {
@@ -79,15 +79,15 @@ fn read_until(
     seen
 }
 
-/// Story: a search looked at thousands of rows under the lock that apply needs, on the threads that
-/// send heartbeats. 32 anonymous connections per node stopped all sales and cost the leader its
-/// leadership.
+/// Story: a search scanned thousands of rows while holding the lock needed to apply log entries, on
+/// the threads that send heartbeats. 32 anonymous connections per node stopped all sales and made
+/// the leader lose its leadership.
 #[test]
 fn catalogue_reads_neither_stop_purchases_nor_change_the_leader() {
     assert_keeps_its_leader(buy_beside_reads);
 }
 
-/// Buys from a new cluster beside many readers, and returns whether it has kept its leader.
+/// Buys from a new cluster while many clients read, and returns whether the leader stayed the same.
 fn buy_beside_reads() -> bool {
     let cluster = Cluster::start(&[]);
     fill(&cluster);
@@ -167,8 +167,8 @@ fn bench_checks_the_stock_ledger_across_all_variants_of_a_sale() {
     assert_eq!(report["ledger"]["orders_checked"], 3, "{report}");
 }
 
-/// Story: a few strangers could stop everybody's purchases. `just long-abuse` measures how much of them
-/// is left beside ten thousand connections.
+/// Story: a few anonymous clients could block all purchases. `just long-abuse` measures the
+/// purchase throughput that remains with ten thousand abusive connections.
 #[test]
 fn purchases_succeed_and_the_leader_is_unchanged_under_each_kind_of_abusive_traffic() {
     assert_keeps_its_leader(buy_beside_abuse);
@@ -176,7 +176,7 @@ fn purchases_succeed_and_the_leader_is_unchanged_under_each_kind_of_abusive_traf
 
 /// Runs `bench --abuse`, checks its report, and returns whether there was no election.
 fn buy_beside_abuse() -> bool {
-    /// What a node needs anyway, and what long responses that nobody reads may take.
+    /// A node's baseline memory, plus the allowance for large responses that clients never read.
     const MEMORY_MIB: u64 = 300 + 128;
     let here = tempfile::tempdir().expect("a directory");
     let command = "bench --json --connections 1 --warmup 0 --seconds 1 --products 200 \
@@ -199,7 +199,7 @@ fn buy_beside_abuse() -> bool {
     true
 }
 
-/// Story: the list of members took a `limit`, and returned all of them.
+/// Story: the member list accepted a `limit`, but returned all members.
 #[test]
 fn the_member_list_is_paginated_by_limit_and_cursor() {
     let cluster = Cluster::start(&[]);

@@ -1,10 +1,11 @@
-//! Recovery when the operator errs or old nodes return. The runbook rehearses the plain case.
+//! Recovery when the operator makes a mistake or old nodes return. The runbook tests cover the
+//! normal case.
 
 use crate::support::cluster::{Cluster, one_unit, until};
 use crate::support::http::Request;
 use crate::support::process::{code, run, stderr, stdout};
 
-/// Runs `recover` for n1, and checks how it ends.
+/// Runs `recover` for n1, and checks its exit code and output.
 #[track_caller]
 fn recover(cluster: &Cluster, verb: &[&str], exit: i32, says: &str) {
     let arguments = [&["recover"], verb, &["--config=cluster.toml", "--node=n1"]].concat();
@@ -32,7 +33,7 @@ fn recovering_a_cluster_from_one_surviving_node_keeps_the_latest_writes_of_that_
         until("it is sold", || ask.send(cluster.api(0)).ok().filter(|it| it.status == 201));
     }
     recover(&cluster, &["plan"], 75, "stop the node first");
-    // Without n3, nothing is confirmed before it is on the disk of n1.
+    // With n3 down, every acknowledged write must be on n1's disk.
     cluster.kill(&[2]);
     let cup = serde_json::json!({
         "name": "Cup", "no_shipping": true, "stock": 5,
@@ -47,7 +48,7 @@ fn recovering_a_cluster_from_one_surviving_node_keeps_the_latest_writes_of_that_
     recover(&cluster, &["apply"], 1, "not confirmed");
     recover(&cluster, &["apply", "--dry-run"], 0, "given up:     n2, n3");
 
-    // As if the power had gone right after the first step.
+    // Simulates a power failure right after the first step of the recovery.
     let node_json = cluster.directory().join("data/n1/node.json");
     let identity = std::fs::read_to_string(&node_json).expect("its identity");
     std::fs::write(&node_json, identity.replace("active", "recovering")).expect("its identity");

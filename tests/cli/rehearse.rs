@@ -1,4 +1,5 @@
-//! `firstcome rehearse`: small drops against both stand-ins, a verdict that fails, and its guards.
+//! `firstcome rehearse`: small drops against both mock providers, a failing verdict, and the
+//! command's safety checks.
 
 use std::io::{BufRead as _, BufReader, ErrorKind};
 use std::net::TcpListener;
@@ -29,7 +30,7 @@ fn report(output: &Output, exit: i32) -> Value {
     serde_json::from_str(&stdout(output)).expect("JSON")
 }
 
-/// Each stage, with the buyers who got through it.
+/// Lists each stage of the report with the number of buyers who completed it.
 fn done(report: &Value) -> String {
     let stages = report["stages"].as_array().expect("stages").iter();
     let stages =
@@ -60,7 +61,7 @@ fn a_stripe_rehearsal_completes_every_stage_and_ignores_environment_overrides() 
     // 64 connections, at 20 ms for each mail.
     assert_eq!(report["codes"]["crowd_wait_seconds"], 200.0);
     assert!(report["codes"]["advice"].to_string().contains("mail.connections=256"), "{report}");
-    // For each payment: created, set aside, captured.
+    // Each payment causes three webhooks: created, authorized and captured.
     assert!(report["provider"]["webhooks"]["accepted"].as_u64() >= Some(12), "{report}");
 
     decoy.set_nonblocking(true).expect("a socket");
@@ -85,7 +86,7 @@ fn a_toss_rehearsal_reports_the_setting_that_causes_the_bottleneck() {
         (&json!(6), &json!(90_000))
     );
     assert_eq!(report["provider"]["in_flight_max"], 1);
-    // Six calls of a second, one after the other.
+    // Six sequential calls of one second each.
     assert!(report["payments"]["seconds"].as_f64() >= Some(6.0), "{report}");
     // On a loaded machine, another stage may be slower still.
     let others = report["also_slow"].as_array().expect("a list").iter();
@@ -153,7 +154,7 @@ fn a_rehearsal_signs_buyers_in_with_mailed_codes_through_both_the_api_and_the_we
 #[test]
 fn a_draw_rehearsal_through_the_web_pages_completes_and_includes_a_first_come_run_for_comparison() {
     let here = tempfile::tempdir().expect("a directory");
-    // The provider takes longer than a loser waits.
+    // The provider is slow enough that buyers without a unit click again before payments finish.
     let flags = "--pages --opening draw --provider toss --provider-delay 4s --buyers 5 --units 3 \
                  --nodes 1 --skip-accounts --together --patience 1m --json";
     let report = report(&rehearse(here.path(), flags).output().expect("it starts"), 0);

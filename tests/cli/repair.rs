@@ -1,4 +1,4 @@
-//! Nodes that repair themselves, and those that must not.
+//! When a damaged node repairs itself, and when it must not.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -41,8 +41,8 @@ fn set_back(cluster: &Cluster, at: usize, copy: &Path) {
     fs::rename(copy, cluster.data(at)).expect("the copy is in place");
 }
 
-/// Returns a stopped cluster in which only n1 has three more orders, and a damaged file. n2 was off
-/// while they were sold, and n3 was set back to before them.
+/// Returns a stopped cluster in which n1 has a damaged file and the only copy of three orders. n2
+/// was down when they were placed, and n3's data was rolled back to before them.
 fn orders_only_on_a_damaged_node() -> (Cluster, String) {
     let (mut cluster, sale) = shop();
     cluster.insist("cluster transfer-leader --to n1");
@@ -86,7 +86,8 @@ fn a_damaged_node_that_holds_the_only_copy_of_some_orders_raises_an_alarm_instea
     cluster.sell(1, &sale, 7);
     let inspected = run(cluster.directory(), &["inspect", "log", "--data-dir=data/n1"]);
     assert_eq!((code(&inspected), stdout(&inspected).matches("OrderCreate").count()), (65, 6));
-    // Only its log tells how far it was, as after a crash right after the last order.
+    // Without `peers.json`, only n1's log shows how far it got, as after a crash right after the
+    // last order.
     fs::remove_file(cluster.data(0).join("peers.json")).unwrap();
     cluster.spawn(0);
     cluster.doctor_says(1, "alarm data_conflict on n1");
@@ -283,7 +284,7 @@ fn recover_plan_marks_a_node_as_damaged_if_it_exited_because_of_damaged_data() {
     }
     let plan = ok(cluster.directory(), "recover plan n1.json n2.json");
     assert!(plan.contains("n2 (damaged)"), "{plan}");
-    // The record ends with a start that finds the files intact.
+    // The damage record is deleted when a node starts and finds its files intact.
     cluster.restart(&[0, 1, 2]);
     assert!(!cluster.data(1).join("damage.json").exists());
 }

@@ -1,4 +1,5 @@
-//! A node in the middle of its repair: what it says, what it remembers, and that it stays removed.
+//! A node during its repair: the status it reports, the state it keeps, and that it does not rejoin
+//! after an operator removes it.
 
 use std::fs;
 use std::net::TcpListener;
@@ -13,20 +14,20 @@ use crate::support::http::Request;
 const NO_PROMOTION: &str = "--set=autopilot.promote_after=1h";
 
 impl Cluster {
-    /// Kills n3 and damages its database. Its next start has this further argument.
+    /// Kills n3, damages its database, and adds `argument` to its next start.
     fn damage_third(&mut self, argument: &str) {
         self.kill(&[2]);
         fs::write(self.data(2).join("state.redb"), "damaged").expect("a file");
         self.nodes[2].extra.push(argument.to_owned());
     }
 
-    /// Damages n3, and starts it on a port at which the others do not call it.
+    /// Damages n3, and starts it on a different peer port, so that the other nodes cannot reach it.
     fn strand_third(&mut self) {
         self.damage_third(&format!("--set=node.listen.peer=127.0.0.1:{}", free_ports(1)[0]));
         self.spawn(2);
     }
 
-    /// Waits until n3 has this member id, and is unready only because it lacks its vote.
+    /// Waits until n3 has this member id, and is not ready only because it is not yet a voter.
     fn until_third_awaits_its_vote(&self, id: u64) {
         until("n3 waits for its vote", || {
             let status = Request::get("/v1/cluster?consistency=local").by(&self.admin);
@@ -47,8 +48,8 @@ impl Cluster {
         assert!(!self.insist("cluster members").contains("n3"));
     }
 
-    /// Stops n3 after it has recorded its damage, and makes the record say that its repair has come to
-    /// `stage`. No member is removed, and no file is moved.
+    /// Stops n3 after it has recorded its damage, and edits the record to say that the repair has
+    /// reached `stage`. No member is removed, and no file is moved.
     fn interrupt_third_at(&mut self, stage: &str) {
         // Without a majority, the repair stays at its first stage.
         self.kill(&[1]);

@@ -1,4 +1,4 @@
-//! What a restore lacks, what it must not bring back, and which keys it needs.
+//! Restores: which data is missing afterwards, which must not come back, and which keys are needed.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -187,7 +187,7 @@ fn a_restore_reapplies_customer_erasures_and_blocks_made_after_the_restore_point
     let point = shop.ask("backup save base")["revision"].clone();
     shop.ends(0, &format!("webhook delete {}", hooks[0]));
     shop.ask(&format!("webhook rotate-secret {}", hooks[1]));
-    // In the backup this order is open, which would be a reason to refuse.
+    // This order is still open in the backup, which would normally block the erasure.
     shop.ask(&format!("order cancel {of_kim} --subject {KIM}"));
     shop.ask(&format!("customer erase {KIM}"));
     shop.says(1, &format!("customer erase {LEE}"), &["orders_open"]);
@@ -209,7 +209,7 @@ fn a_restore_reapplies_customer_erasures_and_blocks_made_after_the_restore_point
     shop.start();
     assert_eq!([KIM, LEE, MAX].map(|user| shop.status(user)), ["erased", "active", "blocked"]);
     assert_eq!(shop.ends(0, "webhook list --quiet").0.trim(), hooks[1]);
-    // No token may pose as the restore, which erases without waiting.
+    // No token may use the restore's own user id, which can erase customers who have open orders.
     let posing = "--subject usr_00000000000000000000000000";
     shop.says(1, &format!("customer erase {LEE} {posing}"), &["token_invalid"]);
     shop.ask("reopen --yes");

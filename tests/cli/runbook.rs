@@ -12,11 +12,12 @@ use firstcome_testing::s3::S3;
 use crate::support::transcript::{STAGING, Shell, Step, fits, own_network, steps};
 
 const RUNBOOK: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/docs/runbook");
-/// In a script, this names a page, or a section as in `restore#reopen-the-shop`, whose commands come next.
+/// Script directive that names the page, or the section as in `restore#reopen-the-shop`, whose
+/// commands run next.
 const FOLLOWS: &str = "# follows: ";
-/// In a script, the lines below this run before the command that it names.
+/// Script directive: the lines below it run before the command that it names.
 const BEFORE: &str = "\n# before: ";
-/// The lines below this run after the last command.
+/// Script directive: the lines below it run after the last command.
 const AFTERWARDS: &str = "\n# afterwards\n";
 /// Commands that change nothing. Like an operator, the test repeats them until they show the result.
 const REPEATED: [&str; 10] = [
@@ -86,7 +87,8 @@ fn every_runbook_section_with_commands_is_covered_by_a_test_script() {
     }
 }
 
-/// Story: the pages staged their own faults, so an operator who followed one destroyed a node's data.
+/// Story: the runbook pages contained the commands that inject their faults, so an operator who
+/// followed one destroyed a node's data.
 #[test]
 fn no_runbook_page_contains_a_destructive_or_test_only_command() {
     for (name, page) in pages() {

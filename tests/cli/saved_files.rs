@@ -10,7 +10,7 @@ use crate::support::http::Request;
 use crate::support::process::{code, ok, run};
 use crate::support::serve::development_node;
 
-/// What `>` writes in Windows PowerShell.
+/// Encodes text as `>` does in Windows PowerShell: UTF-16 with a byte order mark and CRLF.
 fn utf16(text: &str) -> Vec<u8> {
     let text = format!("\u{feff}{}", text.replace('\n', "\r\n"));
     text.encode_utf16().flat_map(u16::to_le_bytes).collect()

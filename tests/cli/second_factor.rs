@@ -24,7 +24,7 @@ fn serve(here: &Path) -> Command {
     serve
 }
 
-/// Starts that node, waits until it is ready, and returns it with its URL.
+/// Starts a node with `serve`, waits until it is ready, and returns it with its URL.
 fn start(here: &Path) -> (Running, String) {
     let (node, address, _log) = serving(serve(here));
     until("it is ready", || {
@@ -33,7 +33,7 @@ fn start(here: &Path) -> (Running, String) {
     (node, format!("http://{address}"))
 }
 
-/// Runs a command that must end with `exit`; all that it printed.
+/// Runs a command, asserts that it exits with `exit`, and returns its output.
 #[track_caller]
 fn types(here: &Path, exit: i32, line: &str) -> String {
     let output = run(here, &line.split(' ').collect::<Vec<_>>());
@@ -76,7 +76,7 @@ fn an_enrolled_second_factor_is_still_required_at_login_after_restoring_an_older
     let new = |at: usize| new["recovery_codes"][at].as_str().expect("a code");
     ask(0, &format!("{LOGIN} --code {}", new(0)));
 
-    // The backup is older than the factor.
+    // The backup was saved before the second factor was set up.
     assert_eq!(terminate(node), 0);
     fs::remove_dir_all(here.join("data")).expect("the data");
     let restore = "backup restore before.backup --archive archive --key-file master.key";

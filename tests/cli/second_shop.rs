@@ -111,7 +111,7 @@ fn a_second_cluster_that_has_an_admin_keeps_running_when_the_original_contacts_i
     );
     let created = run(here, &create.split(' ').collect::<Vec<_>>());
     assert_eq!(code(&created), 0, "{created:?}");
-    // After a crash, the admin may be only in the log when the first call comes.
+    // After a crash, the admin may be in the log but not yet applied when the first peer connects.
     drop(shop);
     cluster.spawn(1);
     let mut shop = start_alone(&cluster, "master.key");

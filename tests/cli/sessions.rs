@@ -1,5 +1,5 @@
-//! `firstcome login`: the session that the other commands use, against a stand-in for a node, whose
-//! tokens expire when the test says so.
+//! `firstcome login`, and the session that other commands use. The tests run against a mock node,
+//! so that they control when tokens expire.
 
 use std::io::Write as _;
 use std::os::unix::fs::PermissionsExt as _;
@@ -25,7 +25,8 @@ fn tokens(generation: u32, access: &str) -> Value {
     })
 }
 
-/// Knows one password, opens sessions with the access token `a0`, and takes these access tokens.
+/// Returns a mock node's handler. It knows one password, issues the access token `a0` at login, and
+/// accepts the tokens in `accepted`.
 fn node(accepted: &'static [&'static str]) -> impl Fn(&Asked) -> (u16, Value) {
     move |asked| {
         let is_known = asked.token.as_deref().is_some_and(|token| accepted.contains(&token));
@@ -144,7 +145,8 @@ fn the_cli_sends_no_token_to_a_server_that_cannot_prove_it_is_a_cluster_member()
     ok(here, &format!("login {ann} --url {url}"));
     let kept = session_file(here)["sessions"][&url].clone();
 
-    // It passes challenges on, as a proxy does, so its proofs are genuine but for another address.
+    // This server forwards challenges like a proxy, so its proofs are genuine but for another
+    // address.
     let proxy = StandIn::start(move |asked| {
         let body = asked.body.to_string();
         let answer = Request::post("/v1/auth/node-proofs", &body).send(&address);
@@ -243,8 +245,8 @@ fn an_expired_access_token_is_refreshed_once_and_the_new_token_is_saved_for_late
     assert_eq!((&kept["refresh_token"], &kept["email"]), (&json!("r1"), &json!("ann@example.com")));
 }
 
-/// Story: a command renewed the session, could not save the new refresh token, and the old one ended
-/// the session.
+/// Story: a command renewed the session but could not save the new refresh token. Reusing the old
+/// token then ended the session.
 #[test]
 fn a_command_does_not_refresh_its_token_if_the_session_file_cannot_be_written() {
     let here = tempfile::tempdir().expect("a directory");
@@ -274,7 +276,7 @@ fn two_processes_that_refresh_at_once_both_succeed() {
     let here = here.path();
     let both = Barrier::new(2);
     let inner = node(&["a1"]);
-    // Neither refresh is answered before the other has been asked for.
+    // The mock node responds to neither refresh until both have arrived.
     let node = StandIn::start(move |asked| {
         if asked.line == "POST /v1/auth/refresh" {
             both.wait();
@@ -320,7 +322,7 @@ fn commands_report_an_ended_session_until_the_user_logs_out() {
     let here = here.path();
     let node = StandIn::start(node(&[]));
     log_in(here, &node);
-    // The first refresh is taken, and its token is not.
+    // The first refresh succeeds, but the node rejects the new access token.
     for _ in 0..2 {
         let ended = ask(here, &node, &["order", "list"]);
         assert_eq!(code(&ended), 1);
@@ -363,7 +365,7 @@ fn passwords_come_from_a_file_or_standard_input() {
         let mut command = firstcome(here, &arguments);
         command.stdin(Stdio::piped()).stdout(Stdio::piped()).stderr(Stdio::piped());
         let mut child = command.spawn().expect("the program starts");
-        // It may have ended before it read anything.
+        // The child may have exited without reading its input.
         drop(child.stdin.take().expect("its input").write_all(input.as_bytes()));
         child.wait_with_output().expect("it ends")
     };
@@ -514,7 +516,7 @@ fn staff_commands_send_the_expected_api_requests() {
         (["--for", "usr_7"], "customer_id", "usr_7"),
         (["--for-subject", "alice"], "external_subject", "alice"),
     ] {
-        // The stand-in's order has too few fields for the text, but enough for JSON.
+        // The mock node's order has too few fields for text output, but enough for JSON output.
         let text = ask(here, &node, &[order.as_slice(), &who].concat());
         assert_eq!(code(&text), 2);
         assert!(stderr(&text).contains("unexpected response (missing field"), "{}", stderr(&text));

@@ -91,7 +91,7 @@ fn an_invalid_value_is_reported_with_its_line() {
     }
 }
 
-/// An entry of `auth.issuers` that is right, with one key replaced or added.
+/// Returns a valid entry of `auth.issuers`, with one key replaced or added.
 fn issuer_with(key: &str, value: &str) -> String {
     let mut fields = vec![
         ("issuer", "\"https://shop.example\""),

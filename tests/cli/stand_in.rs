@@ -1,4 +1,4 @@
-//! A stand-in for a node, whose responses a test chooses.
+//! A mock node whose responses are chosen by the test.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -9,7 +9,7 @@ use serde_json::{Value, json};
 
 const SILENCE_MAX: Duration = Duration::from_secs(20);
 
-/// A request, as the stand-in got it.
+/// A request that the mock node received.
 #[derive(Clone, Debug)]
 pub(crate) struct Asked {
     /// Method and path.
@@ -32,7 +32,7 @@ impl StandIn {
         let asked = Arc::new(Mutex::new(Vec::new()));
         let answer = Arc::new(answer);
         let seen = Arc::clone(&asked);
-        // Ends with the process.
+        // This thread runs until the test process exits.
         std::thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
                 let answer = Arc::clone(&answer);

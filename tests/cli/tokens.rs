@@ -46,7 +46,8 @@ impl KeyServer {
         std::thread::spawn(move || {
             for stream in listener.incoming().map_while(Result::ok) {
                 let set = shared.lock().expect("the key set").clone();
-                // The client may hang up, and without a key set, this server does.
+                // Errors are ignored, since the client may disconnect. Without a key set, the
+                // server closes the connection.
                 drop(set.map(|set| Self::answer(&config, stream, &set)));
             }
         });
@@ -65,7 +66,7 @@ impl KeyServer {
         stream.get_mut().flush()
     }
 
-    /// Hangs up on everybody from now on.
+    /// Makes the server close every connection without a response from now on.
     fn break_down(&self) {
         *self.set.lock().expect("the key set") = None;
     }

@@ -1,4 +1,4 @@
-//! Arguments as people type and paste them, and what reaches their terminal.
+//! Arguments as people type and paste them, and the output that reaches their terminal.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpListener;

@@ -1,4 +1,4 @@
-//! Disks that fill up and clocks that were wrong: what a node says, and what it still does.
+//! Full disks and wrong clocks: the warnings that a node gives, and what still works.
 
 use std::path::Path;
 
@@ -11,7 +11,7 @@ use crate::support::serve::{SERVE, serving, terminate};
 
 const SUBJECT: [&str; 2] = ["--subject", "usr_00000000000000000000000001"];
 
-/// Starts a development node with more arguments; its process and URL.
+/// Starts a development node with extra arguments. Returns its process and URL.
 fn node(directory: &Path, more: &[&str]) -> (Running, String) {
     let (running, address, _log) = serving(firstcome(directory, &[SERVE, more].concat()));
     (running, format!("http://{address}"))

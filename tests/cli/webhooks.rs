@@ -15,13 +15,13 @@ use crate::support::serve::{SERVE, serving};
 
 const ALLOW_LOOPBACK: &[&str] = &["--set", "webhooks.private_networks=127.0.0.0/8"];
 
-/// The shop's own server.
+/// A webhook endpoint that plays the shop's own server.
 #[derive(Clone)]
 struct Receiver {
     url: String,
-    /// The events that it got, repeated ones too.
+    /// The received events, including duplicates.
     got: Arc<Mutex<Vec<Value>>>,
-    /// Whether it takes events without a response.
+    /// Whether the receiver reads events without responding.
     is_silent: Arc<AtomicBool>,
 }
 
@@ -40,7 +40,7 @@ impl Receiver {
         receiver
     }
 
-    /// Takes events until the node closes the connection.
+    /// Receives events until the node closes the connection.
     fn serve(&self, stream: TcpStream) -> io::Result<()> {
         let mut stream = BufReader::new(stream);
         loop {
@@ -60,7 +60,8 @@ impl Receiver {
             }
             let mut body = vec![0; length];
             stream.read_exact(&mut body)?;
-            // Read first: a test that sees this event may change it for the next one.
+            // Reads the flag before storing the event: a test that sees the event may change the
+            // flag.
             let is_silent = self.is_silent.load(Ordering::SeqCst);
             self.got.lock().expect("no panic").push(serde_json::from_slice(&body)?);
             if !is_silent {
@@ -73,7 +74,7 @@ impl Receiver {
         self.got.lock().expect("no panic").clone()
     }
 
-    /// Waits until it got an event about this order; returns all events so far.
+    /// Waits for an event about this order, and returns all events received so far.
     fn told_of(&self, order: &str) -> Vec<Value> {
         until("the event arrives", || {
             let got = self.got();
@@ -100,7 +101,7 @@ fn a_new_leader_resends_the_unacknowledged_webhook_event_and_delivers_the_rest_i
     let mut orders = vec![order(&cluster, 0), order(&cluster, 1)];
     receiver.told_of(&orders[1]);
 
-    // The server takes the third event, and the leader dies before it hears of that.
+    // The receiver gets the third event, and the leader dies before it gets a response.
     receiver.is_silent.store(true, Ordering::SeqCst);
     orders.push(order(&cluster, 2));
     receiver.told_of(&orders[2]);
@@ -172,7 +173,7 @@ fn webhooks_are_managed_from_the_command_line() {
     assert!(webhook(0, &["list", "--json"]).contains(&gone));
 }
 
-/// The command's usual timeout is shorter than the time that an endpoint has.
+/// The CLI's normal timeout is shorter than the time that an endpoint is given to respond.
 #[test]
 fn the_webhook_test_command_waits_for_the_endpoint_even_if_the_cli_timeout_is_shorter() {
     let here = tempfile::tempdir().expect("a directory");

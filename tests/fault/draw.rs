@@ -12,8 +12,8 @@ use crate::support::serve::{SERVE, serving};
 /// The exit code of a draw that does not verify.
 const EXIT_DATA: i32 = 65;
 
-/// Three buyers enter a draw for one unit, and a fourth joins after it. Returns the exit code of the
-/// verifier, given the third one's receipt, and the checks that failed.
+/// Three buyers enter a draw for one unit, and a fourth joins after the draw. Runs the verifier
+/// with the third buyer's receipt, and returns its exit code and the failed checks.
 fn verify(bug: Option<&str>) -> (i32, Vec<String>) {
     let directory = tempfile::tempdir().expect("a directory");
     let here = directory.path();

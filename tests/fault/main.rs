@@ -1,4 +1,5 @@
-//! A fault build from outside: `cargo test --workspace --features debug-fault --test fault`.
+//! Black-box tests of the fault build:
+//! `cargo test --workspace --features debug-fault --test fault`.
 
 mod draw;
 mod repair;
@@ -84,8 +85,8 @@ impl Broken {
         self.answer(request).expect("the node lives")
     }
 
-    /// Asks for what ends the node at its next write. A node writes by itself too, so it may be
-    /// gone before it answers.
+    /// Injects a fault that ends the node at its next write. A node also writes in the background,
+    /// so it may exit before it responds.
     fn doom(&mut self, request: &Value) {
         let error = self.answer(request).map(|answer| answer["error"].clone());
         assert!(error.is_none_or(|error| error.is_null()), "{request} was refused");
@@ -118,7 +119,7 @@ impl Broken {
     }
 }
 
-/// SIGKILL loses what was not synced, and nothing that was acknowledged.
+/// SIGKILL discards unsynced writes, but must not lose an acknowledged one.
 #[test]
 fn an_acknowledged_write_survives_a_simulated_power_loss() {
     let here = tempfile::tempdir().expect("a directory");

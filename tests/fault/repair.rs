@@ -1,4 +1,4 @@
-//! Power cuts during a repair, and the way back from a failed assertion in the rules.
+//! Power cuts during a repair, and recovery from a failed assertion in the domain rules.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::net::UnixStream;
@@ -33,7 +33,7 @@ fn control(cluster: &Cluster, request: &Value) -> Option<Value> {
 
 #[test]
 fn a_repair_is_finished_after_a_power_cut_at_any_step() {
-    /// Three records and three moved files.
+    /// A repair writes three records and moves three files.
     const STEPS: u64 = 6;
     let (mut cluster, sale) = shop("");
     let mut id = 3;

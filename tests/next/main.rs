@@ -1,8 +1,8 @@
 //! Nodes of two releases in one cluster: `PLAIN_BINARY=PATH cargo test -p firstcome
 //! --features next --test next`, where PATH is a binary that was built without the feature.
 //!
-//! This test is built with the feature, and so is the binary that belongs to it: it stands in for a
-//! later release (`crates/domain/src/next`).
+//! This test and its own binary are built with the feature, so that binary simulates a later
+//! release (`crates/domain/src/next`).
 
 #[path = "../support/mod.rs"]
 mod support;
@@ -18,11 +18,11 @@ use firstcome_domain::kernel::version::RELEASE;
 
 const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 
-/// Nodes of this release, and the one of the next.
+/// The indexes of the nodes that run this release. `NEXT` runs the next release.
 const PLAIN: [usize; 2] = [1, 2];
 const NEXT: usize = 0;
 
-/// What `--version` prints.
+/// Returns the `--version` output of the binary at `path`.
 fn version(path: &str) -> String {
     let asked = program(path, Path::new("."), &["--version"]).output();
     let asked = asked.unwrap_or_else(|error| panic!("{path}: {error}"));
@@ -58,14 +58,15 @@ impl Shop {
         Self { cluster, order }
     }
 
-    /// Sends a request with a key of its own until the answer is definite.
+    /// Retries a request, which has its own idempotency key, until the status is below 500.
     fn ask(&self, at: usize, request: Request<'_>) -> Response {
         until("a definite response", || {
             request.send(self.cluster.api(at)).ok().filter(|answer| answer.status < 500)
         })
     }
 
-    /// Buys through each of these nodes, pays, and asks once more through another one.
+    /// Orders through each of these nodes, then retries and pays the order through another node.
+    /// Returns the order ids.
     fn buy_through(&self, nodes: &[usize]) -> Vec<String> {
         let mut bought = Vec::new();
         for (at, customer) in nodes.iter().zip(self.cluster.customers(nodes.len())) {
@@ -85,14 +86,15 @@ impl Shop {
         bought
     }
 
-    /// Asks a node for what only the next release has.
+    /// Adds a note to an order, a command that only the next release has.
     fn note(&self, at: usize, order: &str) -> Response {
         let path = format!("/v1/admin/orders/{order}/notes");
         let body = json!({"text": "called"}).to_string();
         self.ask(at, Request::post(&path, &body).by(&self.cluster.admin))
     }
 
-    /// The command is refused before it is in the log: in the log, it would end the plain nodes.
+    /// Asserts that a note is refused before it reaches the log, where it would stop the older
+    /// nodes.
     fn refuses_notes(&self, order: &str) {
         let refused = self.note(NEXT, order);
         assert_eq!((refused.status, refused.text("code")), (409, "feature_unavailable"));
@@ -146,14 +148,14 @@ fn a_mixed_release_cluster_stays_consistent_and_old_nodes_exit_when_the_feature_
     let mut shop = Shop::new(Cluster::start_programs([OWN, &plain, &plain], &[]));
     let all = [PLAIN[0], PLAIN[1], NEXT];
 
-    // Whichever leads, all decide and store alike.
+    // Whichever release leads, all nodes reach the same decisions and the same state.
     for leader in [NEXT, PLAIN[0]] {
         shop.lead(leader);
         let bought = shop.buy_through(&all);
         shop.refuses_notes(&bought[0]);
         shop.agree();
     }
-    // And catch up after a crash, also of the leader.
+    // Nodes of both releases catch up after a crash, including a crash of the leader.
     shop.lead(NEXT);
     for killed in [NEXT, PLAIN[1]] {
         shop.cluster.kill(&[killed]);
@@ -165,10 +167,10 @@ fn a_mixed_release_cluster_stays_consistent_and_old_nodes_exit_when_the_feature_
     let bought = shop.buy_through(&all);
     shop.agree();
 
-    // An operator who raises the level too early ends the nodes that do not know it.
+    // Raising the feature level too early makes the nodes that do not support it exit.
     shop.lead(NEXT);
     let raise = Request::post("/v1/cluster/feature-levels", r#"{"to":8}"#).by(&shop.cluster.admin);
-    // The answer may be lost with the majority.
+    // The response may be lost, because a majority of the nodes exits.
     drop(raise.send(shop.cluster.api(NEXT)));
     for at in PLAIN {
         let (code, log) = shop.ended(at);
@@ -178,7 +180,7 @@ fn a_mixed_release_cluster_stays_consistent_and_old_nodes_exit_when_the_feature_
         assert!(last.contains(concat!("release ", env!("CARGO_PKG_VERSION"))), "{last}");
         shop.cluster.nodes[at].program = OWN.to_owned();
     }
-    // With the next release everywhere, the log goes on where it was.
+    // Once all nodes run the next release, they resume from the same log position.
     shop.cluster.restart(&PLAIN);
     for at in all {
         let noted = shop.note(at, &bought[0]);

@@ -32,7 +32,7 @@ fn ask(address: &str, token: &str, traceparent: &str) {
     assert!(response.starts_with("HTTP/1.1 200"), "{response}");
 }
 
-/// Takes one request of the exporter; its head and its body.
+/// Accepts one request from the exporter, and returns its head and body.
 fn take(collector: &TcpListener) -> (String, Vec<u8>) {
     let (mut stream, _) = collector.accept().expect("the exporter");
     let mut reader = BufReader::new(stream.try_clone().expect("a handle"));

@@ -8,7 +8,7 @@ use serde_json::Value;
 use crate::files::{files, pages, read, root};
 use crate::support::process::{code, run, stderr, stdout};
 
-/// What is not a page in `deploy/`, apart from settings and scripts.
+/// Returns the service, YAML and container files in `deploy/`.
 fn deployed() -> Vec<PathBuf> {
     files("deploy", &[".service", ".yaml", "Containerfile"])
 }
@@ -35,7 +35,7 @@ fn code_of(page: &str) -> (Vec<String>, Vec<String>) {
 /// The simple commands of a shell line, split into words.
 fn commands_of(line: &str) -> Vec<Vec<String>> {
     let mut commands = vec![vec![String::new()]];
-    // The current quote character, and that outside of each open substitution.
+    // The current quote character, and a stack of the quotes around the open substitutions.
     let mut quote = None;
     let mut outside = Vec::new();
     for c in line.chars() {
@@ -142,7 +142,7 @@ impl Help {
         })
     }
 
-    /// What is wrong with a command line, if anything.
+    /// Returns the problem with a command line, or `None` if it is valid.
     fn problem(&mut self, arguments: &[String]) -> Option<String> {
         let mut path = Vec::new();
         let mut rest = arguments.iter().peekable();
@@ -227,7 +227,7 @@ fn documents_and_deploy_files_use_existing_commands_and_flags() {
         .collect();
     assert!(wrong.is_empty(), "{}", wrong.join("\n"));
     let sources: BTreeSet<&str> = typed.iter().map(|(source, _)| source.as_str()).collect();
-    // One of each kind of file: a search that finds nothing proves nothing.
+    // Requires a command from each kind of file, so that the test cannot pass by finding nothing.
     for source in [
         "README.md",
         "cluster.toml",
@@ -238,7 +238,7 @@ fn documents_and_deploy_files_use_existing_commands_and_flags() {
         assert!(sources.contains(source), "no command was found in {source}: {sources:?}");
     }
 
-    // Checks the check: each of these is wrong in a different way.
+    // Tests the checker itself: each of these commands is wrong in a different way.
     for bad in [
         "frobnicate",
         "serve --nodes n1",

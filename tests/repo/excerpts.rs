@@ -1,8 +1,8 @@
-//! Code that a page shows is the code in the repository.
+//! Code excerpts in the docs must match the code in the repository.
 
 use crate::files::read;
 
-/// The excerpts of a page: the file named in front of each block of Rust, and its lines.
+/// Returns each Rust code block of a page: the file named before the block, and the block's lines.
 fn excerpts(page: &str) -> Vec<(String, Vec<String>)> {
     let mut found: Vec<(String, Vec<String>)> = Vec::new();
     let mut named = None;
@@ -24,7 +24,7 @@ fn excerpts(page: &str) -> Vec<(String, Vec<String>)> {
     found
 }
 
-/// Whether the lines stand in the text one after the other, blank lines aside.
+/// Returns whether `text` contains `lines` consecutively, ignoring blank lines.
 fn stands_in(lines: &[String], text: &str) -> bool {
     let text: Vec<&str> = text.lines().filter(|line| !line.trim().is_empty()).collect();
     text.windows(lines.len()).any(|window| window == lines)
@@ -38,7 +38,7 @@ fn code_excerpts_in_the_docs_match_their_source_files() {
         assert!(stands_in(&lines, &read(&file)), "{file} has no such lines:\n{}", lines.join("\n"));
     }
 
-    // Checks the check.
+    // Tests the checker itself.
     let lines = |text: &str| text.lines().map(str::to_owned).collect::<Vec<_>>();
     assert!(stands_in(&lines("b\nc"), "a\nb\n\nc"));
     assert!(!stands_in(&lines("b\nd"), "a\nb\nc\nd"));

@@ -1,8 +1,8 @@
-//! Which source file uses which, read from the text of one crate.
+//! Builds the import graph between the files of one crate from their source text.
 
 use std::collections::{BTreeMap, BTreeSet};
 
-/// A module or an item, from the root of its crate.
+/// The path of a module or an item, starting at its crate's root.
 pub(crate) type Path = Vec<String>;
 
 /// The files of a crate by their modules.
@@ -10,7 +10,7 @@ pub(crate) struct Crate(BTreeMap<Path, Source>);
 
 #[derive(Default)]
 struct Source {
-    /// What `use` brings in, by the name that it gets.
+    /// The paths imported with `use`, keyed by their local name.
     imports: BTreeMap<String, Path>,
     /// Every path in its code.
     paths: Vec<Path>,
@@ -50,7 +50,8 @@ impl Crate {
         used.filter(|it| !module.starts_with(it) && !it.starts_with(module)).collect()
     }
 
-    /// The file that declares what a path names, behind any re-exports. `None` for another crate's.
+    /// Returns the file that declares the item at `path`, following re-exports. Returns `None` for
+    /// an item of another crate.
     fn file_of(&self, from: &Path, path: &[String], hops: u8) -> Option<&Path> {
         let mut at = from.clone();
         for (place, name) in path.iter().enumerate() {
@@ -60,7 +61,8 @@ impl Crate {
                 ("super", _) => drop(at.pop()),
                 ("self", _) => {}
                 _ if self.0.contains_key(&child) => at = child,
-                // A macro may import from its own file, which would never end.
+                // Limits the hops, because an import inside a macro can refer to its own file and
+                // loop forever.
                 (_, Some(import)) if hops < 8 => {
                     return self.file_of(&at, &[import, &path[place + 1..]].concat(), hops + 1);
                 }
@@ -140,7 +142,7 @@ fn is_name(token: &str) -> bool {
     token.starts_with(|c: char| c.is_alphabetic() || c == '_')
 }
 
-/// Words, `::` and other signs, without the lines that are comments.
+/// Splits code into words, `::` and punctuation, skipping comment lines.
 fn tokens(code: &str) -> Vec<&str> {
     let mut tokens = Vec::new();
     for mut rest in code.lines().map(str::trim).filter(|line| !line.starts_with("//")) {

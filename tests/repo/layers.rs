@@ -1,4 +1,4 @@
-//! The structure of the code: crates use only those below them, and no files use each other.
+//! Checks the code structure: crates depend only on lower layers, and files have no import cycles.
 
 use std::path::{Path, PathBuf};
 
@@ -13,7 +13,7 @@ fn code_map() -> Vec<String> {
     rows.map(|(folder, _)| folder.to_owned()).collect()
 }
 
-/// Our crates that a crate is built with, by the last part of their names.
+/// Returns the workspace crates that a crate depends on, by the last part of their names.
 fn dependencies(folder: &str) -> Vec<String> {
     let manifest = read(Path::new(folder.trim_start_matches("src")).join("Cargo.toml"));
     let (_, rest) = manifest.split_once("\n[dependencies]\n").expect("dependencies");

@@ -1,4 +1,4 @@
-//! What the documents name exists: commands, settings, metrics, files, links and code.
+//! Checks that the commands, settings, metrics, files, links and code named in the docs exist.
 
 mod documents;
 mod excerpts;

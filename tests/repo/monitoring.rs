@@ -28,7 +28,8 @@ fn dashboards_alerts_and_operator_docs_mention_only_metrics_that_nodes_export() 
     let known = names(&metrics);
     let mut texts = queries();
     texts.push(read(ALERTS));
-    // Elsewhere, such words are also crates, cookies and packages.
+    // Only operator pages are checked. On other pages, such names may be crates, cookies or
+    // packages.
     let is_for_operators = |page: &&PathBuf| {
         let folders = ["docs/operate", "docs/runbook"];
         let references = ["traffic.md", "restore-rules.md", "cluster-rules.md"];

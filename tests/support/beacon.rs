@@ -21,11 +21,11 @@ const TAG: &[u8] = b"BLS_SIG_BLS12381G1_XMD:SHA-256_SSWU_RO_NUL_";
 #[derive(Clone, Copy, PartialEq, Eq)]
 pub(crate) enum Relay {
     Honest,
-    /// Sends the signature of the round before.
+    /// Sends the previous round's signature.
     Lying,
-    /// Sends the right point in its other encoding, which has another hash.
+    /// Sends the correct signature in uncompressed form, which has a different hash.
     Uncompressed,
-    /// Sends the right round behind a megabyte of blanks.
+    /// Sends the correct round after a megabyte of whitespace.
     Bloated,
     /// Never responds.
     Silent,
@@ -37,9 +37,9 @@ pub(crate) struct Beacon {
     pub(crate) genesis_time: u64,
     /// While it is set, honest relays have no rounds.
     is_late: AtomicBool,
-    /// How far its clock is ahead.
+    /// How far the chain's clock is ahead of real time.
     ahead_seconds: AtomicU64,
-    /// Requests for a round that was not due.
+    /// The number of requests for a round that was not yet due.
     early: AtomicUsize,
 }
 
@@ -97,7 +97,8 @@ impl Beacon {
         ]
     }
 
-    /// Moves its clock. Call it before you move the test clock of the nodes as far.
+    /// Advances the chain's clock. Call this before advancing the nodes' test clock by the same
+    /// amount.
     pub(crate) fn advance(&self, seconds: u64) {
         self.ahead_seconds.fetch_add(seconds, Ordering::SeqCst);
     }
@@ -110,12 +111,12 @@ impl Beacon {
         self.early.load(Ordering::SeqCst)
     }
 
-    /// In hex.
+    /// Returns the chain's public key in hex.
     pub(crate) fn public_key(&self) -> String {
         hex::encode(self.key.sk_to_pk().compress())
     }
 
-    /// What relays call it, in hex.
+    /// Returns the chain hash, by which relays identify the chain, in hex.
     pub(crate) fn hash(&self) -> String {
         hex::encode(Sha256::digest(self.public_key()))
     }

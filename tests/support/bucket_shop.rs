@@ -26,7 +26,8 @@ const SETTINGS: &str = "--url https://localhost --accept-acme-terms --set node.p
 /// The access key of the bucket.
 pub(crate) const BUCKET_KEY: &str = "--key-id id --secret-file s3.secret";
 
-/// All that outlives the hosts: the outside services, and the owner's copy of the master key.
+/// Everything that outlives the hosts: the external services and the owner's copy of the master
+/// key.
 pub(crate) struct World {
     pub(crate) stripe: StripeServer,
     pub(crate) relay: Relay,
@@ -36,7 +37,7 @@ pub(crate) struct World {
 
 pub(crate) struct Host {
     pub(crate) node: Option<Started>,
-    /// Its loopback address, which is also the name of its folder.
+    /// The host's loopback address, which is also the name of its folder.
     pub(crate) name: String,
     pub(crate) api: String,
     here: PathBuf,
@@ -100,18 +101,18 @@ impl World {
         )
     }
 
-    /// Restores the shop from its bucket on a new host, and starts that.
+    /// Restores the shop from its bucket on a new host, and starts that host.
     pub(crate) fn restore(&self) -> Host {
         self.restore_with(|line| line)
     }
 
-    /// The same with a changed command.
+    /// Like `restore`, but first passes the `init` command line through `change`.
     pub(crate) fn restore_with(&self, change: impl Fn(String) -> String) -> Host {
         let name = own_host();
         self.start(&name, &ok(self.here(), &change(self.init_from(&name))))
     }
 
-    /// Adds two hosts to the shop of `first`, and returns all three once they vote.
+    /// Adds two hosts to the shop of `first`, and returns all three once they are voters.
     pub(crate) fn grow(&self, first: Host) -> Vec<Host> {
         let mut hosts = vec![first];
         for voters in 2..=3 {
@@ -165,13 +166,13 @@ impl World {
 }
 
 impl Host {
-    /// Starts its node, and waits until that is ready.
+    /// Starts the host's node, and waits until it is ready.
     pub(crate) fn start(&mut self) {
         self.launch();
         until("it is ready", || (self.status_of("/readyz") == Some(200)).then_some(()));
     }
 
-    /// Starts its node, in place of any that runs.
+    /// Starts the host's node, killing any that is already running.
     pub(crate) fn launch(&mut self) {
         self.node = None;
         let log = format!("{}.log", self.name);
@@ -279,7 +280,7 @@ impl Buyer<'_> {
         id_of(&payment)
     }
 
-    /// Has the shop take the money.
+    /// Confirms the payment, so that the shop captures the money.
     pub(crate) fn confirm(&self, api: &str, payment: &str) -> Option<Value> {
         let path = format!("/v1/payments/{payment}/confirmations");
         self.post(api, &path, &json!({ "amount": PRICE }).to_string())

@@ -8,7 +8,7 @@ use base64::engine::general_purpose::STANDARD;
 use crate::support::cluster::Cluster;
 use crate::support::process::ok;
 
-/// Gives stopped nodes certificates of an authority that is valid for this long.
+/// Creates a CA that is valid for `days` days, and issues a certificate to each stopped node.
 pub(crate) fn certify_nodes(cluster: &mut Cluster, days: u16) {
     ok(cluster.directory(), &format!("certs init --days {days}"));
     for at in 0..cluster.nodes.len() {
@@ -28,7 +28,7 @@ pub(crate) fn peer_settings(ca: &str, own: &str) -> String {
     format!("--set=tls.ca={ca}.pem --set=tls.cert={own}.pem --set=tls.key={own}.key")
 }
 
-/// Bytes as a PEM file has them.
+/// Encodes DER bytes as PEM.
 pub(crate) fn pem(label: &str, der: &[u8]) -> String {
     format!("-----BEGIN {label}-----\n{}\n-----END {label}-----\n", STANDARD.encode(der))
 }

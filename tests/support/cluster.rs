@@ -18,8 +18,8 @@ use crate::support::process::{OWN, Running, code, program, run, signal, stderr, 
 pub(crate) const PATIENCE: Duration = Duration::from_mins(1);
 /// Pause between two checks of a condition.
 const POLL_PAUSE: Duration = Duration::from_millis(25);
-/// Below the kernel's range for outgoing connections, so that none of them can take a node's port
-/// while the node is down, and below the range in which `demo` and `bench` pick theirs.
+/// The ports for nodes. They are below the kernel's ephemeral range, so that no outgoing connection
+/// can take a node's port while the node is down, and below the range that `demo` and `bench` use.
 const PORTS: std::ops::Range<u64> = 10_000..15_000;
 const NODES: usize = 3;
 /// How much of each node's log a failed test shows.
@@ -32,13 +32,13 @@ pub(crate) struct Node {
     /// Whether it forms a new cluster when it starts without data, or waits to be added to one.
     pub(crate) forms_cluster: bool,
     pub(crate) log: PathBuf,
-    /// What it runs from its next start on.
+    /// The binary that the node runs at its next start.
     pub(crate) program: String,
     /// More arguments for `serve`.
     pub(crate) extra: Vec<String>,
     /// More environment variables.
     pub(crate) environment: Vec<(&'static str, String)>,
-    /// Its master key, from its next start on.
+    /// The master key file that the node uses at its next start.
     pub(crate) key_file: String,
     pub(crate) process: Option<Running>,
 }
@@ -85,7 +85,7 @@ impl Cluster {
         Self::start_programs([OWN; NODES], extra)
     }
 
-    /// The same, with a program for each node.
+    /// Like `start`, but with a separate binary for each node.
     pub(crate) fn start_programs(programs: [&str; NODES], extra: &[(usize, &[&str])]) -> Self {
         let mut cluster = Self::stopped(programs, extra);
         cluster.restart(&[0, 1, 2]);
@@ -167,7 +167,7 @@ impl Cluster {
         node.process = Some(Running(child));
     }
 
-    /// Where the nodes run.
+    /// Returns the working directory of the nodes.
     pub(crate) fn directory(&self) -> &Path {
         self.directory.path()
     }

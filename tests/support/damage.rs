@@ -1,4 +1,4 @@
-//! What tests of damaged nodes ask of a cluster.
+//! Cluster helpers for tests of damaged nodes.
 
 use std::fs;
 use std::path::PathBuf;
@@ -93,7 +93,7 @@ impl Cluster {
             .collect()
     }
 
-    /// Deletes those folders, which allows another repair on the same day.
+    /// Deletes the node's `damaged-*` folders, which allows another repair on the same day.
     pub(crate) fn allow_repair(&self, at: usize) {
         for folder in self.old_files(at) {
             fs::remove_dir_all(folder).expect("it is deleted");

@@ -1,4 +1,5 @@
-//! Draws to verify: the example of the docs, and a node with a beacon and a clock that the test moves.
+//! Draws for tests to verify: the example from the docs, and a node whose beacon and clock the test
+//! controls.
 
 use std::path::Path;
 use std::process::Output;
@@ -44,7 +45,7 @@ impl DrawShop {
         serde_json::from_str(&printed).expect("JSON")
     }
 
-    /// The same without `--json`, whatever comes of it.
+    /// Runs a command line with the master key and without `--json`. Does not check the exit code.
     pub(crate) fn run(&self, line: &str) -> Output {
         let line = format!("{line} --url http://{}", self.address);
         run(self.data.path(), &line.split(' ').collect::<Vec<_>>())
@@ -68,13 +69,13 @@ impl DrawShop {
         self.json(&format!("waitlist join --sale {sale} --subject usr_{buyer:026}"))
     }
 
-    /// The entry of a receipt as it is now.
+    /// Returns the current state of the entry that a receipt belongs to.
     pub(crate) fn entry(&self, receipt: &Value, buyer: u32) -> Value {
         let id = receipt["id"].as_str().expect("an id");
         self.json(&format!("waitlist show {id} --subject usr_{buyer:026}"))
     }
 
-    /// Moves the clocks past the opening and its round.
+    /// Advances both clocks past the sale's opening and the beacon round of its draw.
     pub(crate) fn open(&self) {
         self.beacon.advance(3660);
         ok(self.data.path(), &format!("clock advance 61m --url http://{}", self.address));
@@ -96,7 +97,7 @@ impl DrawShop {
         self.home.path()
     }
 
-    /// Writes a file of the buyer's.
+    /// Writes a JSON file into the buyer's directory.
     pub(crate) fn keep(&self, name: &str, json: &Value) {
         std::fs::write(self.home().join(name), json.to_string()).expect("it is written");
     }
@@ -107,7 +108,7 @@ pub(crate) fn verify(directory: &Path, arguments: &str) -> Output {
     run(directory, &["verify", "draw"].into_iter().chain(arguments.split(' ')).collect::<Vec<_>>())
 }
 
-/// The block that follows the name of a file in the example.
+/// Returns the code block that follows the file name `name` in the docs' example.
 pub(crate) fn example_file(name: &str) -> &'static str {
     let example = PAGE.split_once("## Example").expect("the example").1;
     let block = example.split_once(&format!("`{name}`")).expect("the name").1.split("```").nth(1);

@@ -27,14 +27,14 @@ pub(crate) struct Request<'a> {
 #[derive(Debug)]
 pub(crate) struct Response {
     pub(crate) status: u16,
-    /// Names in lower case.
+    /// The headers, with their names in lower case.
     headers: Vec<(String, String)>,
-    /// `Null` if it is not JSON.
+    /// The parsed body, or `Null` if it is not JSON.
     pub(crate) body: Value,
 }
 
 impl<'a> Request<'a> {
-    /// A read.
+    /// Creates a `GET` request.
     pub(crate) const fn get(path: &'a str) -> Self {
         Self {
             method: "GET",
@@ -47,7 +47,7 @@ impl<'a> Request<'a> {
         }
     }
 
-    /// A write.
+    /// Creates a `POST` request.
     pub(crate) const fn post(path: &'a str, body: &'a str) -> Self {
         Self { method: "POST", path, token: None, key: None, body, is_page: false, language: None }
     }
@@ -57,7 +57,7 @@ impl<'a> Request<'a> {
         Self { method: "DELETE", ..Self::get(path) }
     }
 
-    /// A change.
+    /// Creates a `PATCH` request.
     pub(crate) const fn patch(path: &'a str, body: &'a str) -> Self {
         Self { method: "PATCH", path, token: None, key: None, body, is_page: false, language: None }
     }
@@ -136,7 +136,7 @@ fn incomplete() -> io::Error {
     io::Error::new(io::ErrorKind::UnexpectedEof, "incomplete response")
 }
 
-/// A keep-alive connection that reads without a token.
+/// A keep-alive connection for unauthenticated `GET` requests.
 pub(crate) struct Reader {
     address: String,
     /// Opened by the first read.
@@ -198,7 +198,7 @@ impl Response {
             .collect();
         let answer = Self { status, headers, body: serde_json::from_str(body).unwrap_or_default() };
         let whole = answer.header("content-length").and_then(|bytes| bytes.parse().ok());
-        // An answer without content has no length (RFC 9110, 8.6).
+        // A 204 response has no `Content-Length` (RFC 9110, 8.6).
         let whole = if status == 204 { Some(0) } else { whole };
         (whole == Some(body.len())).then_some(answer)
     }

@@ -11,16 +11,17 @@ use crate::support::process::{Running, firstcome, stdout};
 use crate::support::serve::serving;
 
 const PAGE: &str = include_str!("../../docs/integrate/tokens.md");
-/// The user `alice` of the issuer that all recipes name, as docs/reference/issuers.md says.
+/// The user id for `alice` of the issuer that all recipes use, derived as docs/reference/issuers.md
+/// describes.
 pub(crate) const ALICE: &str = "usr_0651DA7N9WHKH8KRPKGSAMDZ35";
 pub(crate) const MASTER_KEY: &str = "AAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAAA=";
-/// The ports are overridden.
+/// The configuration of a one-node cluster. The ports are overridden at startup.
 pub(crate) const NODE: &str = "cluster.nodes = [{ name = \"n1\", api = \"127.0.0.1:8081\", \
                     peer = \"127.0.0.1:9091\" }]\n";
 pub(crate) const SERVE: &[&str] =
     &["serve", "--config", "c.toml", "--node", "n1", "--listen", "127.0.0.1:0", "--bootstrap"];
 
-/// For a change of a key file to be noticed. It takes 2 s.
+/// The longest wait for a node to notice a changed key file. It normally takes 2 s.
 const NOTICED_MAX: Duration = Duration::from_secs(30);
 
 pub(crate) fn recipes() -> PathBuf {
@@ -35,7 +36,7 @@ pub(crate) fn settings(algorithm: &str) -> &'static str {
     blocks.next().unwrap_or_else(|| panic!("docs/integrate/tokens.md shows no {wanted}"))
 }
 
-/// A node of its own, with the settings of the page, in a directory with the keys of a recipe.
+/// A node with the settings from the docs page, running in a directory that has a recipe's keys.
 pub(crate) struct Shop<'d> {
     dir: &'d Path,
     address: String,
@@ -43,12 +44,12 @@ pub(crate) struct Shop<'d> {
 }
 
 impl<'d> Shop<'d> {
-    /// With the settings that the page shows for this algorithm.
+    /// Starts a node with the settings that the docs page shows for this algorithm.
     pub(crate) fn open(dir: &'d Path, algorithm: &str) -> Self {
         Self::start(dir, settings(algorithm), None)
     }
 
-    /// With these settings, trusting the authorities in this file.
+    /// Starts a node with these settings. It trusts the CA certificates in the file `authorities`.
     pub(crate) fn start(dir: &'d Path, settings: &str, authorities: Option<&Path>) -> Self {
         std::fs::write(dir.join("c.toml"), format!("{NODE}{settings}")).expect("the file");
         let mut command = firstcome(dir, SERVE);

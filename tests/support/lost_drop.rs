@@ -14,7 +14,7 @@ use crate::support::process::ok;
 
 const UNITS: u32 = 8;
 const DRAW_UNITS: u32 = 2;
-/// The drop is destroyed within this time, at the end of which it has sold out and been drawn.
+/// The hosts are destroyed within this time. By its end, the sale is sold out and the draw is done.
 const DROP_MS: u64 = 4000;
 /// How long a buyer takes for each step.
 const STEP: Duration = Duration::from_millis(60);
@@ -25,8 +25,8 @@ struct Drop {
     draw: String,
 }
 
-/// Runs one round that begins with the shop on `hosts`, and returns the host that it was restored on.
-/// `seed` chooses the moments. Of three hosts, the leader is lost first.
+/// Runs one round that begins with the shop on `hosts`, and returns the host that it was restored
+/// on. `seed` decides when the hosts are destroyed. With three hosts, the leader goes first.
 pub(crate) fn lose_and_restore(world: &World, mut hosts: Vec<Host>, seed: u64) -> Host {
     let moment = Duration::from_millis((seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32) % DROP_MS);
     let buyers = world.buyers(16);
@@ -52,7 +52,7 @@ pub(crate) fn lose_and_restore(world: &World, mut hosts: Vec<Host>, seed: u64) -
             let is_over = &is_over;
             scope.spawn(move || take_part(buyer, number, drop, apis, is_over));
         }
-        // The sleeps only choose the moments; the result must not depend on them.
+        // The sleeps only decide when hosts are destroyed; the result must not depend on them.
         if hosts.len() > 1 {
             thread::sleep(moment / 3);
             hosts.remove(leader);

@@ -1,6 +1,6 @@
-//! What tells a fault build from a plain one, by its bytes.
+//! Distinguishes a fault build from a normal build by searching the binary.
 
-/// Text that only the fault build has a use for.
+/// Strings that only the fault build should contain.
 pub(crate) const MARKERS: &[&str] = &[
     "FIRSTCOME_FAULT_",
     "+fault (",

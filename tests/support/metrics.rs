@@ -11,7 +11,7 @@ use crate::support::process::OWN;
 
 const DASHBOARD: &str = include_str!("../../deploy/grafana/firstcome.json");
 
-/// What `/metrics` shows on two nodes of one cluster.
+/// The `/metrics` output of the leader and of a follower of one cluster.
 pub(crate) struct Scrape {
     pub(crate) leader: String,
     pub(crate) follower: String,
@@ -29,7 +29,7 @@ impl Scrape {
         }
         cluster.restart(&[0, 1, 2]);
         let sale = cluster.sale(5, "2026-01-01T00:00:00Z");
-        // It takes connections and never answers.
+        // A webhook endpoint that accepts connections and never responds.
         let receiver = TcpListener::bind("127.0.0.1:0").expect("a port");
         let url = format!("http://{}/events", receiver.local_addr().expect("its address"));
         cluster.create("/v1/admin/webhooks", "hook", &json!({ "url": url }));

@@ -1,4 +1,4 @@
-//! A shop that `firstcome init` has written, from its start to its first admin.
+//! Helpers that start a shop created by `firstcome init`, and create its first admin.
 
 use std::fs::File;
 use std::path::{Path, PathBuf};
@@ -65,7 +65,7 @@ pub(crate) fn create_admin(here: &Path, address: &str, token: &str) {
     until("there is an admin", || {
         let reply = Request::post("/v1/auth/setup", &body.to_string()).send(address).ok()?;
         assert!(!matches!(reply.status, 403 | 422), "{reply:?}");
-        // On a busy machine, an earlier attempt may have succeeded unseen.
+        // On a busy machine, an earlier attempt may have succeeded although its response was lost.
         (reply.status == 201 || reply.text("code") == "admin_exists").then_some(())
     });
 }

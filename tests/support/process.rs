@@ -17,28 +17,28 @@ pub(crate) fn program(path: &str, directory: &Path, arguments: &[&str]) -> Comma
     for (name, _) in std::env::vars().filter(|(name, _)| name.starts_with("FIRSTCOME_")) {
         command.env_remove(name);
     }
-    // Not the session of the developer who runs the tests.
+    // Keeps tests away from the session file of the developer who runs them.
     command.env("FIRSTCOME_SESSION_FILE", directory.join("session.json"));
     command.args(arguments).current_dir(directory).stdin(Stdio::null());
     command
 }
 
-/// Runs it until it exits.
+/// Runs `firstcome` with these arguments, and waits until it exits.
 pub(crate) fn run(directory: &Path, arguments: &[&str]) -> Output {
     firstcome(directory, arguments).output().expect("the program starts")
 }
 
-/// Its exit code; -1 for a signal.
+/// Returns the exit code, or -1 if a signal ended the process.
 pub(crate) fn code(output: &Output) -> i32 {
     output.status.code().unwrap_or(-1)
 }
 
-/// Its standard output.
+/// Returns the standard output as text.
 pub(crate) fn stdout(output: &Output) -> String {
     String::from_utf8_lossy(&output.stdout).into_owned()
 }
 
-/// Its standard error.
+/// Returns the standard error as text.
 pub(crate) fn stderr(output: &Output) -> String {
     String::from_utf8_lossy(&output.stderr).into_owned()
 }

@@ -41,7 +41,8 @@ pub(crate) fn serving(mut command: Command) -> (Running, String, JoinHandle<Vec<
 
 /// Stops a node with SIGTERM; returns its exit code.
 pub(crate) fn terminate(mut node: Running) -> i32 {
-    // `wait` would close it, and a node with --stop-with-parent would exit at once.
+    // Keeps stdin open. `wait` would close it, and a node with --stop-with-parent would exit at
+    // once.
     let _stdin = node.0.stdin.take();
     node.signal("TERM");
     node.0.wait().expect("the node ends").code().unwrap_or(-1)

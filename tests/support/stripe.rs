@@ -5,7 +5,7 @@ use std::sync::{Arc, Mutex, MutexGuard};
 use firstcome_stand_ins::stripe::Stripe;
 use firstcome_stand_ins::{Account, Books as _, Request, serve};
 
-/// An account that is served until the process ends.
+/// A mock Stripe server with one account. It runs until the process ends.
 pub(crate) struct StripeServer {
     pub(crate) url: String,
     account: Arc<Mutex<Account<Stripe>>>,

@@ -9,19 +9,20 @@ use crate::support::process::{OWN, Running, program};
 
 /// The folder of the scripts that stage the faults of the runbook.
 pub(crate) const STAGING: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/runbook");
-/// Comes after the output of each command.
+/// A marker that the shell prints after the output of each command.
 const END: &str = "-- end of output --";
 
 /// A command of the page.
 #[derive(Default)]
 pub(crate) struct Step {
-    /// It runs in the first terminal, and goes on.
+    /// Whether the command starts a node, which keeps running in the first terminal.
     pub(crate) is_node: bool,
     pub(crate) command: String,
     pub(crate) printed: String,
 }
 
-/// The commands in the `console` blocks of a page, each behind a `$`, or a `>` that continues it.
+/// Parses the commands in a page's `console` blocks. A command starts with `$`, and continues on
+/// lines that start with `>`.
 pub(crate) fn steps(page: &str) -> Vec<Step> {
     let mut steps = Vec::<Step>::new();
     let mut inside = None;
@@ -43,7 +44,7 @@ pub(crate) fn steps(page: &str) -> Vec<Step> {
     steps
 }
 
-/// Whether a text is as the page says, where `...` stands for anything.
+/// Returns whether `printed` matches the expected output `page`, in which `...` is a wildcard.
 pub(crate) fn fits(printed: &str, page: &str) -> bool {
     let Some((start, rest)) = page.split_once("...") else { return printed == page };
     // Splitting from the left reads four dots as a wildcard followed by a full stop.
@@ -54,7 +55,7 @@ pub(crate) fn fits(printed: &str, page: &str) -> bool {
     between.and_then(skip).is_some()
 }
 
-/// A terminal.
+/// A bash process that runs commands one at a time, like a terminal.
 pub(crate) struct Shell {
     _bash: Running,
     input: ChildStdin,
@@ -63,7 +64,7 @@ pub(crate) struct Shell {
 
 impl Shell {
     pub(crate) fn open(directory: &Path) -> Self {
-        // No page takes as long: a command that hangs ends with its shell.
+        // The timeout ends the shell if a command hangs. No page needs that long.
         let mut bash = terminal("timeout", directory);
         bash.args(["300", "bash"]);
         let mut bash = bash.stdin(Stdio::piped()).stdout(Stdio::piped()).spawn().expect("bash");
@@ -103,7 +104,8 @@ pub(crate) fn terminal(name: &str, directory: &Path) -> Command {
     command
 }
 
-/// A loopback address that no other test uses, so that all can have the ports of the pages.
+/// Returns a loopback address that no other test uses, so that every test can use the port numbers
+/// from the docs.
 pub(crate) fn own_host() -> String {
     static NEXT: AtomicU8 = AtomicU8::new(1);
     let [.., high, low] = std::process::id().to_be_bytes();

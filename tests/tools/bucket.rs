@@ -1,4 +1,4 @@
-//! Backups and lost hosts with a real S3 server, `SeaweedFS`. Amazon's own client looks at the result.
+//! Backups and lost hosts with a real S3 server, `SeaweedFS`. Amazon's client checks the result.
 
 use std::fmt::Write as _;
 use std::fs::{self, File};
@@ -151,7 +151,8 @@ fn multipart_backups_are_uploaded_to_a_bucket_with_object_lock_and_older_ones_ar
     ok(here, "backup verify newest");
 }
 
-/// Loses the shop's hosts at 20 moments, one after the other. `hosts` prepares each round.
+/// Destroys and restores the shop in 20 rounds, each at a different moment. `hosts` prepares each
+/// round.
 fn lose_twenty_times(first_seed: u64, hosts: impl Fn(&World, Host) -> Vec<Host>) {
     let here = tempfile::tempdir().expect("a directory");
     let (_weed, port) = seaweedfs(here.path());

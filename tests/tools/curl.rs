@@ -1,4 +1,4 @@
-//! A node as curl sees it.
+//! Tests a node with curl as the client.
 
 use std::path::Path;
 use std::process::Command;

@@ -33,7 +33,7 @@ fn the_shipped_unit_file_passes_systemd_analyze_verify_and_security() {
     let here = tempfile::tempdir().expect("a directory");
     require("systemd-analyze --offline=true --version", "systemd 250 or later");
     let unit = std::fs::read_to_string(deploy().join("firstcome@.service")).expect("the unit");
-    // It names the installed program, which is not there.
+    // The unit refers to the installed binary, which does not exist here.
     let unit = unit.replace("/usr/bin/firstcome", OWN);
     std::fs::write(here.path().join("firstcome@.service"), unit).expect("written");
     let analyze = |arguments: &[&str]| {
@@ -101,7 +101,7 @@ fn a_node_in_the_systemd_units_sandbox_exports_process_metrics_and_writes_backup
     });
 }
 
-/// Copies of the unit of 0.1.0 have this line.
+/// Copies of the systemd unit from release 0.1.0 still have `ProcSubset=pid`.
 #[test]
 fn without_access_to_proc_stat_only_the_process_start_time_metric_is_missing() {
     let here = tempfile::tempdir().expect("a directory");

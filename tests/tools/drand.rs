@@ -1,5 +1,5 @@
-//! What a draw borrows, checked by those it borrows from: drand's client reads the beacon of our
-//! tests, and the shuffle of Lodestar, an Ethereum client, agrees with ours.
+//! Checks a draw's algorithms against independent implementations: drand's client reads our test
+//! beacon, and the shuffle of Lodestar, an Ethereum client, matches ours.
 
 use std::path::Path;
 use std::process::Command;

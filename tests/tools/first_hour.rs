@@ -11,7 +11,7 @@ use crate::support::http::Request;
 use crate::support::process::{OWN, Running, code, program, stderr};
 use crate::support::transcript::{Shell, Step, fits, steps, terminal};
 
-/// Both pages use the same ports.
+/// Serializes the tests of the first-hour page and the README, which use the same ports.
 static PORTS: Mutex<()> = Mutex::new(());
 
 #[test]
@@ -70,7 +70,7 @@ fn follow(page: &str) -> usize {
         });
         node = Some(Running(child));
         if command.contains("demo") {
-            // This ends early if the demo does.
+            // This also stops reading if the demo exits early.
             let shown: Vec<_> = lines.iter().take_while(|it| !it.starts_with("Ctrl-C")).collect();
             let shown = shown.join("\n");
             assert!(fits(&shown, printed.trim_end()), "{shown}\n-- the page says:\n{printed}");

@@ -37,7 +37,7 @@ fn every_command_in_the_going_live_guide_prints_the_documented_output() {
     }
 }
 
-/// Runs a command on a terminal, where somebody types this and then ends the input.
+/// Runs a command in a pseudo-terminal, types `typed`, and then closes the input.
 fn on_terminal(here: &Path, command: &str, typed: &str) -> Output {
     require("script --version", "bsdutils");
     let mut script = terminal("script", here);

@@ -1,4 +1,5 @@
-//! Third-party tools. One that is missing fails the test, with a message that says what to install.
+//! Finds and installs third-party tools. A missing tool fails the test with a message that says
+//! what to install.
 
 use std::path::Path;
 use std::process::Command;

@@ -1,5 +1,5 @@
-//! What others make of `/openapi.json`: linters, clients that are generated from it, and Schemathesis, an
-//! API fuzzer, which compares it with a real node.
+//! Checks `/openapi.json` with third-party tools: linters, client generators, and Schemathesis, an
+//! API fuzzer that compares the document with a real node.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fmt::Write as _;
@@ -15,15 +15,15 @@ use crate::support::serve::development_node;
 
 const PASSWORD: &str = "correct horse battery";
 
-/// The examples of the document, and a random request for each route, the same every time.
+/// Schemathesis arguments for the document's examples and one seeded random request per route.
 const SHORT: &str = "--phases examples,fuzzing --max-examples 1 --seed 1 --no-color \
                      --continue-on-failure openapi.json --exclude-operation-id erase_me";
-/// Values at the limits of every field as well.
+/// Schemathesis arguments that also test the boundary values of every field.
 const WHOLE: &str = "--phases examples,coverage,fuzzing --max-examples 1 --seed 1 --no-color \
                      --continue-on-failure openapi.json";
 
-/// What a schema cannot say is no failure: an invented cursor, code or version is refused although it
-/// has the right shape, and so are two fields that exclude each other.
+/// Schemathesis settings that allow rejections which a schema cannot express: a well-formed but
+/// invented cursor, code or version, and two mutually exclusive fields.
 const SETTINGS: &str = r#"
 hooks = "hooks.py"
 [checks]
@@ -40,10 +40,10 @@ include-operation-id = "upload_image" # Invented bytes are no picture.
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 "#;
 
-/// Leaves out requests that are right although the document does not list them, with an unknown header
-/// field or a number above that of `int64`; those that wait for a revision of the far future; and those
-/// with a wrong path, which the settings replace with a right one. A blank optional text counts as absent,
-/// and a change of an order that is sent again with its key is replayed, whatever its `If-Match`.
+/// A Schemathesis hook that skips requests which would cause false failures. The node accepts an
+/// unknown header and a number above `int64`, although the document does not list them. It treats a
+/// blank optional text as absent, and replays a retried order change whatever its `If-Match`. A
+/// far-future revision would block, and the settings replace an invalid path with a valid one.
 const HOOKS: &str = r#"
 import re
 import schemathesis
@@ -66,7 +66,7 @@ def filter_case(context, case):
     return is_listed and not waits and not is_large and not is_replaced
 "#;
 
-/// A node with one of each thing, and an admin.
+/// A node with an admin and one resource of each kind.
 struct Shop<'a> {
     here: &'a Path,
     address: &'a str,
@@ -97,7 +97,8 @@ impl Shop<'_> {
         response.expect("an answer")
     }
 
-    /// Settings by route, so that it meets things that exist. What it removes is its own.
+    /// Returns Schemathesis settings that give each route the ids of existing resources. Routes
+    /// that delete get resources of their own.
     fn settings(&self) -> String {
         let id = |path: &str, body| self.post(path, &body).text("id").to_owned();
         let price = json!({ "amount": 15000, "currency": "KRW" });
@@ -108,7 +109,7 @@ impl Shop<'_> {
             "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
         });
         let sale = id("/v1/admin/sales", sale);
-        // Local, so that no beacon is asked. It is drawn at once.
+        // This draw uses local randomness, so it needs no beacon and runs at once.
         let draw = json!({
             "product_id": product, "title": "Draw", "units": 1, "opening": { "mode": "draw" },
             "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
@@ -216,7 +217,8 @@ fn the_openapi_document_passes_the_spec_validator_redocly_and_spectral() {
     passes(here, &format!("{spectral} --fail-severity warn openapi.json"));
 }
 
-/// A node for a client of `docs/integrate/scenarios`, which goes from sign-up to a paid order.
+/// Starts a node, generates a client, and runs its scenario in `docs/integrate/scenarios`, from
+/// sign-up to a paid order.
 fn client_buys(here: &Path, client: &str, generate: &[&str], buy: &str) {
     let (_node, address) = documented_node(here);
     let scenario = format!("{}/docs/integrate/scenarios/{client}", env!("CARGO_MANIFEST_DIR"));

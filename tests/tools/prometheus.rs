@@ -37,7 +37,7 @@ fn metrics_follow_the_conventions_of_prometheus() {
 fn the_alert_rules_pass_their_promtool_tests_and_the_dashboard_queries_parse() {
     promtool(&["check", "config", "prometheus.yml"], "");
     promtool(&["test", "rules", "alerts_test.yml"], "");
-    // The queries of the dashboard as rules, to have them parsed.
+    // Wraps the dashboard's queries in recording rules, so that promtool parses them.
     let mut rules = "groups:\n- name: dashboard\n  rules:\n".to_owned();
     for query in queries() {
         writeln!(rules, "  - {{record: panel, expr: {}}}", json!(query)).expect("a string");

@@ -24,7 +24,7 @@ fn nothing_is_lost_when_the_disks_of_up_to_three_nodes_are_completely_full() {
     assert_eq!(code(&output), 0, "{}{}", stdout(&output), stderr(&output));
 }
 
-/// Evidence is mounted so that nobody changes it.
+/// An operator may mount a disk read-only to preserve the evidence.
 #[test]
 fn a_directory_on_a_read_only_disk_can_be_inspected() {
     let here = tempfile::tempdir().expect("a directory");

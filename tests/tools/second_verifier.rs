@@ -17,7 +17,7 @@ const SIGNER: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/tests/tools/sign_draw
 /// Not a power of two, so the tree is uneven.
 const BUYERS: u32 = 11;
 
-/// What the script and the command make of the files in a folder of `home`.
+/// Runs the Python script and `firstcome verify draw` on a folder of `home`. Returns both outputs.
 fn both(home: &Path, folder: &str) -> (Output, Output) {
     let here = home.join(folder);
     let mut script = vec![SCRIPT, "draw.json", "leaves.txt"];
@@ -38,7 +38,7 @@ fn python(home: &Path, folder: &str, arguments: &[&str]) -> Output {
     python.arg("-B").args(arguments).current_dir(home.join(folder)).output().expect("python starts")
 }
 
-/// Returns what the script found.
+/// Asserts that both verifiers accept the draw and agree. Returns the Python script's result.
 fn agree(home: &Path, folder: &str) -> Value {
     let [theirs, ours] = <[Output; 2]>::from(both(home, folder)).map(|output| {
         assert_eq!(code(&output), 0, "{folder}: {}{}", stdout(&output), stderr(&output));
@@ -58,7 +58,8 @@ fn agree(home: &Path, folder: &str) -> Value {
     theirs
 }
 
-/// Changes the first digit after a text in a file, for one run of both.
+/// Changes the first digit after the text `after` in a file, and asserts that both verifiers reject
+/// the draw.
 fn refuse(home: &Path, folder: &str, name: &str, after: &str) {
     refuse_edit(home, folder, name, |text| {
         let (head, tail) = text.split_once(after).expect("the text");
@@ -67,7 +68,7 @@ fn refuse(home: &Path, folder: &str, name: &str, after: &str) {
     });
 }
 
-/// Edits a file, for one run of both.
+/// Edits a file, asserts that both verifiers reject the draw, and restores the file.
 fn refuse_edit(home: &Path, folder: &str, name: &str, edit: impl FnOnce(&str) -> String) {
     let file = home.join(folder).join(name);
     let text = fs::read_to_string(&file).expect("the file");
@@ -78,14 +79,14 @@ fn refuse_edit(home: &Path, folder: &str, name: &str, edit: impl FnOnce(&str) ->
     fs::write(file, text).expect("it is restored");
 }
 
-/// A JSON object with a member set, or added.
+/// Returns `json` with the field at the dotted `path` set to `value`.
 fn with(json: &str, path: &str, value: &Value) -> String {
     let mut json: Value = serde_json::from_str(json).expect("JSON");
     *path.split('.').fold(&mut json, |json, name| &mut json[name]) = value.clone();
     json.to_string()
 }
 
-/// What both make of the real outcome with a member set, if the shop signs that.
+/// Sets a field in the real outcome, signs it with the shop's key, and runs both verifiers.
 fn signed(home: &Path, path: &str, value: &Value) -> (Output, Output) {
     let real = home.join("real");
     let here = home.join("signed");
@@ -138,7 +139,8 @@ fn the_python_and_built_in_draw_verifiers_agree_on_valid_and_tampered_draws() {
     assert_eq!(code(&saved), 0, "{}{}", stdout(&saved), stderr(&saved));
     shop.keep("real/receipt.json", &removed);
 
-    // The script trusts quicknet alone, so the draw with a beacon is the example.
+    // The script trusts only drand's quicknet chain, so the beacon draw is the example from the
+    // docs.
     fs::create_dir(home.join("example")).unwrap();
     for name in ["draw.json", "leaves.txt", "receipt.json"] {
         fs::write(home.join("example").join(name), example_file(name)).unwrap();

@@ -57,7 +57,7 @@ pub fn image_chunk(image: ImageId) -> ImageChunkPut {
     ImageChunkPut { chunk: ImageChunk { image, number: 0, bytes: ChunkBytes(vec![1, 2, 3]) } }
 }
 
-/// Makes a picture of [`image_chunk`].
+/// Returns the command that adds the image whose only chunk is [`image_chunk`].
 pub const fn image(id: ImageId) -> ImageAdd {
     ImageAdd { id, format: ImageFormat::Png, bytes: 3, width: 4, height: 5 }
 }
@@ -77,7 +77,7 @@ pub fn throw(sale: SaleId) -> DrawThrow {
     DrawThrow { sale, round: None, proof: DRAW_SECRET.to_vec() }
 }
 
-/// One access code with one use, whose hash is all `byte`.
+/// Returns the command that adds one single-use access code, whose hash is `byte` repeated.
 pub fn access_code(sale: SaleId, byte: u8) -> AccessCodesAdd {
     AccessCodesAdd { sale, batch: [1; 16], hashes: vec![[byte; 16]], uses: 1 }
 }

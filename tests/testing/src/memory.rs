@@ -41,7 +41,7 @@ pub struct Memory {
 /// What one command did, with its outcome decoded.
 #[derive(Clone, PartialEq, Debug)]
 pub struct Step {
-    /// The answer.
+    /// The command's outcome.
     pub outcome: Outcome,
     /// The stamp of the log entry that decided it; an earlier one for a replay.
     pub decided: Stamp,
@@ -52,7 +52,7 @@ pub struct Step {
 }
 
 impl Step {
-    /// What happened, in order.
+    /// Returns the command's events, in order.
     pub fn events(&self) -> Vec<Event> {
         let rows = self.changes.iter().filter(|change| change.before.is_none());
         let rows = rows.filter_map(|change| Journal::from_any(change.after.as_ref()?));
@@ -65,7 +65,7 @@ fn encode(outcome: &Outcome) -> Vec<u8> {
     serde_json::to_vec(outcome).expect("outcomes are plain values")
 }
 
-/// Reads an outcome that a memory stored.
+/// Decodes an outcome that `Memory` stored.
 pub fn decode(bytes: &OutcomeBytes) -> Outcome {
     serde_json::from_slice(&bytes.0).expect("a memory stores what it encoded")
 }
@@ -113,7 +113,7 @@ impl Memory {
         }
     }
 
-    /// Writes a row as it stands, without rules: to set up or to break a state.
+    /// Writes a row directly, bypassing the rules, to set up or corrupt a state.
     pub fn put<R: Declared>(&mut self, row: R) {
         let place = (R::TABLE, Key::of(&row.key()));
         self.set(place, Some(&R::into_any(Arc::new(row))));
@@ -195,7 +195,7 @@ pub trait Lookups: View {
     fn order(&self, id: OrderId) -> Option<Arc<Order>> {
         self.get(id)
     }
-    /// What a customer has of a sale.
+    /// Returns how many units of a sale a customer holds or has bought.
     fn usage(&self, sale: SaleId, customer: UserId) -> Option<Arc<Usage>> {
         self.get((sale, customer))
     }
@@ -236,8 +236,8 @@ impl Rows for Memory {
     }
 }
 
-/// Returns a command as a node proposes it: from feature level 7 on, with its text about a buyer sealed.
-/// The rules never open a ciphertext, so the text stands in for it.
+/// Returns a command as a node would propose it: from feature level 7 on, its text about a buyer is
+/// marked as sealed. The rules never decrypt, so the plain text serves as the ciphertext.
 pub fn as_sent(rows: &dyn RowSource, command: &Command) -> Command {
     let mut command = command.clone();
     if let Some((_, text)) = command.action.buyer_text_mut()

@@ -1,4 +1,4 @@
-//! Commands of every kind, and the values in them, each field different from its neighbours.
+//! Sample commands of every kind, and their values. Adjacent fields have different values.
 //!
 //! Storage's golden files record their bytes by position. The lists of released levels stay as
 //! they are; a new command goes into a list for its level, and so into [`all_actions`].
@@ -141,7 +141,7 @@ pub fn account() -> user::Account {
     }
 }
 
-/// A bit is a permission for good.
+/// Each permission keeps its bit forever, because scopes are stored as a bit set.
 pub fn scopes() -> Scopes {
     Scopes::default().with(Permission::OrdersCreate).with(Permission::OrdersRead)
 }
@@ -335,7 +335,7 @@ pub fn actions() -> Vec<Action> {
     actions
 }
 
-/// Commands about users and sessions, and about what is mailed to them.
+/// Returns samples of the commands about users, sessions and the mails to users.
 fn people() -> Vec<Action> {
     let report = |attempt| Action::EffectReport(EffectReport { id: EFFECT, attempts: 3, attempt });
     vec![
@@ -885,7 +885,7 @@ pub fn level_3_actions() -> Vec<Action> {
     ]
 }
 
-/// The rows that outcomes and removals added at level 3.
+/// Returns samples of the level 3 rows for draw outcomes and removed waitlist entries.
 pub fn report_rows() -> (DrawReport, DrawPlace, EarlyStatus, RemovedAhead, EntryRemoval) {
     let sale = SALE;
     let opens_at = Millis::new(140);
@@ -925,14 +925,14 @@ pub fn report_rows() -> (DrawReport, DrawPlace, EarlyStatus, RemovedAhead, Entry
     )
 }
 
-/// The rows that the seller's day and small pictures added at level 3.
+/// Returns samples of the level 3 rows for revenue and thumbnails.
 pub fn shop_rows() -> (Revenue, SmallImage) {
     let sums = vec![(money(0).currency, true, Sums { orders: 157, paid: 158, refunded: 159 })];
     let small = SmallImage { image: ImageId::new(160), small: ImageId::new(161) };
     (Revenue { from: Millis::new(900_000), sums }, small)
 }
 
-/// A provider that refuses the key.
+/// Returns a sample incident in which a payment provider rejects the shop's key.
 pub fn incidents() -> Incidents {
     let report = IncidentReport {
         provider: Provider::Stripe,
@@ -1500,7 +1500,7 @@ pub fn next_drop_rows() -> (NextDropRequest, NextDropList, FormerPickUp) {
     )
 }
 
-/// Returns a sample of the row that a recorded line of a bank statement leaves.
+/// Returns a sample of the row that marks a line of a bank statement as recorded.
 pub const fn statement_line() -> StatementLine {
     StatementLine { digest: [31; 16], order: ORDER }
 }

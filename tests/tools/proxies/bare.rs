@@ -7,7 +7,7 @@ use super::proxy::{Kind, Proxy};
 use crate::support::cluster::{Cluster, one_unit, until};
 use crate::support::process::{run, stdout};
 
-/// None of them refills while the test runs.
+/// Rate limits that are too slow to refill while the test runs.
 const SETTINGS: &[&str] = &[
     "--set=limits.auth_ip=5/24h",
     "--set=limits.verification_ip=1/24h",
@@ -17,7 +17,7 @@ const SETTINGS: &[&str] = &[
 ];
 const PASSWORD: &str = "seven-lamps-in-spring";
 
-/// What `doctor` prints at a node.
+/// Returns the output of `doctor` for a node.
 pub(super) fn doctor(cluster: &Cluster, node: usize) -> String {
     let url = format!("http://{}", cluster.api(node));
     let printed = run(cluster.directory(), &["doctor", "--url", &url, "--token", &cluster.admin]);
@@ -30,7 +30,7 @@ fn nginx(node: &str, more: &str) -> Proxy {
     Proxy::start(Kind::Nginx, &format!("server {{ listen 127.0.0.1:8080; {location} }}"))
 }
 
-/// A browser on a page of this site.
+/// Returns a client that sends the headers of a browser on a page of `site`.
 fn browser(address: &str, site: &str) -> Client {
     Client::of(address).with("sec-fetch-site: same-origin").with(&format!("origin: {site}"))
 }
@@ -55,7 +55,8 @@ fn browsers_get_secure_cookies_and_keep_their_session(proxy: &Proxy, node: &str)
     let fields = format!("email=root%40example.com&password={PASSWORD}");
     let login = browser(&proxy.address, "https://shop.example").form("/login", &fields);
     assert!(login.status == 303 && login.has_secure_cookies(), "{login:?}");
-    // A typed address has no Origin. More refreshes than the limit for logins allows.
+    // A URL typed into the browser sends no Origin. The loop refreshes more often than the login
+    // rate limit allows.
     let mut cookies = login;
     for _ in 0..6 {
         let refresh = cookies.headers("set-cookie").find(|it| it.starts_with("__Host-fc_rt="));
@@ -84,8 +85,8 @@ fn strangers_are_limited_and_local_programs_are_not(proxy: &Proxy, node: &str, n
     assert_eq!((guess(&local, name), ask_for_mail(&local, &format!("{name}-c"))), (401, 202));
 }
 
-/// Story: every stranger looked like a program on the node's machine. Cookies lost `Secure`, no limit
-/// applied, and `/metrics` showed hidden stock.
+/// Story: every remote client looked like a program on the node's machine. Cookies lost `Secure`,
+/// no rate limit applied, and `/metrics` showed hidden stock.
 #[test]
 fn cookies_stay_secure_and_rate_limits_apply_behind_a_proxy_that_sends_no_forwarding_headers() {
     let trusting = [SETTINGS, &["--set=limits.trusted_proxies=127.0.0.1"]].concat();
@@ -98,7 +99,8 @@ fn cookies_stay_secure_and_rate_limits_apply_behind_a_proxy_that_sends_no_forwar
     let own_server = Client::of(cluster.api(0)).by(&cluster.admin);
     assert_eq!(own_server.post("/v1/admin/bootstrap", &root.to_string()).status, 201);
 
-    // The defaults before nginx 1.29.7, also at a node that was told to trust it, and HTTP/1.1.
+    // Nodes 0 and 1 get HTTP/1.0, the default before nginx 1.29.7, and node 2 gets HTTP/1.1. Node 1
+    // is configured to trust the proxy.
     let versions = ["1.0", "1.0", "1.1"].into_iter().enumerate();
     let proxies = versions.map(|(node, version)| {
         let more = format!("proxy_http_version {version}; proxy_set_header Connection close;");
@@ -112,7 +114,7 @@ fn cookies_stay_secure_and_rate_limits_apply_behind_a_proxy_that_sends_no_forwar
     });
     let proxy = proxies.collect::<Vec<_>>().swap_remove(0);
 
-    // Buyers are limited one by one, and the sale as a whole is not.
+    // The rate limit applies to each buyer, not to the sale as a whole.
     let order = |address: &str, buyer: usize, key: usize| {
         let client =
             Client::of(address).by(&buyers[buyer]).with(&format!("idempotency-key: {key}"));

@@ -18,9 +18,9 @@ pub(super) struct Client {
 
 #[derive(Debug)]
 pub(super) struct Reply {
-    /// 0 without a response.
+    /// The HTTP status, or 0 if there was no response.
     pub(super) status: u16,
-    /// Nothing ended the request within [`PATIENCE`].
+    /// Whether the request was still unfinished after [`PATIENCE`].
     pub(super) has_timed_out: bool,
     head: String,
     pub(super) body: String,
@@ -93,7 +93,8 @@ impl Reply {
         self.headers(name).next()
     }
 
-    /// Whether it sets cookies, and all of them for HTTPS and this host only.
+    /// Returns whether the response sets cookies, all of them `Secure` and with the `__Host-`
+    /// prefix.
     pub(super) fn has_secure_cookies(&self) -> bool {
         let is_secure = |cookie: &str| cookie.starts_with("__Host-") && cookie.contains("; Secure");
         self.header("set-cookie").is_some() && self.headers("set-cookie").all(is_secure)
@@ -107,7 +108,7 @@ pub(super) struct Stream {
 }
 
 impl Stream {
-    /// `None` if it is refused.
+    /// Opens an event stream. Returns `None` if the request is refused.
     pub(super) fn open(address: &str, path: &str, token: Option<&str>) -> Option<Self> {
         let mut socket = TcpStream::connect(address).expect("the proxy listens");
         socket.set_read_timeout(Some(PATIENCE)).expect("a timeout");
@@ -124,7 +125,7 @@ impl Stream {
         read_until(&self.socket, text);
     }
 
-    /// Reads until the proxy closes it.
+    /// Reads until the proxy closes the stream.
     pub(super) fn expect_end(&self) {
         let ended = (&self.socket).read_to_end(&mut Vec::new()).map_err(|error| error.kind());
         assert!(matches!(ended, Ok(_) | Err(ErrorKind::ConnectionReset)), "it goes on: {ended:?}");

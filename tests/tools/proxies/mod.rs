@@ -22,7 +22,7 @@ const SETTINGS: &[&str] = &[
     "--set=limits.verification_ip=1/1h",
     "--set=limits.admin_account=off",
 ];
-/// Any node answers it alone, and says which it is.
+/// A path that any node serves locally. The response names the node.
 const WHO: &str = "/v1/cluster?consistency=local";
 
 /// Runs a check on all proxies at the same time.
@@ -38,7 +38,7 @@ fn with_each<T: Send>(proxies: &[Proxy], check: impl Fn(usize, &Proxy) -> T + Sy
     })
 }
 
-/// The node that answers a read, if one does.
+/// Sends a read through the proxy, and returns the name of the node that served it, if any.
 fn served_by(cluster: &Cluster, proxy: &Proxy) -> Option<String> {
     let reply = Client::of(&proxy.address).by(&cluster.admin).get(WHO);
     reply.header("x-served-by").filter(|_| reply.status == 200).map(str::to_owned)
@@ -50,7 +50,7 @@ fn until_avoided(cluster: &Cluster, proxy: &Proxy, node: usize) {
     until("other nodes answer", || (0..6).all(is_other).then_some(()));
 }
 
-/// The events for staff, from this node.
+/// Opens staff event streams through the proxy until one reaches `node`, and returns that stream.
 fn stream_from(cluster: &Cluster, proxy: &Proxy, node: usize) -> Stream {
     until("a stream reaches that node", || {
         let stream = Stream::open(&proxy.address, "/v1/admin/events", Some(&cluster.admin))?;
@@ -68,7 +68,7 @@ fn buy(proxy: &Proxy, buyer: &str, key: &str, sale: &str) {
     assert_eq!(reply.status, 201, "{reply:?}");
 }
 
-/// Each node sends one mail for an address, so four requests meet the limit.
+/// Each of the three nodes sends one mail per client address, so four requests hit the rate limit.
 fn clients_are_told_apart_and_cannot_forge_their_address(at: usize, proxy: &Proxy) {
     let ask = |from: &str, attempt: usize| {
         let body = json!({ "email": format!("{from}-{attempt}@example.com") }).to_string();
@@ -175,7 +175,7 @@ fn the_shipped_proxy_configurations_keep_the_shop_available_when_a_node_fails() 
     cluster.signal("CONT", &[victim]);
     with_each(&proxies, |_, proxy| drop(stream_from(&cluster, proxy, victim)));
 
-    // What a dead node refuses goes to another one, at the first attempt.
+    // A request that a dead node refuses goes to another node, without a retry by the client.
     cluster.kill(&[victim]);
     with_each(&proxies, |at, proxy| {
         for _ in 0..6 {

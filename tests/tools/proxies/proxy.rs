@@ -18,7 +18,7 @@ pub(super) enum Kind {
 impl Kind {
     pub(super) const ALL: [Self; 3] = [Self::Nginx, Self::Caddy, Self::Haproxy];
 
-    /// Its file from `deploy/`, for these nodes.
+    /// Returns the proxy's configuration from `deploy/`, with the addresses of these nodes.
     pub(super) fn shipped(self, nodes: [&str; 3]) -> String {
         let config = match self {
             Self::Nginx => include_str!("../../../deploy/nginx.conf"),
@@ -37,7 +37,7 @@ impl Kind {
             Self::Caddy => ("caddy", "version", "run --adapter caddyfile --config config"),
             Self::Haproxy => ("haproxy", "-v", "-db -f config"),
         };
-        // Debian has two of them where only root looks.
+        // Debian installs two of the proxies in `/usr/sbin`, which is only on root's `PATH`.
         let for_root = format!("/usr/sbin/{name}");
         let program = if Path::new(&for_root).exists() { &for_root } else { name };
         require(&format!("{program} {version}"), name);
@@ -46,8 +46,8 @@ impl Kind {
         command
     }
 
-    /// Adds what keeps it in its directory, in one process, and off other ports. HAProxy also logs
-    /// its health checks.
+    /// Adds settings that keep the proxy in its directory, in one process, and off other ports.
+    /// HAProxy also logs its health checks.
     fn confine(self, config: &str) -> String {
         match self {
             Self::Nginx => {
@@ -76,7 +76,7 @@ pub(super) struct Proxy {
 }
 
 impl Proxy {
-    /// With a configuration that listens on port 8080, which is replaced by a free one.
+    /// Starts a proxy with `config`, after replacing port 8080 in it with a free port.
     pub(super) fn start(kind: Kind, config: &str) -> Self {
         let directory = tempfile::tempdir().expect("a directory");
         let port = free_ports(1)[0];

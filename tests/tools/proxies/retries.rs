@@ -1,5 +1,5 @@
-//! What a proxy repeats. Real nodes would hide a repeated write, so these are stand-ins that are
-//! ready, take a request, and die before they answer.
+//! Tests which requests a proxy retries. Real nodes would deduplicate a retried write, so these
+//! tests use mock nodes that report ready, read a request, and close without responding.
 
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};
@@ -45,7 +45,7 @@ fn if_a_node_dies_mid_request_the_proxy_retries_a_read_on_another_node_but_not_a
         for (method, body) in
             [("GET", ""), ("POST", "{}"), ("PATCH", "{}"), ("PUT", "{}"), ("DELETE", "")]
         {
-            // A new one, which does not yet avoid any node.
+            // Starts a new proxy, which has not yet marked any node as down.
             let proxy = Proxy::start(kind, &kind.shipped(nodes.each_ref().map(String::as_str)));
             let client = Client::of(&proxy.address).with("idempotency-key: k");
             let data = if body.is_empty() { &[][..] } else { &["--data", body] };
@@ -57,14 +57,14 @@ fn if_a_node_dies_mid_request_the_proxy_retries_a_read_on_another_node_but_not_a
     }
 }
 
-/// Caddy 2.6 cannot: it closes the body when the first connection fails.
+/// Caddy 2.6 cannot retry such a write: it closes the body when the first connection fails.
 #[test]
 fn a_write_is_retried_on_another_node_if_the_connection_is_refused() {
     let (taken, seen) = channel();
     let dead: Vec<_> = free_ports(2).iter().map(|port| format!("127.0.0.1:{port}")).collect();
     let alive = dying_node(taken);
     for kind in [Kind::Nginx, Kind::Haproxy] {
-        // Without health checks, as in the moment before they notice.
+        // Disables health checks, to simulate the moment before they detect the dead nodes.
         let config = kind.shipped([&dead[0], &dead[1], &alive]);
         let config = config.replace("default-server check", "default-server");
         let proxy = Proxy::start(kind, &config);

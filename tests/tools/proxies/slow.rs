@@ -46,8 +46,8 @@ fn a_purchase_that_waits_half_a_minute_at_its_node_gets_that_nodes_response() {
     });
 }
 
-/// Story: when all nodes were slow at once, nginx answered 502 for ten more seconds, and the other two
-/// answered 503 instead of waiting.
+/// Story: when all nodes were slow at once, nginx returned 502 for ten more seconds, and Caddy and
+/// HAProxy returned 503 instead of waiting.
 #[test]
 fn each_proxy_keeps_using_nodes_that_have_all_stalled_for_a_while() {
     let cluster = Cluster::start(&[(0, &[]), (1, &[]), (2, &[])]);

@@ -1,4 +1,4 @@
-//! What the buyers of a random history do.
+//! Generates the buyers' commands in a random history.
 
 use firstcome_domain::command::*;
 use firstcome_domain::kernel::identity::Pass;

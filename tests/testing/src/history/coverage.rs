@@ -87,7 +87,7 @@ pub const fn is_issued(action: &Action) -> bool {
         | Action::ReopeningReport(_)
         | Action::LostPaymentClose(_)
         | Action::UnknownPaymentRefund(_) => false,
-        // The tests of mails report their own attempts.
+        // The mail tests issue these commands themselves.
         Action::EffectReport(_) | Action::MailResend(_) => false,
         // These only read orders.
         Action::OrderReveal(_) | Action::OrdersReveal(_) | Action::OrdersSearch(_) => false,

@@ -43,7 +43,7 @@ pub const fn buyer(id: UserId) -> Actor {
     Actor::User { id, role: Role::Customer }
 }
 
-/// A shop, and the source of what happens to it next.
+/// A shop's state, and the random generator of its next commands.
 #[derive(Debug)]
 pub struct History {
     /// The shop's rows.
@@ -58,7 +58,7 @@ pub struct History {
 /// A command, and the order that it was chosen for.
 #[derive(Clone, Debug)]
 pub struct Move {
-    /// Who sends what.
+    /// The actor and the action.
     pub command: Command,
     /// The order that it names, if it names one that exists.
     pub order: Option<OrderId>,
@@ -117,7 +117,7 @@ impl History {
         OrderId::new(self.fresh().into())
     }
 
-    /// Picks one of the latest orders, most often an open one, so that orders get far.
+    /// Picks one of the latest orders, usually an open one, so that orders reach late statuses.
     fn some_order(&mut self) -> Option<Order> {
         let is_any = self.chance(25);
         let wanted = |it: &&Order| is_any || !it.status.is_terminal();
@@ -139,7 +139,7 @@ impl History {
         if self.chance(50) { vec![RequestedLine { target, quantity: 1 }] } else { Vec::new() }
     }
 
-    /// Returns an amount that is often special for this order.
+    /// Picks an amount that is likely to be an edge case for this order, such as the amount due.
     fn some_amount(&mut self, order: &Order) -> i64 {
         let due = if order.status == Status::PaymentPending {
             order.amount_missing()

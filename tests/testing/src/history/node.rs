@@ -1,5 +1,5 @@
-//! What the leader of a random history proposes: timers, the steps of mailings, and what providers and
-//! the other shop report.
+//! Generates the leader's commands in a random history: timers, mailing steps, and reports from
+//! payment providers and the other shop.
 
 use firstcome_domain::command::*;
 use firstcome_domain::mailing::row::Mailing;
@@ -86,7 +86,7 @@ impl History {
             {
                 reported(ProviderReport::Charges(self.surprise(order).into_iter().collect()))
             }
-            // Nothing asks a provider for the money of such an order.
+            // The shop never asks a provider to charge an order that is free or lacks an address.
             _ if order.total == 0 || order.lacks_address() => said(Settlement::NoNews),
             _ => {
                 let amount = if self.chance(90) { order.total } else { order.total + 1 };

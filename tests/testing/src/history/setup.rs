@@ -24,7 +24,7 @@ const HOODIE: ProductId = ProductId::new(7);
 const SIZES: [ProductId; 2] = [ProductId::new(8), ProductId::new(9)];
 const LAMP_SALE: SaleId = SaleId::new(1);
 const HOODIE_SALE: SaleId = SaleId::new(2);
-/// The next drop of the hoodie. Only levels that can take units from it have it.
+/// The second sale of the hoodie. It exists only at levels with `Feature::OtherSaleUnits`.
 const SECOND_SALE: SaleId = SaleId::new(3);
 const CUSTOMERS: u8 = 8;
 
@@ -92,7 +92,7 @@ impl History {
             };
             self.must(Action::VariantCreate(variant));
         }
-        // With a second drop, one size of the first is soon gone.
+        // If there is a second sale, one size of the first sale may start with no units.
         let has_second = level.has(Feature::OtherSaleUnits);
         let sizes =
             vec![(SIZES[0], 2), (SIZES[1], if has_second && self.chance(50) { 0 } else { 2 })];

@@ -1,4 +1,4 @@
-//! What the staff of a random history do with an order.
+//! Generates the staff's commands about an order in a random history.
 
 use firstcome_domain::command::*;
 use firstcome_domain::command::{SlipPrint, StaffNoteSet, StatementRecord};
@@ -202,7 +202,7 @@ impl History {
         }
     }
 
-    /// Chooses a decision about what the buyer has asked for.
+    /// Chooses a staff decision on a buyer's request.
     fn decision(&mut self, order: &Order) -> Action {
         let id = order.id;
         let reason = "It has left already.".to_owned();

@@ -31,7 +31,7 @@ where
     value.map_err(|error| format!("{key}: {error}").into())
 }
 
-/// `1` is yes, any other number no.
+/// Parses a boolean argument: `1` is true, and any other number is false.
 pub(super) fn flag(args: &mut ArgumentConsumer<'_>, key: &str) -> Result<Option<bool>, Fail> {
     Ok(number::<u8>(args, key)?.map(|value| value == 1))
 }
@@ -40,12 +40,12 @@ pub(super) fn text(args: &mut ArgumentConsumer<'_>, key: &str) -> Option<String>
     args.take_key(key).map(ToOwned::to_owned)
 }
 
-/// A time or a span.
+/// Parses a time or a duration into milliseconds.
 pub(super) fn millis(args: &mut ArgumentConsumer<'_>, key: &str) -> Result<Option<i64>, Fail> {
     args.take_key(key).map(parse_millis).transpose()
 }
 
-/// A time or a span, or `none`. `unchanged` stands for an argument that is not given.
+/// Parses a time, a duration or `none`. Returns `unchanged` if the argument is missing.
 pub(super) fn millis_or_none(
     args: &mut ArgumentConsumer<'_>,
     key: &str,

@@ -54,7 +54,8 @@ impl<S: Store> Script<S> {
         }))
     }
 
-    /// `address=` is `none`, `later` or a saved one; `to=` is the text of one that is sent along.
+    /// Parses the shipping address. `address=` is `none`, `later` or the name of a saved address.
+    /// Without it, `to=` is the text of an address sent with the command.
     pub(super) fn ship_to(&mut self, args: &mut ArgumentConsumer<'_>) -> Option<ShipTo> {
         match args.take_key("address") {
             Some("none") => None,

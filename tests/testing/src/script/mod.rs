@@ -1,11 +1,12 @@
 //! Runs the files in `crates/domain/tests/scripts` against a store of rows.
 //!
-//! Time is given as `at_ms=`, and stays until the next one. Every time or span is in milliseconds, or
-//! in days: `14d`, and `14d-1` for a millisecond less. The prefix says who asks: `staff:` is an
-//! operator, `support:` and `admin:` are what they say, `node:` is the leader, anybody else is a
-//! customer. A command without a prefix is sent by an operator, or by the only actor that may send it.
-//! A script starts in a new cluster at the newest level. Those of levels 1 and 2 start at level 1, where
-//! `bootstrap` makes a new cluster of level 2, and `finalize` an upgraded one.
+//! `at_ms=` sets the time for this and all later commands. Times and durations are in milliseconds,
+//! or in days: `14d`, and `14d-1` for a millisecond less. A prefix names the actor: `staff:` is an
+//! operator, `support:` and `admin:` have those roles, `node:` is the leader, and any other name is
+//! a customer. A command without a prefix is sent by an operator, or by the only actor that may
+//! send it. A script starts in a new cluster at the newest level. The scripts for levels 1 and 2
+//! start at level 1, where `bootstrap` creates a new level 2 cluster, and `finalize` an upgraded
+//! one.
 //!
 //! ```text
 //! product p price=1000 units=10
@@ -44,7 +45,7 @@ use self::args::{Fail, millis, take_receipt};
 use super::memory::{Lookups as _, Memory, Step};
 use crate::fixture;
 
-/// What a script runs against.
+/// A store of rows that a script can run against.
 pub trait Store {
     /// Decides the command at the next place in the log, and applies the decision.
     fn step(&mut self, command: &Command, now: Millis) -> Step;
@@ -56,7 +57,7 @@ pub trait Store {
     fn view(&self) -> Self::View<'_>;
     /// The invariants that do not hold.
     fn violations(&self) -> Vec<Violation>;
-    /// Goes through whatever a restart goes through: a snapshot, a file.
+    /// Simulates a restart, for example by reloading the rows from a snapshot or a file.
     fn restart(&mut self);
 }
 
@@ -82,7 +83,7 @@ impl Store for Memory {
 }
 
 type Reply = Result<String, Fail>;
-/// `None`: the command belongs to another module.
+/// A parsed command, or `None` if another module parses this verb.
 type Parsed = Result<Option<Action>, Fail>;
 
 /// One run of one script.
@@ -114,7 +115,7 @@ impl<S: Store> Script<S> {
         Self { store, now: Millis::new(0), ids: BTreeMap::new(), decided: Revision::new(0) }
     }
 
-    /// The bits of a name's id; a new name gets the next number.
+    /// Returns the numeric id for a name in the script. A new name gets the next number.
     fn bits(&mut self, name: &str) -> u128 {
         let next = u128::try_from(self.ids.len()).unwrap_or(0).saturating_add(1);
         *self.ids.entry(name.into()).or_insert(next)
@@ -132,7 +133,7 @@ impl<S: Store> Script<S> {
         OrderId::new(self.bits(name))
     }
 
-    /// A pool is named as its sale or product is.
+    /// Returns the pool of the sale with this name, or else of the product with this name.
     fn pool(&mut self, name: &str) -> PoolId {
         let sale = self.sale(name);
         let is_sale = self.store.view().sale(sale).is_some();
@@ -151,7 +152,7 @@ impl<S: Store> Script<S> {
         Actor::User { id: UserId::new(self.bits(prefix)), role }
     }
 
-    /// Ids in a text, as the names that the script gave them.
+    /// Replaces the ids in `text` with the names that the script gave them.
     fn named(&self, mut text: String) -> String {
         for (name, bits) in &self.ids {
             for id in [

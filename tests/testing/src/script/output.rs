@@ -1,4 +1,4 @@
-//! Decisions and rows as scripts record them.
+//! Formats decisions and rows for the output of scripts.
 
 use firstcome_domain::address::Address;
 use firstcome_domain::effect::row::OrderNotice;
@@ -158,7 +158,7 @@ pub(super) fn address_shown(address: &Address) -> String {
     format!("{}{star} {}", address.id, text_of(&address.body))
 }
 
-/// Scripts seal nothing.
+/// Returns a sealed value as text. Scripts do not encrypt, so it holds plain text.
 pub(super) fn text_of(body: &Sealed) -> String {
     String::from_utf8_lossy(&body.0).into_owned()
 }

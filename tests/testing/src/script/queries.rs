@@ -22,7 +22,7 @@ use crate::memory::Lookups as _;
 use crate::memory::typed;
 
 impl<S: Store> Script<S> {
-    /// `None` if the command is no query.
+    /// Runs a query. Returns `None` if the verb is not a query.
     pub(super) fn query(
         &mut self,
         verb: &str,
@@ -94,7 +94,7 @@ impl<S: Store> Script<S> {
         Ok(out)
     }
 
-    /// Places in lines.
+    /// Formats each waitlist entry named in `args`, one per line.
     fn places(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let mut out = String::new();
         while let Some(name) = args.next_pos() {
@@ -118,7 +118,7 @@ impl<S: Store> Script<S> {
         Ok(out)
     }
 
-    /// What each customer's addresses say, by id; the default one has a star.
+    /// Formats each named customer's addresses in id order. The default address has a star.
     fn addresses(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let mut out = String::new();
         while let Some(name) = args.next_pos() {
@@ -132,7 +132,7 @@ impl<S: Store> Script<S> {
         Ok(out)
     }
 
-    /// What the addresses of orders say.
+    /// Formats the shipping address of each order named in `args`.
     fn sent_to(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let mut out = String::new();
         while let Some(name) = args.next_pos() {
@@ -144,7 +144,7 @@ impl<S: Store> Script<S> {
         Ok(out)
     }
 
-    /// The number of each order, and the order that is found by it.
+    /// Formats each named order's number, and the order that a lookup of that number finds.
     fn numbers(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let mut out = String::new();
         while let Some(name) = args.next_pos() {
@@ -161,7 +161,7 @@ impl<S: Store> Script<S> {
         Ok(out)
     }
 
-    /// Who is credited with each event of the last command.
+    /// Formats the actor of each event of the last command.
     fn actors(&self) -> Reply {
         let journal = self.store.view().get::<Journal>(self.decided).ok_or("no events")?;
         let mut out = String::new();
@@ -189,7 +189,7 @@ impl<S: Store> Script<S> {
     }
 }
 
-/// What level 2 keeps of an order, as far as it is set.
+/// Formats the order fields that feature level 2 added, omitting those that are not set.
 fn details(order: &Order) -> Reply {
     let mut out = String::new();
     for refund in refunds::listed(order).iter() {

@@ -15,9 +15,10 @@ pub enum Gateway {
     CashOnDelivery,
     /// The order is `on-hold` until staff see the money.
     Transfer,
-    /// The same, for a cheque.
+    /// Like `Transfer`, but the buyer pays by cheque.
     Cheque,
-    /// The buyer is at their bank, and the order keeps its status. [`Books::approve`] ends that.
+    /// The payment awaits approval at the buyer's bank, and the order keeps its status until
+    /// [`Books::approve`] is called.
     AtBank,
     /// The card is authorised, and the order is `on-hold` until staff capture the money.
     Authorized,
@@ -65,13 +66,14 @@ pub struct Books {
     pub has_plain_permalinks: bool,
     /// The origin that every request is redirected to.
     pub redirects_to: Option<String>,
-    /// What comes before the JSON of every response, such as a byte order mark.
+    /// Text that plugins print before the JSON of every response, such as a byte order mark.
     pub output_of_plugins: &'static str,
     /// The faults to apply to successive requests. The list repeats.
     pub faults: Vec<Fault>,
     /// The order whose buyer finishes the pay page just before the API next changes a status.
     pub before_update: Option<(usize, Gateway)>,
-    /// The most orders of one payment that could be paid at one time, among those whose page was opened.
+    /// The highest number of orders for one payment that were payable at the same time. Counts only
+    /// orders whose payment page was opened.
     pub most_payable: usize,
     /// How many mails about canceled orders the seller has got.
     pub mails_to_seller: usize,

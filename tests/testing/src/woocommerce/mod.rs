@@ -1,7 +1,9 @@
-//! A stand-in for WooCommerce's REST API, on loopback. It follows what WooCommerce 11 and 9.8 were seen to do,
-//! and not our driver: it sells what it is asked to, cancels what is paid, and makes an order twice.
+//! A mock of WooCommerce's REST API, on loopback. It imitates the observed behavior of WooCommerce
+//! 11 and 9.8, not what our driver expects: it accepts any order, cancels paid orders, and creates
+//! a duplicate order if a request is repeated.
 //!
-//! This file is the web server with its faults. `books` is what staff and buyers do, and `routes` is the API.
+//! This file is the web server with its faults. `books` holds the data and the actions of staff and
+//! buyers, and `routes` is the API.
 
 mod books;
 mod routes;
@@ -20,10 +22,10 @@ use self::routes::{Query, error};
 pub const LOGIN: &str = "ann:abcd EFGH 1234";
 const AUTHORIZATION: &str = "Basic YW5uOmFiY2QgRUZHSCAxMjM0";
 
-/// What goes wrong with a request.
+/// A fault to inject into a request.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Fault {
-    /// Nothing.
+    /// The request is served normally.
     None,
     /// A proxy answers with this status and a page.
     Page(u16),
@@ -54,7 +56,7 @@ struct Request<'a> {
     body: Value,
 }
 
-/// A status, a `Location` or nothing, and a body.
+/// The status, the `Location` header (empty if there is none), and the body.
 type Response = (u16, String, String);
 
 impl WooCommerce {

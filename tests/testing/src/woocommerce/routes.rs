@@ -8,7 +8,7 @@ use super::books::{Books, now};
 
 pub(super) type Query = BTreeMap<String, String>;
 
-/// A list has only orders in these statuses, unless it is asked for others by name.
+/// The built-in statuses. An order list includes other statuses only if the query names them.
 const OWN_STATUSES: [&str; 7] =
     ["pending", "processing", "on-hold", "completed", "cancelled", "refunded", "failed"];
 
