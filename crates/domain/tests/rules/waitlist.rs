@@ -199,7 +199,7 @@ fn a_buyers_waitlist_position_never_gets_worse() {
             *last = now.unwrap_or(0);
         }
     }
-    // The count stops at the given limit.
+    // With more than 2 entries ahead, a limit of 2 stops the count at 3.
     assert_eq!(position(&shop.memory, &entry(&shop, 21), 2), Some(3));
 }
 
