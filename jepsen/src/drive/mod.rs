@@ -1,11 +1,11 @@
 //! The driver of a run: real nodes, clients that send requests, and a nemesis that injects faults.
 //!
 //! Reading order: [`workload`] (what clients do, without sockets or clocks), [`http_client`],
-//! [`client_loop`], [`crowd`], [`steady_buyer`] and [`admin_client`] (doing it), [`cluster`] and
-//! [`probe`] (the nodes), [`nemesis`] (the faults),
-//! [`run`] (one run, with its [`people`], [`final_phase`] and
-//! [`inspection`]), [`resume`] (a run on the data of an earlier one), and [`child_run`], [`matrix`] and
-//! [`soak`] (many runs in a row). [`bucket`] has the runs in which a shop outlives its hosts.
+//! [`client_loop`], [`crowd`], [`steady_buyer`] and [`admin_client`] (sending the requests),
+//! [`cluster`] and [`probe`] (the nodes), [`nemesis`] (the faults), [`run`] (one run, with its
+//! [`people`], [`final_phase`] and [`inspection`]), [`resume`] (a run on the data of an earlier
+//! one), and [`child_run`], [`matrix`] and [`soak`] (many runs in a row). [`bucket`] has the runs
+//! in which a shop outlives its hosts.
 
 pub mod workload;
 

@@ -1,4 +1,5 @@
-//! The people of `call_off`: they sign up before the run, and their mail is read after it.
+//! The customers of the workload `call_off`. They sign up before the run, and their mail is read
+//! after it.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
@@ -13,11 +14,11 @@ use crate::record::account::{self, Person};
 use crate::record::call_off::{self, Progress, SaleResult};
 use crate::record::invocation::{Customer, Invocation};
 
-/// People who sign up at once, on each node.
+/// The number of concurrent sign-ups per node.
 const AT_ONCE: usize = 4;
-/// Time limit of a mail with a code.
+/// How long to wait for the mail with a verification code.
 const CODE_LIMIT: Duration = Duration::from_secs(30);
-/// Time limit of all call-offs and their mails on a healed cluster.
+/// How long a healed cluster may take to finish all call-offs and send their mails.
 const REST_LIMIT: Duration = Duration::from_mins(2);
 const PAUSE: Duration = Duration::from_millis(20);
 
@@ -26,7 +27,8 @@ const PAUSE: Duration = Duration::from_millis(20);
 pub struct People(BTreeMap<String, Customer>);
 
 impl People {
-    /// Signs up this many, through all nodes. Their addresses are at a subdomain named after `run`.
+    /// Signs up `count` customers, through all nodes. Their addresses are at a subdomain named
+    /// after `run`.
     pub fn sign_up(
         count: usize,
         run: &str,
@@ -56,12 +58,12 @@ impl People {
         })
     }
 
-    /// Everybody.
+    /// Returns all customers.
     pub fn customers(&self) -> Vec<Customer> {
         self.0.values().cloned().collect()
     }
 
-    /// What became of each sale, and who has its mails.
+    /// Returns, for each sale, the progress of its call-off and the notices that each customer got.
     pub fn results(
         &self,
         admin: &mut AdminClient,
@@ -105,7 +107,7 @@ fn sign_up(
     };
     let proof = ask(account::guess(email, &code, true), "verification_token")?;
     let id = ask(account::sign_up(&Person { email: email.to_owned(), password: 0 }, &proof), "id")?;
-    // A login would hash the password once more.
+    // Have staff issue the token, because a login would hash the password again.
     let token = ask(account::issue(&staff, &id, ""), "access_token")?;
     Ok(Customer { id, token })
 }

@@ -1,7 +1,7 @@
 //! Continues where an earlier run ended: a soak is many runs on the same data directories.
 //!
-//! The new run has ports of its own. Members know each other by the addresses of the first run, so
-//! every node is told what to dial instead.
+//! The new run has its own ports. Members know each other by the addresses of the first run, so
+//! `network.dial` tells every node the new addresses.
 
 use std::collections::BTreeMap;
 use std::fmt::Write as _;
@@ -26,11 +26,11 @@ pub fn take_data(previous: &Path, dir: &Path) -> anyhow::Result<()> {
     Ok(())
 }
 
-/// For this long after a run its paid orders are not shipped and its receipts are kept.
+/// How long the state stays unchanged after a run: no paid order ships, and no receipt expires.
 const SAME_FOR: Duration = Duration::from_hours(23);
 
-/// Compares the state after the start with the state at the end of the earlier run; returns what is
-/// missing. The nodes now report a revision and their hashes at it.
+/// Compares the state after the start with the state at the end of the earlier run, and describes
+/// each loss. `revision` and `hashes` are what the nodes report now.
 pub fn missing_state(
     previous: &Path,
     (revision, hashes): &(u64, BTreeMap<String, String>),
@@ -46,7 +46,8 @@ pub fn missing_state(
             "{node} was stopped at revision {was}, but all nodes are at {revision} now"
         )]);
     }
-    // No request was sent since, and after a sell-out nothing expires for a day.
+    // The hash must not have changed: no request was sent since the earlier run, and after a
+    // sell-out nothing expires for a day.
     let place = previous.join("inspect.json");
     let age = fs::metadata(&place)?.modified()?.elapsed().unwrap_or_default();
     if age > SAME_FOR {
@@ -60,7 +61,7 @@ pub fn missing_state(
     Ok(others.map(describe).collect())
 }
 
-/// What to dial for each node of a configuration.
+/// Builds the `network.dial` setting, which maps each node in `config` to its peer address.
 fn dial(config: &str) -> String {
     let mut pairs = String::new();
     for line in config.lines() {

@@ -45,14 +45,14 @@ use crate::record::run_metadata::{self, RunMetadata};
 use crate::report;
 use crate::seed::Seed;
 
-/// Customers of one client; lost responses use some of them up.
+/// The number of customers per client. A customer is not used again after a lost response.
 const CUSTOMERS: usize = 150;
 /// Fresh buyers of the sell-out phase; each may buy from every sale.
 const FRESH: usize = 100;
 /// Time limit of the first election on a busy machine.
 const START_LIMIT: Duration = Duration::from_secs(30);
-/// The least time that clients get to complete their open requests; in a long run, where each lists
-/// every sale, they get a tenth of its length.
+/// The minimum time that clients get to complete their open requests. In a long run, where each
+/// lists every sale, they get a tenth of the run's length.
 const CLOSE_LIMIT: Duration = Duration::from_mins(1);
 
 /// The parameters of a run.
@@ -84,7 +84,7 @@ pub struct Plan {
     pub arguments: Vec<String>,
 }
 
-/// Runs and judges; returns the run directory too.
+/// Executes and judges a run. Returns the run directory and the judgement.
 pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let binary = plan.options.fault_binary.as_ref().unwrap_or(&plan.binary);
     match &plan.options.fault_binary {
@@ -133,7 +133,8 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let mut metadata = describe(plan, &cluster, binary_sha256)?;
     (metadata.required, metadata.missing, metadata.without) =
         (drawn.required, drawn.missing, drawn.without);
-    // Copies need their timers to wait for the restore, and an upgrade begins without newer commands.
+    // Some pairs cannot run: a data copy needs its timers to stay pending until the restore, and an
+    // upgrade starts on a binary that lacks the newer commands.
     let is_upgrade = plan.nemesis == Nemesis::Upgrade;
     let is_left_out = match plan.workload {
         Kind::Variants | Kind::Draw => plan.nemesis.takes_copies(),
@@ -168,8 +169,8 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
         cluster.start(at)?;
     }
     if let Err(error) = cluster.wait_ready(START_LIMIT) {
-        // Data directories that the product wrote must work, and so must distant hosts; any other
-        // start may fail because of this machine.
+        // A failed start is a product bug if the run resumes earlier data or uses distant hosts.
+        // Any other start may fail because of this machine.
         let must_work = plan.previous.is_some() || Wan::of(&*cluster.network).is_some();
         ensure!(must_work, "the cluster did not start: {error:#}");
         live.record_event(NOT_RECOVERED, json!(format!("{error:#}")));
@@ -284,7 +285,7 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
             live.record_event(UNEXPECTED, json!({"what": format!("after the sell-out {error:#}")}));
         }
     }
-    // Also of a broken cluster: what the other nodes show may help.
+    // Dump a broken cluster too: the nodes that still answer may help with the diagnosis.
     let sales = workload.sales();
     let products = workload.products();
     if let Err(error) = final_phase::dump(
@@ -328,7 +329,7 @@ fn stop_and_judge(
     inspection::inspect(&cluster, &dir)?;
     let judgement = rejudge(&dir)?;
     if judgement.verdict == Verdict::True && !plan.keep {
-        drop(cluster); // A disk of its own goes with it.
+        drop(cluster); // This also unmounts any small disks.
         fs::remove_dir_all(dir.join("data")).context("cannot remove the data directories")?;
         nemesis::restore::remove_copies(&dir)?;
     }
@@ -431,7 +432,7 @@ fn deadline(plan: &Plan) -> Duration {
     if plan.workload == Kind::Clicks { availability::BOUND } else { CLIENT_DEADLINE }
 }
 
-/// Everybody who sends requests while the faults strike.
+/// All clients that send requests while faults are injected.
 struct Clients<'w> {
     workload: &'w Mutex<Box<dyn Workload>>,
     /// The customers who browse the storefront under the workload `pages`.
@@ -504,7 +505,7 @@ fn wait_until_served(
     Ok(took)
 }
 
-/// Every node accepts a write and reads it back.
+/// Checks that every node accepts a write and reads it back.
 fn check_serves(
     cluster: &Cluster,
     admin: &mut AdminClient,
@@ -521,7 +522,7 @@ fn check_serves(
 }
 
 fn close_limit(plan: &Plan) -> Duration {
-    // A sale that was announced by a wrong clock opens up to a minute later, and its draw is awaited.
+    // A sale created under a wrong clock opens up to a minute late, and clients wait for its draw.
     let limit = if plan.workload == Kind::Draw { CLOSE_LIMIT * 2 } else { CLOSE_LIMIT };
     limit.max(Duration::from_secs(plan.seconds / 10))
 }

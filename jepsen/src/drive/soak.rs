@@ -12,7 +12,7 @@ use crate::drive::child_run::{self, FinishedRun, RunVerdict};
 use crate::record::json_file::write_json;
 use crate::record::run_metadata;
 
-/// What to run.
+/// The parameters of a soak run.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub struct Soak {
     /// Number of segments.
@@ -27,7 +27,7 @@ pub struct Soak {
     pub further: Vec<String>,
 }
 
-/// `soak-<utc>.json`.
+/// The contents of `soak-<utc>.json`.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct SoakResult {
     /// When it started.
@@ -51,8 +51,8 @@ impl SoakResult {
     }
 }
 
-/// Runs the segments until one is false or fails; returns the results and the file they were
-/// written to.
+/// Runs the segments until one has the verdict false or fails to run. Returns the results and the
+/// file they were written to.
 pub fn run(soak: &Soak, out: &mut impl Write) -> anyhow::Result<(SoakResult, PathBuf)> {
     let started = run_metadata::utc_now()?;
     let place = soak.store.join(format!("soak-{started}.json"));

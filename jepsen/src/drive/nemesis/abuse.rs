@@ -1,4 +1,4 @@
-//! Clients that misuse the API, beside those whose history is judged.
+//! Clients that misuse the API. They run alongside the clients whose history is judged.
 
 use std::io::{Read as _, Write as _};
 use std::net::{SocketAddr, TcpStream};
@@ -13,14 +13,14 @@ use super::context::FaultContext;
 use super::plan::Misuse;
 use super::{FaultInjector, Outcome};
 
-/// How many there are for each node.
+/// The number of hostile clients per node.
 const CLIENTS_PER_NODE: usize = 24;
 /// How long a client waits for anything before it checks whether to stop.
 const PATIENCE: Duration = Duration::from_millis(200);
-/// Fewer requests than this are no abuse.
+/// The fault counts as effective only if the clients sent at least this many requests.
 const REQUESTS_MIN: u64 = 100;
 
-/// What they have in common.
+/// The state that all hostile clients share.
 struct Shared {
     is_over: AtomicBool,
     sent: AtomicU64,
@@ -108,7 +108,7 @@ fn misuse(mode: Misuse, to: SocketAddr, request: &[u8], shared: &Shared) -> std:
     while !shared.is_over.load(Ordering::Relaxed) {
         stream.write_all(request)?;
         shared.sent.fetch_add(1, Ordering::Relaxed);
-        // Whatever has come counts as the response.
+        // Any received bytes count as the response; it is not parsed.
         if mode != Misuse::Mute && stream.read(&mut part)? == 0 {
             break;
         }

@@ -12,9 +12,9 @@ use crate::drive::http_client::HttpClient;
 use crate::record::call_off::{self, Progress};
 use crate::record::http::Request;
 
-/// How long it waits for a call-off to reach the step. Buyers have to fill a sale first.
+/// How long to wait for a call-off to reach the target step. Buyers have to fill a sale first.
 const AIM_LIMIT: Duration = Duration::from_mins(1);
-/// How long it waits for the next leader.
+/// How long to wait for the next leader.
 const ELECTION_LIMIT: Duration = Duration::from_secs(10);
 const PAUSE: Duration = Duration::from_millis(10);
 
@@ -22,7 +22,7 @@ const PAUSE: Duration = Duration::from_millis(10);
 pub(super) struct KilledInCallOff {
     step: String,
     leader: usize,
-    /// What the next leader found.
+    /// The progress of the call-off, as the next leader reported it.
     left: Option<Progress>,
     killed: KilledNodes,
     client: HttpClient,
@@ -42,8 +42,8 @@ impl KilledInCallOff {
         response.body.filter(|_| response.status == 200)
     }
 
-    /// Follows the newest sale, and returns it as soon as the leader shows it at the step; `None` if it
-    /// was missed.
+    /// Polls the newest sale, and returns its id as soon as the leader shows its call-off at the
+    /// target step. Returns `None` if the step was missed.
     fn aim(&mut self, context: &FaultContext<'_>, until: Instant) -> Option<String> {
         let leader = self.leader;
         let mut get = |path: &str| {
@@ -55,7 +55,7 @@ impl KilledInCallOff {
         let ids = going_on.filter_map(|it| it["id"].as_str());
         // The first sale is never called off.
         let sale = ids.clone().nth(1).and(ids.max())?.to_owned();
-        // Totals read every order, so they are not asked for earlier.
+        // The totals endpoint reads every order, so poll only the sale until it is called off.
         while get(&format!("/v1/sales/{sale}?"))?["called_off_at"].is_null() {}
         if self.step == "orders" {
             return Some(sale);
@@ -69,7 +69,8 @@ impl KilledInCallOff {
         }
     }
 
-    /// A linearizable read needs a new leader, and shows all that the old one has done.
+    /// Reads the call-off's progress from a surviving node. The read is linearizable, so it waits
+    /// for a new leader and includes everything that the old leader committed.
     fn read_left(&mut self, context: &FaultContext<'_>, sale: &str) -> Option<Progress> {
         let leader = self.leader;
         let until = Instant::now() + ELECTION_LIMIT;

@@ -25,16 +25,18 @@ const FAKETIME: &[&str] = &[
 const BUG: &str = "FIRSTCOME_FAULT_BUG";
 /// Nodes that can join during the run.
 const SPARES: usize = 2;
-/// Small enough for several snapshots within a minute, and for a node that was away to need one.
+/// Snapshot settings small enough for several snapshots a minute, and for a node that was down to
+/// need one.
 const TEST_SIZES: &[&str] = &["snapshot.entries=100", "snapshot.retain_entries=50"];
-/// Lets a run see several repairs, and makes nodes read their pages from the disk.
+/// Settings that let a run see several repairs, and make nodes read their pages from disk.
 const QUICK_REPAIR: &[&str] = &[
     "storage.repair=true",
     "storage.scrub_every=2s",
     "storage.state_cache=1MiB",
     "autopilot.promote_after=0s",
 ];
-/// Turned off under `netns`: nodes exempt only loopback clients, so ours would mostly get 429.
+/// The rate limits to turn off under `netns` and on distant hosts. Nodes exempt only loopback
+/// clients, so the test clients would mostly get 429.
 const RATE_LIMITS: &[&str] = &[
     "public_read_ip",
     "purchase_ip",
@@ -78,7 +80,7 @@ pub struct FaultOptions {
     pub bug: Option<String>,
 }
 
-/// What can be broken here.
+/// The kinds of faults that this binary and this machine support.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Capabilities {
     /// The binary is a fault build.
@@ -89,9 +91,9 @@ pub struct Capabilities {
     pub small_disks: bool,
     /// The path of libfaketime, if it is installed and needed.
     pub faketime: Option<PathBuf>,
-    /// How the links are made.
+    /// The backend that implements the links between nodes.
     pub network: Backend,
-    /// Why the links cannot be made that way.
+    /// Why the chosen network backend is unavailable, if it is.
     pub no_network: Option<String>,
 }
 
@@ -111,7 +113,7 @@ const fn breaks_network(nemesis: Nemesis) -> bool {
     matches!(nemesis, Nemesis::Partition | Nemesis::Link | Nemesis::Chaos) || nemesis.needs_repair()
 }
 
-/// A cluster for a nemesis, ready to start, and what can be broken on it.
+/// Returns a cluster for a nemesis, ready to start, and the faults that it supports.
 pub fn prepare(
     nemesis: Nemesis,
     options: &FaultOptions,
@@ -152,7 +154,7 @@ pub fn prepare(
         settings.extend(RATE_LIMITS.iter().map(|name| format!("limits.{name}=off")));
     }
     if small_disks {
-        // By default, all of such a disk counts as almost full.
+        // With the default threshold, even an empty small disk would count as almost full.
         settings.push("disk.low=8MiB".to_owned());
     }
     if nemesis.needs_repair() || nemesis == Nemesis::Volume {
@@ -221,8 +223,8 @@ fn lying_clock(library: &Path, dir: &Path, nodes: usize) -> anyhow::Result<Vec<(
 }
 
 impl Capabilities {
-    /// Why a mode of a nemesis cannot be carried out here; `None` if it can. In chaos, alternatives
-    /// to a fault build (root, libfaketime) are not considered.
+    /// Returns what is missing to run a mode of a nemesis here, or `None` if nothing is. In chaos,
+    /// alternatives to a fault build (root, libfaketime) are not considered.
     pub fn lacks(&self, nemesis: Nemesis, mode: &str, in_chaos: bool) -> Option<String> {
         let fault_build = || (!self.fault_build).then(|| "a fault build".to_owned());
         let or = |other: &str| {
@@ -247,7 +249,7 @@ impl Capabilities {
 mod tests {
     use super::*;
 
-    /// Except those of access codes, which no workload sends.
+    /// The limits on access codes are left out, because no workload sends access codes.
     #[test]
     fn the_rate_limits_disabled_in_network_namespaces_match_those_in_the_example_config() {
         let limits: Vec<&str> = include_str!("../../../../cluster.toml")

@@ -1,7 +1,8 @@
 //! Rotation of the certificate authority, in the three steps that an operator takes.
 //!
-//! Open connections outlive a reload. So one node is restarted while it alone has a new certificate,
-//! and again at the end: the others, which have only reloaded, must accept it both times.
+//! Open connections survive a reload. So one node is restarted while it is the only one with a new
+//! certificate, and again at the end. The other nodes, which have only reloaded, must accept it
+//! both times.
 
 use anyhow::{Context, ensure};
 use serde_json::{Value, json};
@@ -42,7 +43,8 @@ impl FaultInjector for Rotation {
     }
 }
 
-/// Has all nodes read their files. Returns the authorities that they trust or are signed by.
+/// Makes all nodes reload their certificates. Returns the authorities that the nodes trust or that
+/// signed their certificates.
 fn reload(context: &mut FaultContext<'_>) -> anyhow::Result<Vec<String>> {
     let status = context.operate(&["certs", "reload"])?;
     let members = status["members"].as_array().into_iter().flatten();

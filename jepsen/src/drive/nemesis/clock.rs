@@ -11,7 +11,7 @@ use super::plan::ClockError;
 use super::{FaultInjector, Outcome};
 use crate::drive::cluster::watch;
 
-/// A clock offset of this many seconds in a node's status is not a measuring error.
+/// The smallest clock offset in a node's status that cannot be a measurement error.
 const OFFSET_SEEN_SECONDS: f64 = 0.3;
 /// Nodes compare their clocks once a second, and accept the new time after a few seconds.
 const BELIEVED_WITHIN: Duration = Duration::from_secs(8);
@@ -91,7 +91,7 @@ impl FaultInjector for WrongClocks {
         self.sample(context);
         self.turns += 1;
         if self.lie == ClockError::Strobe {
-            // Wrong for longer than a node takes to notice, then right again.
+            // Keep the clock wrong for long enough that the node notices, then correct it.
             let offset_ms = if self.turns % 5 < 3 { self.offset_ms } else { 0 };
             for &at in &self.nodes {
                 set(context, at, offset_ms, 0)?;

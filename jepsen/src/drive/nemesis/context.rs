@@ -20,13 +20,13 @@ use crate::record::run_event::{NODE_EXITED, UNEXPECTED};
 
 /// How often a condition is checked.
 const POLL_EVERY: Duration = Duration::from_millis(50);
-/// A membership change is one commit; after this time it is requested again, or given up.
+/// The timeout of one request for a membership change, which needs only one commit.
 const VERB_LIMIT: Duration = Duration::from_secs(2);
-/// Without a leader for this long nothing can be changed: other faults must end first.
+/// A membership change is abandoned after this long without a leader, so that other faults can end.
 const LEADERLESS_MAX: Duration = Duration::from_secs(2);
 /// The pause between two requests for the same change.
 const VERB_PAUSE: Duration = Duration::from_millis(250);
-/// The node was removed from its cluster.
+/// The exit code of a node that was removed from its cluster.
 pub(super) const EXIT_REMOVED: i32 = 77;
 
 /// The state of a run while faults are injected.
@@ -39,7 +39,7 @@ pub(super) struct FaultContext<'a> {
     pub(super) exits: Vec<(usize, i32)>,
     /// How long a membership change may take before other faults get their turn.
     pub(super) membership_timeout: Duration,
-    /// Members were changed, so they must be restored at the end.
+    /// Whether a fault changed the membership, which must then be restored at the end.
     pub(super) touched_members: bool,
     /// Nodes whose disk is lost and that are not yet back as new members.
     pub(super) destroyed: BTreeSet<usize>,
@@ -48,7 +48,7 @@ pub(super) struct FaultContext<'a> {
     pub(super) leaving: BTreeSet<usize>,
     /// Exit codes that active faults allow, by node and by the fault that allows them.
     allowed_exits: BTreeMap<(usize, &'static str), Vec<i32>>,
-    /// Nodes that ended for no known reason and stay down.
+    /// Nodes that exited unexpectedly. They are not restarted.
     given_up: BTreeSet<usize>,
     /// The highest member id seen so far.
     highest_id: Cell<u64>,
@@ -99,13 +99,14 @@ impl<'a> FaultContext<'a> {
         self.live.record_event(UNEXPECTED, json!({"what": what}));
     }
 
-    /// Allows this node to end with one of these codes. Faults overlap, so each names itself and
-    /// later takes back only its own permission.
+    /// Allows a node to exit with one of these codes. Faults overlap, so each passes its name as
+    /// `who` and later revokes only its own permission.
     pub(super) fn allow_exit(&mut self, at: usize, who: &'static str, codes: &[i32]) {
         self.allowed_exits.insert((at, who), codes.to_vec());
     }
 
-    /// The exit codes of a node that ended by itself, after the first `since` exits of any node.
+    /// Returns the codes with which a node exited by itself, skipping the first `since` entries of
+    /// `exits`.
     pub(super) fn ended(&self, since: usize, at: usize) -> impl Iterator<Item = i32> {
         let exits = self.exits.iter().skip(since);
         exits.filter(move |(node, _)| *node == at).map(|(_, code)| *code)
@@ -146,7 +147,7 @@ impl<'a> FaultContext<'a> {
         let name = self.cluster.node(at)?.name.clone();
         match self.cluster.terminate(at) {
             Ok(Some(code)) => {
-                // It may end first for a reason that is already known.
+                // An active fault may make the node exit before the signal does.
                 if code != 0 && !self.explains(at, code) {
                     self.finding(&format!("{name} ended with {code} after SIGTERM"));
                 }
@@ -160,7 +161,7 @@ impl<'a> FaultContext<'a> {
         }
     }
 
-    /// Starts a node, unless it ended for no known reason: then it stays down, for inspection.
+    /// Starts a node. A node that exited unexpectedly stays down, for inspection.
     pub(super) fn start(&mut self, at: usize) -> anyhow::Result<()> {
         self.check_exits()?;
         let node = self.cluster.node(at)?;
@@ -170,7 +171,8 @@ impl<'a> FaultContext<'a> {
         if self.given_up.contains(&at) { Ok(()) } else { self.cluster.start(at) }
     }
 
-    /// If nodes use certificates, issues one for the id that a node has, or gets when it is added.
+    /// If nodes use certificates, issues one for the node's id, or for the id that it will get when
+    /// it is added.
     pub(super) fn issue_certificate(&self, at: usize) -> anyhow::Result<()> {
         let Some(authority) = &self.cluster.authority else { return Ok(()) };
         let identity = std::fs::read(self.cluster.node(at)?.data_dir.join("node.json")).ok();
@@ -180,8 +182,8 @@ impl<'a> FaultContext<'a> {
         authority.issue(self.cluster, at, id.unwrap_or(self.highest_id.get() + 1))
     }
 
-    /// Repeats a command of the product on a healthy cluster until it succeeds; returns its JSON. It
-    /// is a finding if it never does.
+    /// Retries a `firstcome` command on a healthy cluster until it succeeds, and returns its JSON
+    /// output. Records a finding if it never succeeds.
     pub(super) fn operate(&mut self, arguments: &[&str]) -> anyhow::Result<Value> {
         let url = format!("--url=http://{}", self.cluster.node(0)?.api);
         let mut printed = Ok(String::new());
@@ -225,7 +227,7 @@ impl<'a> FaultContext<'a> {
         Ok(())
     }
 
-    /// Stops a node in order, starts it, and waits until it is ready.
+    /// Stops a node gracefully, starts it, and waits until it is ready.
     pub(super) fn restart(&mut self, at: usize) -> anyhow::Result<()> {
         self.terminate(at)?;
         self.start(at)?;
@@ -246,7 +248,7 @@ impl<'a> FaultContext<'a> {
         self.members()?.into_iter().find(|member| member.name == name)
     }
 
-    /// Requests a membership change, at node after node, until `holds` is true or the time is up.
+    /// Sends a membership change to each node in turn, until `holds` is true or the time is up.
     pub(super) fn change(
         &mut self,
         limit: Duration,
@@ -270,7 +272,7 @@ impl<'a> FaultContext<'a> {
             if context.cluster.is_silent() || Instant::now() < next {
                 return Ok(false);
             }
-            // A node that is not a member yet runs, but does not answer.
+            // Skip nodes that report no status: a node that is not a member yet does not answer.
             let statuses = context.statuses();
             let nodes =
                 context.cluster.nodes.iter().filter(|node| statuses.contains_key(&node.name));

@@ -1,7 +1,8 @@
-//! Bad data under one node: it is set back to a copy of its directory, or its files are damaged.
+//! Bad data on one node: its directory is rolled back to an earlier copy, or its files are damaged.
 //!
-//! Nobody helps the node. It must notice, and be a voter again under a new id, while other faults may
-//! kill it or cut it off. The fault lasts until then, so that only one node is damaged at a time.
+//! The node must detect this by itself and become a voter again under a new id, while other faults
+//! may kill or partition it. The fault lasts until then, so that only one node is damaged at a
+//! time.
 
 use std::fs::{self, File};
 use std::os::unix::fs::FileExt as _;
@@ -33,7 +34,7 @@ pub(super) struct BadData {
 enum Stage {
     /// The node is down, or does not answer.
     Waiting,
-    /// A copy exists, which has at most this revision.
+    /// The directory was copied. The copy has at most this revision.
     Copied(u64),
     Injected(Instant),
     Repaired(Duration),
@@ -51,7 +52,7 @@ impl BadData {
         let dir = node.data_dir.clone();
         let Some(status) = watch::status(api, &context.live.staff) else { return Ok(()) };
         self.old_id = status.id;
-        // A node does not repair itself while it has the files of another repair from that day.
+        // A node does not repair itself while files from a repair on the same day remain.
         for entry in fs::read_dir(&dir)?.flatten() {
             if entry.file_name().to_string_lossy().starts_with("damaged-") {
                 fs::remove_dir_all(entry.path())?;
@@ -72,8 +73,8 @@ impl BadData {
         Ok(())
     }
 
-    /// Sets the node back, once every other node has stored that it was further. Before that, the
-    /// rollback would be outside the fault model.
+    /// Rolls the node back to the copy, once every other node has persisted that the node got past
+    /// the copy's revision. An earlier rollback would be outside the fault model.
     fn set_back(&mut self, context: &mut FaultContext<'_>, revision: u64) -> anyhow::Result<()> {
         let dir = context.cluster.node(self.at)?.data_dir.clone();
         let remembered = |dir: &Path| {
@@ -138,7 +139,7 @@ fn copy_of(dir: &Path) -> PathBuf {
     dir.with_extension("copy")
 }
 
-/// Damages a file so that the node cannot do without a repair. Flips and zeros go to the database,
+/// Damages a file so that the node needs a repair. Bit flips and zeroed pages target the database,
 /// because the node simply drops damaged log entries that it has applied.
 fn damage(dir: &Path, mode: FileDamage, draw: u64) -> anyhow::Result<()> {
     let hits_log = matches!(mode, FileDamage::Cut | FileDamage::Delete) && draw.is_multiple_of(2);

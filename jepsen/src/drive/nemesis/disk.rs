@@ -1,8 +1,8 @@
 //! Bad disks: full, slow, failing, or with flipped bits.
 //!
-//! A node with a damaged file must refuse to start, or never serve what is damaged. Either way its
-//! disk counts as lost, and the node comes back as a new member. A full or failing disk ends a node
-//! with exit code 74; once the disk works, the node starts as before.
+//! A node with a damaged file must refuse to start, or never serve the damaged data. Either way its
+//! disk counts as lost, and the node comes back as a new member. A full or failing disk makes a
+//! node exit with code 74; once the disk works, the node starts as before.
 
 use std::ffi::OsStr;
 use std::fs;
@@ -25,7 +25,7 @@ use crate::seed::Seed;
 const EXIT_IO: i32 = 74;
 /// Exit code: data on disk is corrupt.
 const EXIT_CORRUPT: i32 = 65;
-/// The page size from which a damaged page is drawn.
+/// The size of the pages from which those to damage are chosen.
 const PAGE_BYTES: usize = 4096;
 /// How many pages are damaged, when it is more than one.
 const PAGES_MAX: usize = 24;
@@ -35,8 +35,8 @@ pub(super) fn injector(mode: DiskFault, nodes: Vec<usize>, draw: u64) -> Box<dyn
     match mode {
         DiskFault::BitFlip => Box::new(BitFlip::new(nodes, draw)),
         mode => {
-            // Mostly the log alone: an error there must end the node, even if everything else
-            // works.
+            // Mostly fail only the log: an error there must stop the node, even if all other files
+            // work.
             let file =
                 if mode == DiskFault::Eio && !draw.is_multiple_of(3) { "log" } else { "any" };
             Box::new(FaultyDisk { nodes, mode, file, before: Vec::new(), ends: 0 })
@@ -48,7 +48,7 @@ pub(super) fn injector(mode: DiskFault, nodes: Vec<usize>, draw: u64) -> Box<dyn
 struct FaultyDisk {
     nodes: Vec<usize>,
     mode: DiskFault,
-    /// The files whose calls go wrong.
+    /// The files whose I/O calls are affected: `log` or `any`.
     file: &'static str,
     before: Vec<u64>,
     /// Number of exits before this fault.
@@ -56,7 +56,7 @@ struct FaultyDisk {
 }
 
 impl FaultyDisk {
-    /// The name for the control socket.
+    /// The fault's name on the control socket.
     const fn name(&self) -> &'static str {
         match self.mode {
             DiskFault::Full => "enospc",
@@ -65,7 +65,7 @@ impl FaultyDisk {
         }
     }
 
-    /// Whether a real disk is filled up.
+    /// Returns whether the fault fills a real disk instead of simulating an error.
     fn is_real(&self, context: &FaultContext<'_>, at: usize) -> anyhow::Result<bool> {
         Ok(self.mode == DiskFault::Full && context.cluster.node(at)?.disk.is_some())
     }
@@ -102,8 +102,8 @@ impl FaultInjector for FaultyDisk {
                     disk.empty()?;
                 }
             } else {
-                // Switched off before counting, because a call may fail until then. A node that has
-                // ended needs no switching off, and one that does not answer may be about to end.
+                // Disable the fault before counting, because calls may fail until then. Ignore
+                // errors: the node may have exited, or be about to.
                 _ = context.cluster.control(at, &json!({"do": "disk", "action": "off"}));
                 let before = self.before.get(place).copied().unwrap_or(0);
                 let count = fired(context, at, "disk", self.name());
@@ -132,8 +132,8 @@ impl FaultInjector for FaultyDisk {
 
 /// Flips one bit of a stopped node's file, or one bit in each of several pages.
 ///
-/// Most pages are never read again, so the node may well go on. Then it must show the same state as
-/// the others, and its responses are judged like any other.
+/// Most pages are never read again, so the node may well keep running. It must then show the same
+/// state as the others, and its responses are judged like any other.
 struct BitFlip {
     nodes: Vec<usize>,
     draw: u64,
@@ -141,7 +141,7 @@ struct BitFlip {
     kind: &'static str,
     /// The file that was chosen.
     path: PathBuf,
-    /// Where, and the byte that is there now.
+    /// The offset and the new value of each changed byte.
     flipped: Vec<(usize, u8)>,
     /// Number of exits before this fault.
     ends: usize,
@@ -188,8 +188,7 @@ impl FaultInjector for BitFlip {
         let path = &self.path;
         let mut bytes =
             fs::read(path).with_context(|| format!("cannot read {}", path.display()))?;
-        // The file differs from run to run, so the pages do too; the history records which they
-        // were.
+        // The file differs from run to run, so the chosen pages do too. The history records them.
         let mut seed = Seed::of(self.draw, bytes.len() as u64);
         for _ in 0..if seed.below(2) == 0 { 1 } else { PAGES_MAX } {
             let place = flip(&mut bytes, seed.draw())?;
@@ -217,7 +216,7 @@ impl FaultInjector for BitFlip {
             context.forbid_exit(at, "bit_flip")?;
             return Ok(Outcome::default());
         }
-        // It may refuse until the last moment.
+        // The node may exit with `EXIT_CORRUPT` right up to this kill, so check again below.
         context.cluster.force_kill(at)?;
         context.forbid_exit(at, "bit_flip")?;
         self.refused |= context.ended(self.ends, at).any(|code| code == EXIT_CORRUPT);
@@ -247,7 +246,8 @@ pub(super) fn newest(dir: &Path, kind: &str) -> anyhow::Result<PathBuf> {
     Ok(dir.join(last.with_context(|| format!("no {kind} in {}", dir.display()))?))
 }
 
-/// Whether the damaged node has the same state as the others; records it if not.
+/// Returns whether the damaged node has the same state hash as another node. Records a finding if
+/// the hashes differ.
 fn compare(context: &FaultContext<'_>, at: usize) -> anyhow::Result<bool> {
     let name = &context.cluster.node(at)?.name;
     let others = context.cluster.founders().iter().filter(|n| n.name != *name && n.is_started());

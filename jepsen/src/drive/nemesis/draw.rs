@@ -15,11 +15,12 @@ use crate::record::draw::{self, Draw, State};
 use crate::record::http::Request;
 use crate::record::{run_metadata, timestamp};
 
-/// How long it waits for a sale to reach the step; several sales open meanwhile.
+/// How long to wait for a sale to reach the target step. Several sales open meanwhile.
 const AIM_LIMIT: Duration = Duration::from_secs(3);
-/// A kill this long before the opening, at most, hits the freeze.
+/// A kill at most this long before a sale opens counts as hitting the `freeze` step.
 const FREEZE_MS: i64 = 10;
-/// From this long before the opening on it reads without a pause: a list is frozen for one commit.
+/// From this long before a sale opens, poll without pausing: the entry list stays frozen for only
+/// one commit.
 const ALERT_MS: i64 = 30;
 const PAUSE: Duration = Duration::from_millis(10);
 
@@ -42,8 +43,8 @@ impl KilledInDraw {
         }
     }
 
-    /// Follows the next sale to open, and returns it as soon as it is at the step; `None` if it was
-    /// missed.
+    /// Polls the next sale to open, and returns its id as soon as its draw is at the target step.
+    /// Returns `None` if the step was missed.
     fn aim(&self, client: &mut HttpClient, api: SocketAddr, until: Instant) -> Option<String> {
         let mut get = |path: &str| client.send(api, &Request::get(path, "")).ok()?.body;
         let wall_ms = || i64::try_from(run_metadata::unix_ms().ok()?).ok();

@@ -1,12 +1,12 @@
 //! Executes a plan on a thread beside the clients, and heals everything at the end.
 //!
 //! Every fault is recorded when it begins (`"phase": "begin"`) and when it ends, with what was
-//! observed. Faults that could not end in time are skipped, and so are those whose nodes all have
+//! observed. A fault is skipped if it could not end in time, or if all its nodes already have
 //! another fault. Faults end in reverse order, even if one of them fails.
 //!
-//! A slow machine skips more of them, and overlapping faults keep each other from taking effect. So
-//! a required fault that was not seen to take effect is repeated afterwards, alone, while the
-//! clients go on.
+//! A slow machine skips more faults, and overlapping faults can keep each other from taking effect.
+//! So a required fault that was not seen to take effect is repeated afterwards, alone, while the
+//! clients keep running.
 
 use std::collections::BTreeSet;
 use std::path::Path;
@@ -27,7 +27,8 @@ use crate::judge::check::recovery;
 const TICK: Duration = Duration::from_millis(50);
 /// How often active faults are checked.
 const WATCH_EVERY: Duration = Duration::from_millis(500);
-/// Other faults may block membership changes; they must get their turn to end.
+/// The timeout of a membership change in chaos. It is short because other faults may block the
+/// change, and cannot end while it waits.
 const PATIENCE_IN_CHAOS: Duration = Duration::from_secs(4);
 /// How often a required fault is repeated at most.
 const REPEATS_MAX: usize = 2;
@@ -46,8 +47,8 @@ struct ActiveFault {
     errors: Vec<String>,
 }
 
-/// Executes the plan within this time, repeats what is required within half of it more, and undoes
-/// every fault.
+/// Executes the plan within `limit`, allows half as long again to repeat required faults that had
+/// no effect, and undoes every fault.
 pub fn execute(
     (plan, required): (&[PlannedFault], &[String]),
     limit: Duration,
@@ -208,15 +209,15 @@ fn begin(
         ),
         Err(error) => fault.errors.push(format!("{error:#}")),
     }
-    // A fault that was slow to begin still lasts as long as planned, unless its end time matters.
+    // A fault that was slow to begin still lasts as long as planned. A pause keeps its end time.
     if !matches!(fault.planned.fault, Fault::Pause { .. }) {
         fault.until = Instant::now() + Duration::from_millis(fault.planned.lasts_ms);
     }
     open.push(fault);
 }
 
-/// Why a fault is skipped, if it is. Disks lost at the same time must stay a minority: one of three
-/// nodes, and to be safe one of five.
+/// Returns why a fault must be skipped, if it must. Only a minority of disks may be lost at once:
+/// one of three, and to be safe also only one of five.
 fn obstacle(
     planned: &PlannedFault,
     nodes: &[usize],
@@ -253,7 +254,7 @@ fn end(mut fault: ActiveFault, context: &mut FaultContext<'_>, took_effect: &mut
 fn heal(context: &mut FaultContext<'_>, limit: Duration) -> anyhow::Result<()> {
     let ways = context.cluster.network.heal_all();
     all_run(context)?;
-    // Membership changes need a leader, but it must come back in time all the same.
+    // Membership changes need a leader. Report it if none is elected in time.
     if !context.wait(limit, |context| Ok(context.leader().is_some()))? {
         context.finding(&format!("no leader within {limit:?} of the last fault"));
     }
@@ -302,7 +303,7 @@ mod tests {
         assert!(context.cluster.is_running(0).unwrap());
     }
 
-    /// A fault ends just as its node is about to exit because of it.
+    /// Checks that a node's exit is tolerated if the fault that causes it is just being healed.
     #[track_caller]
     fn is_let_off(fault: Fault, who: &'static str, code: i32) {
         let (dir, mut cluster) = scripted(&format!("sleep 0.1; exit {code}"), false);

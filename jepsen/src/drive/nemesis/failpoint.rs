@@ -1,8 +1,8 @@
 //! Failpoints: a panic or a sleep at a named point of the product. Needs a fault build.
 //!
-//! Most points are passed by any busy node and are simply armed. A node receives a snapshot only
-//! after it was away long enough, and applies members only when they change, so for those points
-//! the fault causes that too.
+//! Any busy node reaches most failpoints, so those are simply armed. A node receives a snapshot
+//! only after it was down long enough, and applies a membership only when it changes, so for those
+//! failpoints the fault also triggers that event.
 
 use std::time::{Duration, Instant};
 
@@ -16,20 +16,20 @@ use super::{FaultInjector, Outcome};
 
 /// Exit code after a panic.
 const EXIT_BUG: i32 = 70;
-/// After this time a node that was away needs a snapshot, with the settings of a run.
+/// With the settings of a run, a node that was down for this long needs a snapshot.
 const AWAY_MAX: Duration = Duration::from_secs(3);
-/// The control socket exists before the node serves.
+/// How long to wait for a node's control socket, which opens before the node serves.
 const SOCKET_LIMIT: Duration = Duration::from_secs(3);
 
-/// Armed nodes.
+/// A failpoint that is armed on some nodes.
 pub(super) struct Failpoint {
     nodes: Vec<usize>,
     name: String,
     act: FailpointAction,
     ms: u64,
-    /// The node has been down since then and comes back armed.
+    /// When the node was killed, if it is still down. The failpoint is armed when it restarts.
     away: Option<Instant>,
-    /// The last log index it had applied.
+    /// The last log index that the node applied before it was killed.
     applied: f64,
     fired: u64,
     /// Number of exits before this fault.
@@ -59,10 +59,11 @@ impl Failpoint {
         Ok(())
     }
 
-    /// Whether the log entries the node is missing are gone; the leader is asked to purge them.
+    /// Asks the leader to compact its log, and returns whether it has purged entries that the node
+    /// is missing.
     fn needs_snapshot(&self, context: &FaultContext<'_>) -> bool {
         let Some(leader) = context.leader() else { return false };
-        // Refused while a snapshot is being built: asked again at the next check.
+        // The leader refuses this while it builds a snapshot. The next check asks again.
         _ = context.cluster.control(leader, &json!({"do": "snapshot"}));
         context.metric(leader, "raft_purged_index").is_some_and(|purged| purged > self.applied)
     }
@@ -119,8 +120,7 @@ impl FaultInjector for Failpoint {
         let mut codes = Vec::new();
         for &at in &self.nodes {
             let off = json!({"do": "failpoint", "name": self.name, "action": "off"});
-            // A node that has ended needs no switching off, and one that passed the point is about
-            // to end.
+            // Ignore errors: the node may have exited, or have hit the failpoint and be about to.
             _ = context.cluster.control(at, &off);
             let count = fired(context, at, "failpoints", &self.name);
             if matches!(self.act, FailpointAction::Panic) && count.is_none_or(|count| count > 0) {

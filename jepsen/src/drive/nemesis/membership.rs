@@ -1,9 +1,9 @@
 //! Membership changes through the REST API, as an operator makes them: members are added, removed
 //! and replaced, and leadership is transferred.
 //!
-//! What counts is the list of members afterwards, never a response. A removed id is never reused: a
-//! node comes back with an empty directory and a new id. The run ends with its founders as the only
-//! members.
+//! A change is judged by the member list afterwards, never by the response. A removed id is never
+//! reused: a node comes back with an empty directory and a new id. The run ends with its founding
+//! nodes as the only members.
 
 use std::time::Duration;
 
@@ -66,7 +66,8 @@ fn promote(context: &mut FaultContext<'_>, at: usize, limit: Duration) -> anyhow
         .change(limit, admin_request, |members| named(members, &name).is_some_and(|m| m.is_voter))
 }
 
-/// Removes a member. If it is not gone in time, it may still go later.
+/// Removes a member, and returns whether it left in time. If not, the removal may still happen
+/// later.
 fn remove(
     context: &mut FaultContext<'_>,
     at: usize,
@@ -129,7 +130,7 @@ fn part(context: &mut FaultContext<'_>, at: usize, limit: Duration) -> anyhow::R
     Ok(gone)
 }
 
-/// Brings a node whose disk is lost back as a new member; returns whether it is one.
+/// Wipes a node's disk and adds the node back as a new member. Returns whether that succeeded.
 pub(super) fn replace(context: &mut FaultContext<'_>, at: usize) -> anyhow::Result<bool> {
     context.destroyed.insert(at);
     context.cluster.force_kill(at)?;
@@ -148,13 +149,13 @@ pub(super) fn come_as_learner(context: &mut FaultContext<'_>) -> anyhow::Result<
     Ok(())
 }
 
-/// Removes that learner.
+/// Removes the learner that `come_as_learner` added.
 pub(super) fn leave(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
     let spare = context.cluster.founders;
     part(context, spare, context.membership_timeout).map(drop)
 }
 
-/// The founders are the only members, and all of them vote.
+/// Restores the original membership: the founding nodes are the only members, and all of them vote.
 pub(super) fn restore(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
     if context.cluster.is_silent() {
         return Ok(());
@@ -206,7 +207,7 @@ impl Grow {
 impl FaultInjector for Grow {
     fn begin(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Value> {
         for at in Self::spares(context) {
-            // A spare that did not leave in time before.
+            // If an earlier removal of this spare timed out, finish it first.
             if !context.leaving.contains(&at) || part(context, at, context.membership_timeout)? {
                 self.joined += usize::from(join(context, at, context.membership_timeout)?);
             }

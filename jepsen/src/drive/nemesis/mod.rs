@@ -1,10 +1,11 @@
 //! The nemesis: the faults of a run, drawn from the seed, injected and healed.
 //!
-//! Reading order: [`plan`] (what will be broken: data, `plan.json`), [`capabilities`] (what this
-//! machine and this binary can break), [`executor`] (doing it, and healing everything at the end),
-//! [`context`] (what every fault may touch), then one file per kind of fault. Every fault records
-//! what it did and whether it *took effect*, as observed from outside: a process gone, a leader
-//! changed, a cut link silent, an offset in the node's own status.
+//! Reading order: [`plan`] (the faults to inject, saved as `plan.json`), [`capabilities`] (the
+//! faults that this machine and this binary support), [`executor`] (injects them, and heals
+//! everything at the end), [`context`] (the state that faults share), then one file per kind of
+//! fault. Every fault records what it did and whether it *took effect*, as observed from outside: a
+//! process is gone, the leader changed, a cut link carried nothing, or the node's status shows a
+//! clock offset.
 //!
 //! | Name | Modes |
 //! |---|---|
@@ -27,12 +28,12 @@
 //! | `backup` | the leader or the source is killed while a backup is saved |
 //! | `recover` | only the leader survives, or any one node |
 //! | `certs` | the certificate authority is replaced, starting with the leader or any node |
-//! | `abuse` | clients that search, wait, do not read, order for nothing, or connect again and again |
-//! | `chaos` | three tracks of all that can be broken here, overlapping |
+//! | `abuse` | clients that search, wait, never read, order unknown products, or reconnect |
+//! | `chaos` | three overlapping tracks of the faults that are supported here |
 //! | `distance`, `blip`, `closed_port`, `large_packets`, `slow_node`, `vanish` | none: distant hosts, with one fault in a run |
 //!
-//! Under the workloads `draw` and `call_off`, the modes of `kill` are the steps at which the leader dies.
-//! Clocks move forward together (`advance`) under workloads whose holds must end.
+//! Under the workloads `draw` and `call_off`, the modes of `kill` are the steps at which the leader
+//! dies. All clocks are moved forward together (`advance`) under workloads whose holds must expire.
 
 pub mod capabilities;
 pub mod executor;
@@ -139,7 +140,7 @@ impl Nemesis {
         matches!(self, Self::Power | Self::Disk | Self::Failpoint | Self::Clock)
     }
 
-    /// Whether its victims must repair themselves.
+    /// Returns whether the nodes that it hits must repair themselves.
     pub const fn needs_repair(self) -> bool {
         matches!(self, Self::Rollback | Self::Damage)
     }

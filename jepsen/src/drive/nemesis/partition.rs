@@ -17,10 +17,10 @@ pub(super) struct Partition {
     cut: Cut,
     how: CutMode,
     node: usize,
-    /// What each lane had carried and lost when it was cut.
+    /// The traffic counters of each directed link at the time it was cut.
     lanes: Vec<((usize, usize), Traffic)>,
     leader: Option<usize>,
-    /// Two nodes believed to be the leader at the same time.
+    /// Whether two nodes claimed to be the leader at the same time.
     two_leaders: bool,
     leaders: BTreeSet<String>,
 }
@@ -92,7 +92,7 @@ fn grudges(cut: Cut, nodes: &[usize], leader: Option<usize>, node: usize) -> Cut
     let minority = count.saturating_sub(1) / 2;
     let pairs =
         || ring.iter().enumerate().flat_map(|a| ring.iter().enumerate().map(move |b| (a, b)));
-    // Indexes in the ring, which starts with the node in question.
+    // `from` and `to` are indexes into `ring`, which starts with the target node.
     let deaf = |(from, to): (usize, usize)| match cut {
         Cut::One | Cut::LeaderAlone => (from == 0) != (to == 0),
         Cut::Split => (from < minority.max(1)) != (to < minority.max(1)),

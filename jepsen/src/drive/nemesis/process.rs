@@ -12,9 +12,9 @@ use crate::drive::cluster::control;
 /// Time limit for a signal to take effect.
 const SIGNAL_LIMIT: Duration = Duration::from_secs(2);
 
-/// Time limit for a node to end when it has a reason to.
+/// How long to wait for a node that is expected to exit.
 const END_LIMIT: Duration = Duration::from_secs(2);
-/// How often it is checked meanwhile.
+/// How often to check whether the node has exited.
 const POLL_EVERY: Duration = Duration::from_millis(50);
 
 /// Kills nodes.
@@ -37,7 +37,7 @@ impl KilledNodes {
         Self { nodes, needs_fault_build: true, ran: false, gone: false, leader: None }
     }
 
-    /// Kills them at once, without asking who leads.
+    /// Kills the nodes immediately. The caller passes the leader, which saves looking it up.
     pub(super) fn kill(
         &mut self,
         context: &mut FaultContext<'_>,
@@ -57,7 +57,7 @@ impl KilledNodes {
         for &at in &self.nodes {
             context.cluster.kill(at)?;
         }
-        // According to the kernel, none of the processes is left.
+        // Check with the kernel that none of the processes is left.
         let left = pids.iter().filter(|pid| is_alive(**pid)).count();
         self.gone = left == 0;
         let hit_leader = self.leader.is_some_and(|leader| self.nodes.contains(&leader));
@@ -150,7 +150,8 @@ impl FaultInjector for PausedNodes {
     }
 
     fn end(&mut self, context: &mut FaultContext<'_>) -> anyhow::Result<Outcome> {
-        // Asked only now: during a short pause, waiting for an answer would make it a long one.
+        // Resume the nodes before asking who leads: waiting for a paused node to answer would turn
+        // a short pause into a long one.
         let still_frozen = self.are(context, true)?;
         for &at in &self.nodes {
             context.cluster.freeze(at, false)?;
@@ -163,13 +164,14 @@ impl FaultInjector for PausedNodes {
     }
 }
 
-/// How often something fired in a node; `None` if the node does not answer.
+/// Returns how often a failpoint or disk fault has fired in a node, or `None` if the node does not
+/// answer.
 pub(super) fn fired(context: &FaultContext<'_>, at: usize, group: &str, name: &str) -> Option<u64> {
     let status = context.cluster.control(at, &json!({"do": "status"})).ok()?;
     Some(control::fired(&status, group, name))
 }
 
-/// Whether a node that has a reason to end goes on; it may take a moment to end.
+/// Waits briefly for a node that is expected to exit, and returns whether it is still running.
 pub(super) fn outlives(context: &mut FaultContext<'_>, at: usize) -> anyhow::Result<bool> {
     let until = Instant::now() + END_LIMIT;
     if context.cluster.is_silent() {

@@ -1,8 +1,8 @@
 //! The reopening of a restored shop, while customers try to buy everything in it.
 //!
-//! They try when the cluster has started, after the timed stock is overdue and freed, and after
-//! staff have resumed all sales and offered all products. Then the alarm `restored` is cleared.
-//! This file records the answers; the checker `closed_shop` judges them.
+//! They try three times: when the cluster has started, after the timed stock is overdue and freed,
+//! and after staff have resumed all sales and offered all products. Then the alarm `restored` is
+//! cleared. This file records the responses; the checker `closed_shop` judges them.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -48,7 +48,8 @@ pub(super) fn reopen(
     shop.resume(&sales, &withdrawn)?;
     shop.buy_everything(Stage::Resumed, &token(context.cluster, "customer")?, stock, &pools)?;
 
-    // The first buyer races a line. The other lines must be served without a buyer's help.
+    // The first buyer races a waitlist. The other waitlists must be served with no order to trigger
+    // it.
     let (raced, others) = stock.lines.split_first().context("no line")?;
     let first = token(context.cluster, "customer")?;
     let released = shop.release()?;
@@ -69,7 +70,7 @@ struct Shop {
     admin: AdminClient,
     /// The node that staff use.
     api: SocketAddr,
-    /// Buyers use these in turn.
+    /// The nodes that buyers use, in turn.
     nodes: Vec<SocketAddr>,
     purchases: Vec<Purchase>,
 }
@@ -79,7 +80,7 @@ impl Shop {
         self.admin.list(self.api, path)?.iter().map(id).collect()
     }
 
-    /// The places of the timed stock that still wait, by pool.
+    /// Returns the id of each waitlist entry of the timed stock that is still waiting, by pool.
     fn waiting(&mut self, stock: &TimedStock) -> anyhow::Result<BTreeMap<String, String>> {
         let mut waiting = BTreeMap::new();
         for Line { pool, entry, token } in &stock.lines {
@@ -91,7 +92,7 @@ impl Shop {
         Ok(waiting)
     }
 
-    /// Tries the timed stock in every way, and orders from every other pool.
+    /// Tries to order from every pool, and to join the waitlists of the timed stock.
     fn buy_everything(
         &mut self,
         stage: Stage,
@@ -99,7 +100,7 @@ impl Shop {
         stock: &TimedStock,
         pools: &[String],
     ) -> anyhow::Result<()> {
-        // The timed stock first: a shop that does sell soon refuses one buyer further orders.
+        // Try the timed stock first: a shop that wrongly sells soon limits this buyer's orders.
         let timed: Vec<&String> = stock.lines.iter().map(|line| &line.pool).collect();
         for pool in timed.iter().copied().chain(pools.iter().filter(|it| !timed.contains(it))) {
             self.attempt(stage, Way::Order, pool, &order(buyer, &self.key(), pool, 1))?;
@@ -118,7 +119,7 @@ impl Shop {
             let body = json!({"status": "available"});
             let offer =
                 Request::patch(path, self.admin.token(), version.context("no version")?, body);
-            // A retry is refused for its version, so the product decides, not the response.
+            // A retry fails with a version conflict, so check the product instead of the response.
             let response = self.admin.send(self.api, &offer)?;
             let is_offered = self.admin.get(self.api, &read)?["status"] != "discontinued";
             ensure!(is_offered, "{product} cannot be offered: {response:?}");
@@ -129,8 +130,8 @@ impl Shop {
         Ok(())
     }
 
-    /// Clears the alarm, without waiting for a payment provider. Returns the first revision that may
-    /// have done so: the response may be that of a retry.
+    /// Clears the alarm `restored`, without waiting for a payment provider. Returns the earliest
+    /// revision at which it may have been cleared, because the response may be to a retry.
     fn release(&mut self) -> anyhow::Result<u64> {
         let read = Request::get("/v1/admin/orders?limit=1", self.admin.token());
         let before = revision(&self.admin.send(self.api, &read)?)?;
@@ -139,7 +140,8 @@ impl Shop {
         Ok(before + 1)
     }
 
-    /// Orders one unit. An early refusal may date from before the release, but not for long.
+    /// Orders one unit. An early refusal may be based on state from before the release, so it is
+    /// retried once that state is too old to be used.
     fn buy_after_release(&mut self, buyer: &str, pool: &str) -> anyhow::Result<()> {
         let request = order(buyer, &self.key(), pool, 1);
         let stale_until = Instant::now() + Duration::from_nanos(EARLY_AGE_NS);

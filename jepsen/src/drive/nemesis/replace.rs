@@ -66,7 +66,7 @@ impl Replace {
             members.iter().all(|member| member.id != old_id)
                 && members.iter().any(|member| member.id == new_id && member.is_voter)
         };
-        // A change gives up during a long election.
+        // `change` gives up during a long election, so retry it.
         let change =
             |it: &mut FaultContext<'_>| it.change(limit, |_| Some(request.clone()), is_done);
         if !context.wait(limit, change)? {

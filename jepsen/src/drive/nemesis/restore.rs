@@ -1,7 +1,7 @@
 //! Backups and surviving disks, taken under load and made into clusters after the run.
 //!
-//! A restore takes back acknowledged writes by design, so the clients stay with the original
-//! cluster. Once that has stopped, each copy takes its place in turn, and is reopened.
+//! A restore loses acknowledged writes by design, so the clients stay with the original cluster.
+//! Once that has stopped, each copy takes its place in turn, and is reopened.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -147,7 +147,7 @@ fn record(
     Ok(revision)
 }
 
-/// Makes a cluster of each copy on the stopped nodes, and records what it holds and sells.
+/// Restores each copy as a cluster on the stopped nodes, and records its data and what it sells.
 pub fn restore_copies(
     cluster: &mut Cluster,
     live: &LiveRun,

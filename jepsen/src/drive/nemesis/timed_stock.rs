@@ -6,8 +6,8 @@
 //! | another product | all are in a sale | after [`DUE_SECONDS`], when the sale closes |
 //! | a sale | one unpaid order holds all | when staff cancel it; a closed shop must not let it expire after [`DUE_SECONDS`] |
 //!
-//! One customer waits for one unit of each. The workload knows none of them, so their rows are left
-//! out of the dumps.
+//! Each pool has one customer on its waitlist, for one unit. The workload does not know these
+//! pools, so their rows are left out of the dumps.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -22,17 +22,17 @@ use crate::record::payment::UNIT_PRICE;
 use crate::record::rows::order_row;
 use crate::record::timestamp::{rfc3339, unix_ms};
 
-/// Three hours: longer than any run, whose tokens last two, and than the holds of any workload.
+/// Three hours: longer than any run (its tokens last two hours), and than any workload's holds.
 pub(super) const DUE_SECONDS: u64 = 3 * 3600;
-/// The units of each pool: one for the line, and some for those who come later.
+/// The units of each pool: one for the waitlist, and some for later buyers.
 const UNITS: u64 = 5;
 
-/// What was set up; by default nothing.
+/// The products, sales and waitlist entries that were set up. The default is empty.
 #[derive(Debug, Default)]
 pub struct TimedStock {
     /// The pools that get units back, the sale first.
     pub(super) lines: Vec<Line>,
-    /// The order that holds the units of that sale.
+    /// The unpaid order that holds all units of the first sale.
     hold: String,
     products: Vec<String>,
     sales: Vec<String>,
@@ -47,7 +47,8 @@ pub(super) struct Line {
 }
 
 impl TimedStock {
-    /// Sets it up on a healthy cluster. `run` is the name of the run, which lasts `seconds` or more.
+    /// Creates the timed stock on a healthy cluster. `run` is the name of the run, which lasts
+    /// `seconds` or more.
     pub fn set_up(
         cluster: &Cluster,
         admin: &mut AdminClient,
@@ -87,7 +88,7 @@ impl TimedStock {
         Ok(stock)
     }
 
-    /// Frees the units in a restored cluster, whose timers stand still.
+    /// Frees the units in a restored cluster, whose timers are suspended.
     pub(super) fn free(&self, admin: &mut AdminClient, api: SocketAddr) -> anyhow::Result<()> {
         for sale in self.sales.iter().skip(1) {
             step_unless_closed(admin, api, sale, "closures")?;
@@ -98,13 +99,13 @@ impl TimedStock {
         Ok(())
     }
 
-    /// Its sales and products.
+    /// Returns the ids of the timed stock's sales and products.
     pub fn pools(&self) -> BTreeSet<&str> {
         self.products.iter().chain(&self.sales).map(String::as_str).collect()
     }
 
-    /// Closes its sales and settles its orders in the original cluster, so that nothing of it moves
-    /// during the final phase, or in a run that continues with the data.
+    /// Closes the timed stock's sales and settles its orders in the original cluster, so that none
+    /// of its units move during the final phase, or in a run that continues with the data.
     pub fn settle(&self, admin: &mut AdminClient, api: SocketAddr) -> anyhow::Result<()> {
         if self.sales.is_empty() {
             return Ok(());
@@ -124,7 +125,8 @@ impl TimedStock {
     }
 }
 
-/// Posts to `closures` or `resumptions` of a sale, which may be over.
+/// Posts to `closures` or `resumptions` of a sale. It is not an error if the sale is already
+/// closed.
 pub(super) fn step_unless_closed(
     admin: &mut AdminClient,
     api: SocketAddr,
@@ -150,7 +152,7 @@ pub(super) fn order(token: &str, key: &str, pool: &str, quantity: u64) -> Reques
     Request::post("/v1/orders", token, key, json!({"lines": [{field: pool, "quantity": quantity}]}))
 }
 
-/// A place in line for one unit of a sale or product.
+/// Builds a request to join the waitlist of a sale or product, for one unit.
 pub(super) fn join(token: &str, key: &str, pool: &str) -> Request {
     let kind = if is_sale(pool) { "sales" } else { "products" };
     Request::post(format!("/v1/{kind}/{pool}/waitlist-entries"), token, key, json!({"quantity": 1}))

@@ -51,7 +51,7 @@ impl RollingUpgrade {
         Self { leader_first, rest: Vec::new(), to, mixed: 0 }
     }
 
-    /// The running programs, according to the kernel.
+    /// Returns the paths of the binaries that the nodes are running, read from `/proc`.
     fn programs(context: &FaultContext<'_>) -> BTreeSet<PathBuf> {
         let pids = context.cluster.nodes.iter().filter_map(Node::pid);
         pids.filter_map(|pid| std::fs::read_link(format!("/proc/{pid}/exe")).ok()).collect()

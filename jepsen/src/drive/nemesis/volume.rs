@@ -1,6 +1,6 @@
 //! A node loses its whole directory, and is started as a container is, with `--form-or-join`.
 //!
-//! Nobody helps the node. It must be a voter again under a new id, and the fault lasts until then.
+//! The node must become a voter again by itself, under a new id. The fault lasts until then.
 
 use std::time::{Duration, Instant};
 
@@ -10,7 +10,8 @@ use serde_json::{Value, json};
 use super::context::FaultContext;
 use super::{FaultInjector, Outcome};
 
-/// How long the replacement may take, including the ten seconds for which its member must be silent.
+/// How long the replacement may take, including the ten seconds for which the old member must be
+/// unreachable.
 const LIMIT: Duration = Duration::from_secs(45);
 /// The file in which a node records how far its repair has come.
 const RECORD: &str = "damage.json";

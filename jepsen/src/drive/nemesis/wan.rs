@@ -1,4 +1,5 @@
-//! Faults of distant hosts. Each hits one host, once in a run, and the hosts stay apart throughout.
+//! Faults on a simulated wide-area network. Each hits one host, once in a run. The latency between
+//! the hosts applies throughout.
 
 use std::thread;
 use std::time::Duration;
@@ -25,8 +26,8 @@ const PACKET_BYTES_MAX: usize = 1400;
 const SEND_LIMIT: Duration = Duration::from_secs(1);
 /// The bandwidth of a slow node's link.
 const SLOW_BITS_PER_SECOND: u32 = 1_000_000;
-/// What a slow node has missed: 1.5 MB, or 12 s of its link. As many bytes of orders would take a debug
-/// build too long to write.
+/// The number of product writes that a slow node misses: 1.5 MB, or 12 s on its link. A debug build
+/// would take too long to write the same amount of orders.
 const BACKLOG_PRODUCTS: usize = 600;
 /// Each write takes a round trip or two, so several are in flight.
 const BACKLOG_WRITERS: usize = 12;
@@ -64,8 +65,8 @@ impl FaultInjector for HostFault {
             }
             Nemesis::LargePackets => {
                 self.break_link(context, LinkFault::BytesMax(PACKET_BYTES_MAX))?;
-                // Purchases make a large append only if they share a batch. This write always does,
-                // and gets no response.
+                // Purchases cause a large append only if they share a batch. This write always
+                // causes one, and so gets no response.
                 let request = large_write(&context.live.staff, "large");
                 _ = HttpClient::new(SEND_LIMIT)
                     .send(context.cluster.node(self.node)?.api, &request);

@@ -1,5 +1,5 @@
-//! A mock payment provider with the API of Toss Payments. A fifth of its answers is late, an error
-//! or none at all, until it is healed.
+//! A mock payment provider with the API of Toss Payments. Until it is healed, a fifth of its
+//! responses are late, errors or missing.
 
 pub mod other_shop;
 mod toss;
@@ -44,7 +44,7 @@ impl std::fmt::Debug for ProviderState {
 /// Chooses the fault of a request from its path, before the request takes effect.
 pub type Chooser = Arc<dyn Fn(&str) -> Option<Fault> + Send + Sync>;
 
-/// All that the provider knew at some time.
+/// A snapshot of the provider's state.
 #[derive(Clone, Debug)]
 pub struct Books(Toss);
 
@@ -53,17 +53,17 @@ pub struct Books(Toss);
 pub enum Fault {
     /// The connection is closed before the request takes effect.
     LostRequest,
-    /// The connection is closed after it.
+    /// The connection is closed after the request takes effect.
     LostAnswer,
-    /// It takes effect, and gets status 500.
+    /// The request takes effect, but gets status 500.
     Error,
     /// Its response is delayed.
     Late,
 }
 
 impl Provider {
-    /// Starts one on loopback. With late outcomes, some confirmations take up to 30 s, and some
-    /// refunds fail after they were accepted.
+    /// Starts a provider on loopback. With `has_late_outcomes`, some confirmations take up to 30 s,
+    /// and some refunds fail after they were accepted.
     pub fn start(seed: Seed, has_late_outcomes: bool) -> anyhow::Result<Self> {
         let listener = TcpListener::bind("127.0.0.1:0")?;
         let address = listener.local_addr()?;
@@ -74,14 +74,14 @@ impl Provider {
         thread::spawn(move || {
             for stream in listener.incoming().flatten() {
                 let state = Arc::clone(&shared);
-                // A node that dies leaves its connection; there is nobody to tell.
+                // Ignore I/O errors: a node that is killed drops its connection.
                 thread::spawn(move || serve(stream, &state).unwrap_or_default());
             }
         });
         Ok(Self { address, state })
     }
 
-    /// The settings of a node that takes payments with it. The secret is written to `dir`.
+    /// Writes the secret to `dir`, and returns the settings that connect a node to this provider.
     pub fn settings(&self, dir: &Path) -> anyhow::Result<Vec<String>> {
         let place = dir.join("toss.key");
         let mut file =
@@ -109,12 +109,12 @@ impl Provider {
         locked(&self.state).chooser = chooser;
     }
 
-    /// Returns a copy of its books.
+    /// Returns a snapshot of the provider's state.
     pub fn books(&self) -> Books {
         Books(locked(&self.state).toss.clone())
     }
 
-    /// Goes back to earlier books, so that a run can be repeated from there.
+    /// Restores an earlier snapshot, so that a run can be repeated from there.
     pub fn set_books(&self, books: Books) {
         locked(&self.state).toss = books.0;
     }
@@ -125,7 +125,7 @@ impl Provider {
         thread::sleep(until.map_or_default(time_until));
     }
 
-    /// What became of each confirmation.
+    /// Returns the outcome of each payment confirmation, with its refunds.
     pub fn charges(&self) -> Vec<Charge> {
         locked(&self.state).toss.charges(Instant::now())
     }

@@ -1,7 +1,7 @@
 //! The payments of the provider, as the API reference of Toss Payments describes them.
 //!
-//! Nothing runs in the background: each outcome is fixed when it is requested, and shows from its
-//! time on.
+//! Nothing runs in the background: each outcome is decided when it is requested, and becomes
+//! visible at a set time.
 
 use std::collections::BTreeMap;
 use std::time::{Duration, Instant};
@@ -11,9 +11,9 @@ use serde_json::{Value, json};
 use crate::record::payment::Charge;
 use crate::record::timestamp;
 
-/// Longer than a client of the harness waits.
+/// The duration of a slow confirmation: longer than a test client waits.
 const SLOW: Duration = Duration::from_secs(4);
-/// Toss asks shops to wait for twice as long.
+/// The duration of the slowest confirmation: half the timeout that Toss asks shops to use.
 const VERY_SLOW: Duration = Duration::from_secs(30);
 /// How long an asynchronous cancellation is `IN_PROGRESS`.
 const CANCEL_TIME: Duration = Duration::from_secs(3);
@@ -34,15 +34,15 @@ pub(super) struct Reply {
     pub(super) at: Instant,
 }
 
-/// Everything that the provider knows.
+/// The state of the mock provider.
 #[derive(Clone, Debug)]
 pub(super) struct Toss {
-    /// Whether some confirmations and cancellations take their time, and some of the latter fail.
+    /// Whether some confirmations and cancellations are slow, and some cancellations fail.
     has_late_outcomes: bool,
     /// By payment key.
     payments: BTreeMap<String, Payment>,
     cancels: u64,
-    /// What was answered to an idempotency key; it is answered again.
+    /// The first reply to each idempotency key, which is replayed for retries.
     replies: BTreeMap<String, Reply>,
 }
 
@@ -97,7 +97,7 @@ impl Toss {
         }
     }
 
-    /// When the last outcome is known.
+    /// Returns when the last confirmation or cancellation completes.
     pub(super) fn busy_until(&self) -> Option<Instant> {
         let confirmations = self.payments.values().map(|payment| payment.confirmation.at);
         let cancels = self.payments.values().flat_map(|payment| &payment.cancels);
@@ -161,7 +161,8 @@ impl Toss {
         Reply { status: 200, body: Value::Array(listed), at: now }
     }
 
-    /// Outcomes go by count, so that even a short run meets each of them.
+    /// Confirms a payment. The outcome depends on the number of payments so far and not on chance,
+    /// so that even a short run sees every outcome.
     fn confirm(&mut self, body: &Value, now: Instant) -> Reply {
         let text = |name: &str| body.get(name).and_then(Value::as_str);
         let amount = body.get("amount").and_then(Value::as_u64);

@@ -1,7 +1,7 @@
-//! `call_off`: people with accounts buy a sale out, most of them pay, and the rest wait in line. Staff
-//! call it off while the last of them are still at it, and open the next one.
+//! `call_off`: people with accounts buy a sale out, about half of them pay, and latecomers join the
+//! waitlist. Staff call the sale off while the last are still buying, and open the next one.
 //!
-//! The first sale is small and is never called off, so it shows that the others leave it alone.
+//! The first sale is small and is never called off, to show that call-offs leave other sales alone.
 
 use std::time::Duration;
 
@@ -14,16 +14,16 @@ use crate::record::payment::{self, Checkout};
 use crate::record::waitlist;
 use crate::seed::Seed;
 
-/// People of one client. With three nodes, a call-off takes four log entries for its orders and five
-/// for its mails.
+/// The number of people per client. With three nodes, a call-off takes four log entries for its
+/// orders and five for its mails.
 pub const PEOPLE: usize = 40;
-/// Those of them who come back to a sale, and so may have both an order and a place in line.
+/// How many people per client visit a sale twice, and so may have an order and a waitlist entry.
 const RETURNING: usize = 4;
-/// Those who come to the first sale.
+/// How many people per client visit the first sale.
 const FEW: usize = 2;
 /// Units per customer.
 const LIMIT: u64 = 2;
-/// Visits that are not over when staff call the sale off.
+/// Staff call a sale off when at most this many visits are unfinished.
 const UNFINISHED: usize = 4;
 
 /// The workload.
@@ -67,7 +67,7 @@ impl Visit {
         }
     }
 
-    /// What follows a reply; `None` if the visit is over.
+    /// Returns the visit at its next stage after a reply, or `None` if it is over.
     fn after(self, reply: &Reply, seed: &mut Seed) -> Option<Self> {
         let text = |name: &str| reply.text(name).map(str::to_owned);
         let stage = match self.stage {
@@ -103,7 +103,7 @@ impl SaleWorkload for CallOff {
     type Pending = Visit;
     const WAITLIST: bool = true;
 
-    /// For each client.
+    /// Returns a sale's units per client, and its limit per customer.
     fn size(_: &mut Seed) -> (u64, u64) {
         (PEOPLE as u64 * 3 / 4, LIMIT)
     }
@@ -118,7 +118,7 @@ impl SaleWorkload for CallOff {
         });
         let Some(visit) = visit else { return Step::Wait(IDLE) };
         let policy = match visit.stage {
-            // The node goes on asking the provider by itself.
+            // Do not retry: the node retries the provider by itself.
             Stage::Pay(_) => RetryPolicy::Once,
             _ => RetryPolicy::UntilKnown,
         };
@@ -138,7 +138,7 @@ impl SaleWorkload for CallOff {
         self.open -= usize::from(buyer.memory.is_none());
     }
 
-    /// However slow the run was, one sale is filled.
+    /// Continues the visits until at least one sale is filled, however slow the run was.
     fn close(&mut self, state: &mut SaleState<Self>, client: usize) -> Step {
         let is_needed = self.settled == 1 && self.due.len() + self.open > 0;
         if is_needed { self.next(state, client, Duration::ZERO) } else { Step::Done }

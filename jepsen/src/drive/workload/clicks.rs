@@ -1,9 +1,9 @@
 //! `clicks`: thirty buyers, each pinned to a node, buy from one sale that does not sell out, and
 //! read their order back.
 //!
-//! Each buys once in the first two seconds. Then the cluster is quiet for five, all click at once, and
-//! from then on each buys every two seconds. A buyer repeats a failed request with its key at the
-//! same node, whether that says it is ready or not.
+//! Each buys once in the first two seconds. After five quiet seconds all buy at once, and from then
+//! on each buys every two seconds. A buyer retries a failed request with the same key at the same
+//! node, whether or not that node reports that it is ready.
 //!
 //! `pages` opens its sale here too; its buyers are the [`crowd`](crate::drive::crowd).
 

@@ -1,4 +1,4 @@
-//! The client that moves the test clock, so that holds expire without a fault build.
+//! The client that advances the test clock, so that holds expire without a fault build.
 
 use std::time::Duration;
 

@@ -3,9 +3,9 @@
 //! reads throughout.
 //!
 //! A hold lasts a minute, so holds expire only in runs of more than a minute of log time; a client
-//! learns of it from a refusal. Steps of orders leave events, so their responses may stay lost.
-//! Corrections, allotments and closings leave nothing that names the request, so those are sent
-//! until their outcome is known.
+//! learns of the expiry from a refusal. Order steps emit events, so the checkers can do without
+//! their responses. Corrections, allotments and closings leave no record that identifies the
+//! request, so they are retried until their outcome is known.
 
 use std::time::Duration;
 
@@ -93,7 +93,7 @@ fn begin(
 }
 
 impl Order {
-    /// The next request about it, mostly one that its status allows.
+    /// Returns the next request about this order, usually one that its status allows.
     fn step(&self, seed: &mut Seed, staff: &str, key: &str) -> Invocation {
         let OwnedOrder { sale, order, customer } = &self.owned;
         let settle = || invocation::settle(staff, key, sale, order);
@@ -119,7 +119,7 @@ impl Order {
 impl SaleWorkload for Conservation {
     type Memory = Vec<Order>;
     type Pending = Pending;
-    /// The shortest allowed.
+    /// The shortest time to pay that the shop allows.
     const PAY_WITHIN_SECONDS: u64 = 60;
 
     fn size(seed: &mut Seed) -> (u64, u64) {
@@ -146,7 +146,7 @@ impl SaleWorkload for Conservation {
         let Some(buyer) = state.buyers.get_mut(client) else { return };
         match (pending, reply) {
             (Pending::Close(sale), _) => state.sales.ended(&sale),
-            // The customer of a lost response is retired.
+            // After a lost response, the customer is not used again.
             (Pending::Stock | Pending::Units, _)
             | (Pending::Order { .. } | Pending::Step(_), Reply::Unknown) => {}
             (Pending::Order { customer, sale }, reply) => {
@@ -164,7 +164,7 @@ impl SaleWorkload for Conservation {
                 let over = matches!(status.as_str(), "canceled" | "returned")
                     || matches!(reply.refused(), Some("not_cancelable" | "order_not_payable"))
                         && status == "payment_pending";
-                // Now and then a request is about an order that has ended.
+                // Keep some finished orders, so that requests about those are tested too.
                 if !over || buyer.seed.below(10) == 0 {
                     buyer.memory.push(Order { status, ..order });
                 }

@@ -5,7 +5,7 @@ use std::collections::VecDeque;
 use crate::record::invocation::Customer;
 use crate::seed::Seed;
 
-/// Customers a client uses in turn.
+/// How many customers at the front of the queue a client picks from.
 const ACTIVE: usize = 3;
 
 /// Customers that only one client uses.
@@ -26,8 +26,8 @@ impl Customers {
         self.0.remove(usize::try_from(place).unwrap_or(0))
     }
 
-    /// Half of the time the next customer is a new one, so that a sale sells out in spite of its
-    /// limit.
+    /// Returns a customer to the queue. Half of the time it goes to the back, which brings in a new
+    /// customer, so that a sale sells out despite its limit per customer.
     pub(super) fn put_back(&mut self, seed: &mut Seed, customer: Customer) {
         if seed.below(2) == 0 {
             self.0.push_back(customer);

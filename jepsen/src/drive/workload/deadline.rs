@@ -1,8 +1,8 @@
 //! `deadline`: commit, settle and cancel within a second of the time at which a reservation expires.
 //!
 //! A hold lasts at least a minute of log time, so this needs runs of more than a minute, or a
-//! nemesis that sets all clocks forward. One client reads log time; from that and the time since,
-//! the others know when to act.
+//! nemesis that sets all clocks forward. One client polls log time, and the others extrapolate from
+//! its last reading to know when to act.
 
 use std::time::Duration;
 
@@ -16,7 +16,7 @@ use crate::seed::Seed;
 
 /// How far from the deadline clients act.
 const AROUND_MS: u64 = 1000;
-/// Holds of one client at the same time: enough for some to expire at any time.
+/// The maximum number of holds per client: enough that some are always about to expire.
 const HOLDS_MAX: usize = 60;
 /// Time between two orders of one client, so that its holds expire one after another.
 const PAUSE: Duration = Duration::from_millis(400);
@@ -35,7 +35,7 @@ pub(super) struct Deadline {
 /// Log time, as last read.
 #[derive(Clone, Copy, Debug, Default)]
 struct Clock {
-    /// What was read, and when the request was sent.
+    /// The log time in ms, and when the request for it was sent.
     reply: Option<(i64, Duration)>,
     asked: Duration,
 }
@@ -127,7 +127,7 @@ fn hold(buyer: &mut sale_workload::Buyer<Memory>, owned: OwnedOrder, pay_by: &st
 impl SaleWorkload for Deadline {
     type Memory = Memory;
     type Pending = Pending;
-    /// The shortest allowed.
+    /// The shortest time to pay that the shop allows.
     const PAY_WITHIN_SECONDS: u64 = 60;
 
     fn size(seed: &mut Seed) -> (u64, u64) {
@@ -148,7 +148,7 @@ impl SaleWorkload for Deadline {
     ) {
         let Some(buyer) = state.buyers.get_mut(client) else { return };
         match (pending, reply) {
-            // The customer of a lost response is retired.
+            // After a lost response, the customer is not used again.
             (Pending::End, _) | (Pending::Order { .. }, Reply::Unknown) => {}
             (Pending::Order { customer, sale }, reply) => {
                 if reply.has_nothing_left() {

@@ -3,7 +3,7 @@
 //!
 //! A customer belongs to one client, so the order of its requests is known. When a response is
 //! lost, half of the time the same key is sent to other nodes until the outcome is known; otherwise
-//! the customer is retired.
+//! the customer is not used again.
 
 use std::time::Duration;
 
@@ -45,8 +45,8 @@ fn begin(state: &mut SaleState<FlashSale>, client: usize) -> Option<(Invocation,
         0..45 => {
             let customer = buyer.customers.take(&mut buyer.seed)?;
             let over = u64::from(buyer.seed.below(20) == 0);
-            // A node that was paused is the last to know the new sale, and may refuse orders of old
-            // ones.
+            // Sometimes order from an old sale. A node that was paused learns of the new sale last,
+            // and may refuse orders for old ones.
             let late = buyer.seed.below(8) == 0;
             let old = if late { state.sales.any(&mut buyer.seed).cloned() } else { None };
             let sale = old.unwrap_or(current);
@@ -100,7 +100,7 @@ impl SaleWorkload for FlashSale {
 
     fn next(&mut self, state: &mut SaleState<Self>, client: usize, _: Duration) -> Step {
         let Some(begun) = begin(state, client) else { return Step::Wait(IDLE) };
-        // Half of the lost responses stay lost, so that the checkers must find their traces.
+        // Half of the requests are not retried, so that the checkers must infer their outcomes.
         let patient = state.buyers.get_mut(client).is_some_and(|buyer| buyer.seed.below(2) == 0);
         let policy = if patient && !matches!(begun.1, Pending::Stock) {
             RetryPolicy::Limited
@@ -119,7 +119,7 @@ impl SaleWorkload for FlashSale {
     ) {
         let Some(buyer) = state.buyers.get_mut(client) else { return };
         match (pending, reply) {
-            // The customer of a lost response is retired.
+            // After a lost response, the customer is not used again.
             (Pending::Stock | Pending::Commit, _)
             | (Pending::Order { .. } | Pending::End(_), Reply::Unknown) => {}
             (Pending::End(owned), Reply::Never) => buyer.memory.unpaid.push(owned),

@@ -8,22 +8,23 @@ use crate::record::invocation::{Invocation, Reply};
 
 /// How often one key is sent under [`RetryPolicy::Limited`].
 const SENDS_MAX: usize = 20;
-/// After this many early refusals in doubt the client gives up; the dump shows the outcome.
+/// A client gives up after this many early refusals of a request whose earlier attempt may have
+/// taken effect. The dump then shows the outcome.
 const RESTS_MAX: usize = 4;
-/// The age limit of an early refusal, and a little more.
+/// The pause after an early refusal: slightly longer than the state behind it may be stale.
 const REST: Duration = Duration::from_millis(250);
 
 /// How long a client retries.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub(super) enum RetryPolicy {
-    /// Never: it takes the first response, whatever it is.
+    /// No retries: the first response is final.
     Once,
-    /// For a while; after that the dump shows the outcome.
+    /// Up to `SENDS_MAX` attempts. After that the dump shows the outcome.
     Limited,
     /// Until the outcome is known, because no dump would show it.
     UntilKnown,
-    /// The same, but trusts a node that says the request was not executed. Somebody must, or a node
-    /// that lies about it goes unnoticed.
+    /// Like `UntilKnown`, but trusts a node that says the request was not executed. If no client
+    /// did, a node that says so wrongly would go unnoticed.
     TrustFailure,
 }
 
@@ -32,14 +33,15 @@ struct InFlightRequest<B> {
     invocation: Invocation,
     pending: B,
     policy: RetryPolicy,
-    /// Where it is sent again.
+    /// Where retries are sent.
     again: Route,
     sends: usize,
-    /// Some attempt may have taken effect.
+    /// Whether an attempt with a lost response may have taken effect.
     doubt: bool,
-    /// The latest response leaves that doubt, and would be the same if asked again at once.
+    /// Whether to pause before the retry. An early refusal does not resolve `doubt`, and an
+    /// immediate retry would get the same refusal.
     rests: bool,
-    /// How often that happened.
+    /// The number of early refusals that arrived while `doubt` was set.
     rested: usize,
 }
 
@@ -77,7 +79,7 @@ impl<B> InFlight<B> {
         Step::Invoke(invocation, at)
     }
 
-    /// What the client must send again, after a pause if it needs one.
+    /// Returns the client's retry, or the pause before it. Returns `None` if nothing is in flight.
     pub(super) fn open(&mut self, client: usize) -> Option<Step> {
         let request = self.0.get_mut(client)?.as_mut()?;
         if std::mem::take(&mut request.rests) {
@@ -91,8 +93,9 @@ impl<B> InFlight<B> {
         self.0.iter().all(Option::is_none)
     }
 
-    /// Takes the response to the latest attempt; returns the outcome once it is known. An early
-    /// refusal leaves no receipt, so a copy whose response was lost may still be decided otherwise.
+    /// Handles the response to the latest attempt, and returns the outcome once it is known. An
+    /// early refusal bypasses the log and leaves no receipt, so an earlier attempt whose response
+    /// was lost may still succeed.
     pub(super) fn on_reply(&mut self, client: usize, reply: &Reply) -> Option<(B, Reply)> {
         let place = self.0.get_mut(client)?;
         let request = place.as_mut()?;
@@ -102,7 +105,7 @@ impl<B> InFlight<B> {
         let known = reply.is_known() && !request.rests;
         let limit = match request.policy {
             RetryPolicy::Once => 1,
-            // A sale that is sold out for good would answer like this forever.
+            // Give up, because a sale that stays sold out would refuse early forever.
             _ if request.rested >= RESTS_MAX => 1,
             RetryPolicy::Limited => SENDS_MAX,
             RetryPolicy::TrustFailure if *reply == Reply::Never && !request.doubt => request.sends,
@@ -127,7 +130,7 @@ mod tests {
         Reply::Refused { code: "sold_out".into(), rev: 7, early }
     }
 
-    /// The outcome, and how often the client pauses on the way.
+    /// Feeds `answers` to one request. Returns its outcome, and how often the client paused.
     fn ends(policy: RetryPolicy, answers: &[Reply]) -> (Option<Reply>, usize) {
         let mut in_flight = InFlight::new(1);
         in_flight.begin(0, (invocation::stock("token", "sal_1"), ()), policy, Route::Other);

@@ -202,9 +202,9 @@ pub struct WorkloadConfig {
     pub product: String,
     /// A time in the past, RFC 3339: sales that open then are open.
     pub opens_at: String,
-    /// What the nodes mail.
+    /// The mails that the nodes have sent.
     pub mail: Mailbox,
-    /// Who takes the money.
+    /// The payment provider.
     pub provider: Provider,
 }
 
@@ -225,7 +225,7 @@ pub const fn home(client: usize, nodes: usize) -> Option<usize> {
 pub enum Route {
     /// To the client's own node, or to any node if it roams.
     Home,
-    /// To any node but the last one.
+    /// To any node but the one that the client used last.
     Other,
     /// To this node.
     Node(usize),
@@ -258,7 +258,7 @@ pub trait Workload: Send {
     fn clients(&self) -> usize;
     /// What this client does next; `now` counts from the start of the run.
     fn next(&mut self, client: usize, now: Duration) -> Step;
-    /// Takes the outcome of its last request.
+    /// Handles the outcome of the client's last request.
     fn on_reply(&mut self, client: usize, invocation: &Invocation, reply: &Reply);
     /// Starts nothing new from now on; completes what is open, then returns `Done`.
     fn close(&mut self);

@@ -69,7 +69,7 @@ impl SaleWorkload for OrderSet {
     type Memory = Memory;
     type Pending = Pending;
 
-    /// At most as many units as a list shows orders.
+    /// A sale has no more units than one page of a list has orders.
     fn size(seed: &mut Seed) -> (u64, u64) {
         (seed.between(40, 90), 100)
     }
@@ -120,7 +120,7 @@ impl SaleWorkload for OrderSet {
     ) {
         let Some(buyer) = state.buyers.get_mut(client) else { return };
         match (pending, reply) {
-            // The customer of a lost response is retired.
+            // After a lost response, the customer is not used again.
             (Pending::List, _) | (Pending::Add { .. }, Reply::Unknown) => {}
             (Pending::Settle(owned), _) => {
                 buyer.customers.put_back(&mut buyer.seed, owned.customer);

@@ -1,5 +1,6 @@
-//! `orders_once`: order and settle, every key until its outcome is known; duplicates of a key at
-//! once, from another client, and half a minute later; keys reused with another body.
+//! `orders_once`: order and settle, retrying every key until its outcome is known. Some requests
+//! are duplicated, immediately by another client or half a minute later, and some keys are reused
+//! with a different body.
 //!
 //! No response stays lost: requests that are open when the faults end are sent until answered, so
 //! every key has an outcome to compare its duplicates with.
@@ -14,7 +15,7 @@ use super::{IDLE, Route, Sale, Step, draw};
 use crate::record::invocation::{self, Customer, Invocation, Reply};
 use crate::seed::Seed;
 
-/// After this time a duplicate meets a changed cluster: another leader, another snapshot.
+/// The delay of a late duplicate: long enough for a new leader or a new snapshot.
 const LATE: Duration = Duration::from_secs(30);
 /// Limit of duplicates kept for later, so that those of a long run are spread over it.
 const LATE_MAX: usize = 400;
@@ -22,9 +23,9 @@ const LATE_MAX: usize = 400;
 /// The workload.
 #[derive(Debug, Default)]
 pub(super) struct OrdersOnce {
-    /// To be sent again at once, by any free client.
+    /// Duplicates that any free client sends immediately.
     echoes: VecDeque<Invocation>,
-    /// To be sent again later.
+    /// Duplicates to send later, with the time at which each is due.
     late: VecDeque<(Duration, Invocation)>,
 }
 
@@ -32,7 +33,7 @@ pub(super) struct OrdersOnce {
 #[derive(Debug, Default)]
 pub(super) struct Orders {
     unpaid: Vec<OwnedOrder>,
-    /// With a known outcome, so their keys may be reused.
+    /// Orders whose outcome is known, so that their keys may be reused.
     known: VecDeque<(Customer, String, Sale, u64)>,
 }
 
@@ -69,7 +70,7 @@ fn begin(state: &mut SaleState<OrdersOnce>, client: usize) -> Option<(Invocation
             Some((invocation::settle(staff, &key, &owned.sale, &owned.order), Pending::Settle))
         }
         75..85 => {
-            // More than in the first request: only a forgotten key would grant it.
+            // Reuse a key with a larger quantity. This succeeds only if the shop forgot the key.
             let (customer, key, sale, quantity) = buyer.memory.known.pop_front()?;
             Some((invocation::order(&customer, &key, &sale.id, quantity + 1), Pending::Watch))
         }
@@ -81,7 +82,7 @@ fn begin(state: &mut SaleState<OrdersOnce>, client: usize) -> Option<(Invocation
 }
 
 impl OrdersOnce {
-    /// Sends a duplicate that is due; at the end all of them are.
+    /// Sends a duplicate that is due. At the end of the run, all duplicates are due.
     fn duplicate(
         &mut self,
         state: &mut SaleState<Self>,
@@ -137,7 +138,7 @@ impl SaleWorkload for OrdersOnce {
         state.in_flight.begin(client, begun, policy, Route::Home)
     }
 
-    /// Another client may still have duplicates to send.
+    /// Sends the remaining duplicates, and waits while other clients have requests in flight.
     fn close(&mut self, state: &mut SaleState<Self>, client: usize) -> Step {
         let done = if state.in_flight.all_done() { Step::Done } else { Step::Wait(IDLE) };
         self.duplicate(state, client, Duration::MAX).unwrap_or(done)

@@ -28,7 +28,7 @@ pub(super) enum Stage {
 impl SaleWorkload for OtherShop {
     type Memory = Option<Stage>;
     type Pending = Stage;
-    // A hold then lasts five seconds, and the grace after it two.
+    // With these clock steps, a hold lasts five real seconds, and its grace period two.
     const PAY_WITHIN_SECONDS: u64 = 300;
     const CLOCK_STEP_SECONDS: u64 = 30;
 

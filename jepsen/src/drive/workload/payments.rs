@@ -12,14 +12,14 @@ use crate::record::payment::{self, Checkout, Provider, UNIT_PRICE};
 use crate::record::refund::{self, Terms};
 use crate::seed::Seed;
 
-/// What the sandbox is told to do; most of the time it takes the money.
+/// The test tokens that tell the sandbox provider what to do. Most make the payment succeed.
 const TOKENS: [&str; 6] = ["ok", "ok", "ok", "declined", "timeout_then_ok", "duplicate_webhook"];
 
 /// The workload.
 #[derive(Debug)]
 pub(super) struct Payments;
 
-/// An order that somebody still has plans for.
+/// An order that has steps left.
 #[derive(Clone, Debug)]
 pub(super) struct Purchase {
     owned: OwnedOrder,
@@ -31,14 +31,14 @@ pub(super) struct Purchase {
 enum Stage {
     Ordered,
     Chosen(Checkout),
-    /// Staff refund it. With `repeats` they send the request once more after its answer, as if that
-    /// had timed out.
+    /// Staff refund the order. With `repeats` they send the request again after its response, as if
+    /// it had timed out.
     Refunding {
         key: String,
         terms: Terms,
         repeats: bool,
     },
-    /// Its buyer changed their mind.
+    /// The buyer cancels the order.
     Unwanted,
 }
 
@@ -77,7 +77,8 @@ fn begin(state: &mut SaleState<Payments>, client: usize) -> Option<(Invocation, 
     Some((invocation, Pending::Step(purchase)))
 }
 
-/// Draws a refund of an order of this many units. Now and then it is of all that is left, or of more.
+/// Draws a random refund for an order of `ordered` units. Some refunds cover all that is left, or
+/// more.
 fn draw_refund(seed: &mut Seed, keys: &mut Keys, ordered: u64) -> Stage {
     let some_money = Some(seed.between(1, 9) * UNIT_PRICE / 10);
     let (amount, units) = match seed.below(12) {
@@ -90,7 +91,7 @@ fn draw_refund(seed: &mut Seed, keys: &mut Keys, ordered: u64) -> Stage {
     };
     let restock = match seed.below(4) {
         0 | 1 => Some(false),
-        // Without units, that would be invalid.
+        // Restocking is valid only if the refund names units.
         2 if units.is_some() => Some(true),
         _ => None,
     };
@@ -128,9 +129,9 @@ impl Payments {
                     _ => return None,
                 }
             }
-            // The money may arrive for an order that is over.
+            // Cancel, so that the money may arrive for a canceled order.
             (Stage::Chosen(_), Reply::Unknown) => Stage::Unwanted,
-            // The next attempt has another name.
+            // After a decline, choose the provider again to get a new attempt id.
             (Stage::Chosen(_), Reply::Refused { code, .. }) if code == "payment_declined" => {
                 Stage::Ordered
             }
@@ -151,7 +152,7 @@ impl SaleWorkload for Payments {
 
     fn next(&mut self, state: &mut SaleState<Self>, client: usize, _: Duration) -> Step {
         let Some(begun) = begin(state, client) else { return Step::Wait(IDLE) };
-        // Half of those who do not hear what became of their money cancel at once.
+        // Half of the buyers whose payment response is lost cancel without retrying.
         let is_impatient = state.buyers.get_mut(client).is_some_and(|it| it.seed.below(2) == 0);
         let policy = match &begun.1 {
             Pending::Step(Purchase { stage: Stage::Chosen(_), .. }) if is_impatient => {
@@ -184,7 +185,7 @@ impl SaleWorkload for Payments {
                         let owned = OwnedOrder { sale: sale.id, order, customer };
                         buyer.memory = Some(Purchase { owned, units, stage: Stage::Ordered });
                     }
-                    // The customer of a lost response is retired.
+                    // After a lost response, the customer is not used again.
                     None if *reply == Reply::Unknown => {}
                     None => buyer.customers.put_back(&mut buyer.seed, customer),
                 }

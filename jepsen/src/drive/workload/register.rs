@@ -25,7 +25,7 @@ pub(super) struct Register {
     in_flight: InFlight<String>,
     making: InFlight<()>,
     seed: Seed,
-    /// In use, with how many requests are left for each.
+    /// The products in use, with how many requests are left for each.
     active: Vec<(String, u64)>,
     all: Vec<String>,
     last_price: u64,
@@ -35,7 +35,7 @@ pub(super) struct Register {
 #[derive(Debug)]
 struct Client {
     seed: Seed,
-    /// The last version it saw.
+    /// The last version that this client saw of each product.
     seen: BTreeMap<String, u64>,
 }
 
@@ -63,7 +63,7 @@ impl Register {
         self.last_price
     }
 
-    /// Staff replaces every product that has had its requests.
+    /// Has staff create a product whenever fewer than `ACTIVE` are in use.
     fn make(&mut self) -> Step {
         if let Some(step) = self.making.open(0) {
             return step;

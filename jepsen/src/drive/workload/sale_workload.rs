@@ -1,8 +1,7 @@
-//! The base of the workloads with sales. What all workloads with sales share: buyers with customers
-//! of their own, staff that opens one sale after another, and at most one request in flight per
-//! client.
+//! The base of all workloads with sales: buyers with their own customers, staff who open one sale
+//! after another, and at most one request in flight per client.
 //!
-//! What differs is in [`SaleWorkload`]: what buyers do, and what they make of the replies.
+//! Each workload implements [`SaleWorkload`]: what buyers request, and how they handle the replies.
 
 use std::fmt::Debug;
 use std::time::Duration;
@@ -25,7 +24,8 @@ pub(super) trait SaleWorkload: Debug + Send + Sized {
     type Pending: Debug + Clone + Send;
     /// How long an order is held.
     const PAY_WITHIN_SECONDS: u64 = PAY_WITHIN_SECONDS;
-    /// One step of the test clock, if it is moved: a hold then lasts about two seconds.
+    /// How far one step advances the test clock, if it is used. A hold then lasts about two
+    /// seconds.
     const CLOCK_STEP_SECONDS: u64 = Self::PAY_WITHIN_SECONDS / 4;
     /// Whether sales have a waitlist.
     const WAITLIST: bool = false;
@@ -45,18 +45,18 @@ pub(super) trait SaleWorkload: Debug + Send + Sized {
         reply: &Reply,
     );
 
-    /// What a free buyer does once nothing new is started.
+    /// Returns what an idle buyer does next while the workload is closing.
     fn close(&mut self, _: &mut SaleState<Self>, _: usize) -> Step {
         Step::Done
     }
 
-    /// What a client after the buyers does next; the first of these is staff.
+    /// Returns the next step of a client that is not a buyer. Index 0 is staff.
     fn next_staff(&mut self, state: &mut SaleState<Self>, _: usize, _: Duration) -> Step {
         let product = state.config.product.clone();
         state.open_sale((&product, false))
     }
 
-    /// Takes the outcome of its request.
+    /// Handles the reply to a client that is not a buyer.
     fn on_staff_reply(&mut self, state: &mut SaleState<Self>, _: usize, reply: &Reply) {
         state.sales.on_reply(reply);
     }
@@ -111,7 +111,8 @@ impl<T: SaleWorkload> SaleState<T> {
         }
     }
 
-    /// Opens a sale of this product, if one is needed; with it, whether the product is judged.
+    /// Opens a sale if one is needed. `product` is the product's id, and whether its stock is
+    /// judged.
     pub(super) fn open_sale(&mut self, product: (&str, bool)) -> Step {
         self.sales.next(&mut self.keys, self.closing, product, T::size)
     }

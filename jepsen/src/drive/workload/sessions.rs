@@ -21,7 +21,7 @@ pub(super) struct Sessions;
 #[derive(Debug, Default)]
 pub(super) struct Memory {
     unpaid: Vec<OwnedOrder>,
-    /// Oldest first.
+    /// The most recent orders, oldest first.
     orders: Vec<OwnedOrder>,
     /// The highest revision it has seen, and the one before.
     revision: u64,
@@ -120,7 +120,7 @@ impl SaleWorkload for Sessions {
             memory.before = std::mem::replace(&mut memory.revision, revision);
         }
         match (pending, reply) {
-            // The customer of a lost response is retired.
+            // After a lost response, the customer is not used again.
             (Pending::Read | Pending::End, _) | (Pending::Order { .. }, Reply::Unknown) => {}
             (Pending::Order { customer, sale }, reply) => {
                 if reply.has_nothing_left() {

@@ -15,7 +15,7 @@ use crate::seed::Seed;
 #[derive(Debug)]
 pub(super) struct Waitlist;
 
-/// What a customer of a client has.
+/// What a customer has: a refusal, a waitlist entry or an order.
 #[derive(Clone, Debug)]
 pub(super) enum Claim {
     /// The sale was sold out.
@@ -40,7 +40,7 @@ pub(super) enum Pending {
     End(Customer),
 }
 
-/// Customers of one client who have something: most of them wait.
+/// The maximum number of claims per client. Most are waitlist entries.
 const CLAIMS_MAX: usize = 12;
 
 fn begin(state: &mut SaleState<Waitlist>, client: usize) -> Option<(Invocation, Pending)> {
@@ -114,13 +114,13 @@ impl SaleWorkload for Waitlist {
                     buyer.memory.push(Claim::Order(OwnedOrder { sale, order, customer }));
                 }
                 None if reply.has_nothing_left() => {
-                    // The line lives for a while.
+                    // Rarely move on to a new sale, so that each waitlist is used for a while.
                     if buyer.seed.below(100) == 0 {
                         state.sales.ended(&sale);
                     }
                     buyer.memory.push(Claim::Refused { customer, sale });
                 }
-                // The customer of a lost response is retired.
+                // After a lost response, the customer is not used again.
                 None if *reply == Reply::Unknown => {}
                 None => buyer.customers.put_back(&mut buyer.seed, customer),
             },

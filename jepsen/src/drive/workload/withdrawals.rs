@@ -1,7 +1,7 @@
 //! `withdrawal`: every buyer withdraws from their order, while they pay for it or while staff ship it.
 //!
 //! All clients take their steps from one queue, so the steps that follow from one reply race each
-//! other. Each withdrawal is there twice, with one key.
+//! other. Each withdrawal is queued twice, with the same idempotency key.
 
 use std::collections::VecDeque;
 use std::time::Duration;
@@ -70,7 +70,7 @@ impl SaleWorkload for Withdrawals {
             Stage::Choose => {
                 (payment::choose(customer, &key, order, None), RetryPolicy::UntilKnown)
             }
-            // The node goes on asking the provider by itself.
+            // Do not retry: the node retries the provider by itself.
             Stage::Pay(checkout, _) => {
                 (payment::pay(customer, &key, checkout, 1), RetryPolicy::Once)
             }

@@ -1,7 +1,7 @@
-//! Judges a run with a bucket across all its histories, from the provider's books.
+//! Judges a run with a bucket, across all its histories, from the provider's transaction list.
 //!
-//! The exceptions are those of `docs/limits.md`: an order that was paid while the bucket was down may be
-//! lost, and so may those that a forced reopening could not compare.
+//! `docs/limits.md` lists the exceptions: an order may be lost if it was paid while the bucket was
+//! down, or if a forced reopening could not check it.
 
 use std::collections::BTreeMap;
 
@@ -24,7 +24,7 @@ pub fn judge(run: &BucketRun) -> Judgement {
     Judgement { verdict, findings }
 }
 
-/// The provider keeps money for no more units than a sale has.
+/// Checks that no sale has more paid, unrefunded orders than units.
 fn paid_once(run: &BucketRun) -> Finding {
     let mut finding = Finding::new("paid_once");
     let mut paid = BTreeMap::<&str, u64>::new();
@@ -47,7 +47,8 @@ fn paid_once(run: &BucketRun) -> Finding {
     finding
 }
 
-/// No order that was shipped, or that the shop still has, is refunded. No buyer asks for a refund.
+/// Checks that no order was refunded that was shipped or that the shop still has. Buyers never ask
+/// for a refund in these runs.
 fn kept(run: &BucketRun) -> Finding {
     let mut finding = Finding::new("kept");
     for charge in run.charges.iter().filter(|charge| charge.taken > 0) {
@@ -108,7 +109,7 @@ fn stays_open(run: &BucketRun) -> Finding {
     finding
 }
 
-/// A reopening that is run again ends as one clean run does.
+/// Checks that a reopening that was interrupted and rerun has the same result as a clean one.
 fn same_ending(run: &BucketRun) -> Finding {
     let mut finding = Finding::new("same_ending");
     let Some((clean, interrupted)) = run.reopenings.split_first() else { return finding };

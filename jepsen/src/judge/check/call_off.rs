@@ -1,6 +1,5 @@
-//! A sale that is called off ends for everybody: each payment goes back once, each person has one
-//! notice, nobody is left waiting or unpaid, and the units return to the product. Other sales lose
-//! nothing.
+//! Checks call-offs: each payment is refunded once, each person gets one notice, no waitlist entry
+//! or unpaid order remains, and the units return to the product. Other sales are unaffected.
 //!
 //! A mail may be delivered twice, so notices count by their `Message-ID`.
 
@@ -46,7 +45,8 @@ pub(super) fn called_off(evidence: &Evidence) -> BTreeSet<&str> {
     done.filter_map(|it| it.pool.as_deref()).collect()
 }
 
-/// The people of a sale, and those who asked for a place in line and were never told.
+/// Returns the customers who have an order or waitlist entry in a sale, and those whose request to
+/// join the waitlist has an unknown outcome.
 pub(super) fn people<'a>(evidence: &'a Evidence, sale: &str) -> [BTreeSet<&'a str>; 2] {
     let orders = evidence.effects.orders.values().filter(|it| it.pool == sale);
     let mut sure: BTreeSet<_> = orders.map(|it| it.customer.as_str()).collect();
@@ -102,7 +102,8 @@ fn notices(evidence: &Evidence, sale: &str, result: &SaleResult, finding: &mut F
     }
 }
 
-/// Judges each order by the provider's own list. `payments` compares that with what orders show.
+/// Checks each order's status, and its refunds in the provider's transaction list. The `payments`
+/// checker compares that list with what the orders show.
 fn orders(evidence: &Evidence, called_off: &BTreeSet<&str>, finding: &mut Finding) {
     for OrderRow { id, pool, status, .. } in evidence.effects.orders.values() {
         finding.count();
@@ -126,7 +127,8 @@ fn orders(evidence: &Evidence, called_off: &BTreeSet<&str>, finding: &mut Findin
     }
 }
 
-/// `conservation` explains each balance by the ledger. What the sales gave up, the product has.
+/// Checks that the units of called-off sales went back to the product. The `conservation` checker
+/// compares each balance with the ledger.
 fn units(evidence: &Evidence, called_off: &BTreeSet<&str>, finding: &mut Finding) {
     for dump in &evidence.dumps {
         let node = &dump.node;

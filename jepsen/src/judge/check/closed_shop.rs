@@ -1,12 +1,13 @@
-//! A restored shop sells nothing, expires no order and serves no line until its release, whatever
-//! frees units meanwhile. Afterwards it serves its lines first, and sells again.
+//! A restored shop sells nothing, expires no order and serves no waitlist until its release, even
+//! if units become free meanwhile. Afterwards it serves its waitlists first, and sells again.
 
 use super::{Evidence, Finding};
 use crate::record::reopening::{Answer, EXPIRED, ORDERED, PROMOTED, Purchase, Reopening, Stage};
 
-/// The refusal of a shop that is not released yet.
+/// The error code of a restored shop that is not released yet.
 const SHOP_CLOSED: &str = "shop_closed";
-/// The refusals that come before it. Any other shows that an attempt failed by luck.
+/// The error codes that take precedence over `shop_closed`. Any other code means that a purchase
+/// got past that check and failed only by luck.
 const NOT_ON_OFFER: [&str; 3] = ["product_discontinued", "sale_paused", "sale_closed"];
 
 /// Judges the run.
@@ -48,7 +49,8 @@ fn nothing_sold(name: &str, reopening: &Reopening, finding: &mut Finding) {
     }
 }
 
-/// Names the first attempt that was accepted, and the first that was refused for another reason.
+/// Reports the first attempt before the release that was accepted, and the first that was refused
+/// with an unexpected code.
 fn refused_as_closed(name: &str, reopening: &Reopening, finding: &mut Finding) {
     let is_accepted = |it: &&Purchase| matches!(it.answer, Answer::Accepted(_));
     let is_other = |it: &&Purchase| {
@@ -73,7 +75,7 @@ fn lines_first(name: &str, reopening: &Reopening, finding: &mut Finding) {
             continue;
         };
         for purchase in purchases(reopening, true).filter(|it| it.pool == *pool) {
-            // An entry serves the lines before it decides its own command.
+            // The same revision is fine: a log entry serves waitlists before its own command.
             if let Answer::Accepted(revision) = purchase.answer
                 && revision < served
             {
@@ -86,7 +88,8 @@ fn lines_first(name: &str, reopening: &Reopening, finding: &mut Finding) {
     }
 }
 
-/// Each of these sales and products has more units than its line wants.
+/// Checks that purchases succeed after the release. Each pool has more units than its waitlist
+/// needs.
 fn sells_again(name: &str, reopening: &Reopening, finding: &mut Finding) {
     if purchases(reopening, true).next().is_none() {
         finding.unknown(format!("{name}: nobody tried to buy after the release"));

@@ -113,7 +113,7 @@ fn rebuilt(
             let bucket = &row.from;
             let revision = row.revision;
             let what = format!("{node}: {bucket} of {pool} is {from} at revision {revision}");
-            // Rows are sorted by revision, so only the first one found is the first error.
+            // Rows are sorted by revision, so only the first violation is reported with a time.
             finding.wrong_at(first.then(|| evidence.asked_at(revision)).flatten(), what);
             first = false;
         }

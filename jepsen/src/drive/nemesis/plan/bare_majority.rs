@@ -7,7 +7,8 @@ use super::{CALM_MS, DrawnPlan, FIRST_MS, Fault, PlanRequest, PlannedFault, Targ
 const SETTLE_MS: u64 = 3_000;
 /// How long the follower is down: long enough for the leader to count as stalled.
 const DOWN_MS: u64 = 4_000;
-/// The time from one kill to the next. It leaves more than `availability` allows for a purchase.
+/// The time from one kill to the next. After the restart, it leaves more time than the
+/// `availability` checker allows for a purchase.
 const ROUND_MS: u64 = 10_000;
 
 /// Plans as many rounds as fit into the run. If none does, the plan says what is missing.

@@ -11,7 +11,7 @@ use crate::seed::Seed;
 const GAP_MS: (u64, u64) = (5_000, 8_000);
 /// Time from the end of a fault to the start of the next one on its track.
 const BREATH_MS: u64 = 1_500;
-/// A run must show one mode for every this many seconds.
+/// One fault mode is required to take effect for every this many seconds of a run.
 const SECONDS_PER_MODE: usize = 10;
 
 /// All modes of a nemesis.
@@ -87,7 +87,7 @@ pub fn draw(request: &PlanRequest) -> DrawnPlan {
         track(request, &kinds, seed, &mut drawn);
     }
     if let (Nemesis::Chaos, Some(why)) = (request.nemesis, &request.capabilities.no_network) {
-        // The network was asked for by name, so chaos must not silently do without it.
+        // The user chose this network backend, so chaos must not silently drop its faults.
         drawn.missing.push(format!("partition and link: {why}"));
     }
     if request.advances {
@@ -101,7 +101,7 @@ pub fn draw(request: &PlanRequest) -> DrawnPlan {
     drawn
 }
 
-/// One fault after another, cycling through all modes.
+/// Plans one track: a sequence of faults that cycles through all modes of `kinds`.
 fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut DrawnPlan) {
     let in_chaos = request.nemesis == Nemesis::Chaos;
     let aims = !request.steps.is_empty() && request.nemesis == Nemesis::Kill;
@@ -113,7 +113,7 @@ fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut D
         {
             match request.capabilities.lacks(kind, mode, in_chaos) {
                 None => can.push(mode),
-                // Chaos covers what can be broken here, not everything.
+                // Chaos leaves out unsupported faults instead of reporting them as missing.
                 Some(needed) if in_chaos => {
                     drawn.without.push(format!("{}/{mode}, which needs {needed}", kind.name()));
                 }
@@ -123,7 +123,7 @@ fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut D
             }
         }
         if !can.is_empty() {
-            // The mode of the leader comes first; the order of the others is drawn.
+            // The first mode, usually aimed at the leader, stays first. Rotate the rest at random.
             let turn = usize::try_from(seed.below(can.len() as u64)).unwrap_or(0);
             let others = can.get_mut(1..).unwrap_or_default();
             others.rotate_left(turn.min(others.len()));
@@ -141,9 +141,9 @@ fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut D
         if at_ms + planned.lasts_ms + CALM_MS > request.seconds * 1_000 {
             return;
         }
-        // A disk is not destroyed while another one is lost, so chaos cannot promise this fault.
-        // Nor can a short run promise the step `draw`, which lasts one commit.
-        // Kills and partitions delay repairs, so there only the first two faults are promised.
+        // Some faults cannot be required. In chaos, a bit flip is skipped while another disk is
+        // lost. A short run may miss the step `draw`, which lasts one commit. Kills and partitions
+        // delay repairs, so with repairs only the first two faults are required.
         let may_be_left_out = (in_chaos && modes.as_slice() == ["bit_flip"])
             || (aims && floor < all && *mode == "draw")
             || (request.nemesis.needs_repair() && turn > 1);

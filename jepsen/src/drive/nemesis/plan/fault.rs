@@ -16,7 +16,7 @@ pub enum Cut {
     Split,
     /// The leader from the others.
     LeaderAlone,
-    /// Each node can talk to a majority, and no two to the same one.
+    /// Each node can talk to a majority, and no two nodes to the same majority.
     Ring,
     /// Two parts that share one node.
     Bridge,
@@ -58,7 +58,7 @@ pub enum FileDamage {
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum FailpointAction {
-    /// The process ends as after a bug.
+    /// The process panics and exits.
     Panic,
     /// The thread waits.
     Sleep,
@@ -111,11 +111,11 @@ pub enum Replacement {
 pub enum Misuse {
     /// They search the whole catalogue.
     Scans,
-    /// They wait for a revision that is far away.
+    /// They wait for a revision far in the future.
     Waits,
     /// They read no responses.
     Mute,
-    /// They order what there is not.
+    /// They order a product that does not exist.
     Junk,
     /// They connect for every request.
     Reconnects,
@@ -176,9 +176,9 @@ pub enum Fault {
     },
     /// A file of a running node is damaged.
     Damage {
-        /// How.
+        /// The kind of damage.
         mode: FileDamage,
-        /// Chooses the file and the places in it.
+        /// A random number that selects the file and the offsets in it.
         draw: u64,
     },
     /// A failpoint.
@@ -201,12 +201,12 @@ pub enum Fault {
     },
     /// All clocks are set forward together, until the end of the run.
     Advance {
-        /// By how much.
+        /// How far the clocks move.
         ms: i64,
     },
     /// A membership change.
     Membership {
-        /// Which one.
+        /// The kind of change.
         step: MembershipChange,
     },
     /// Hostile clients.
@@ -237,9 +237,9 @@ pub enum Fault {
     Recover,
     /// The certificate authority is replaced, on the target first.
     Certs,
-    /// A fault of distant hosts.
+    /// A fault on a simulated wide-area network.
     Wan {
-        /// Which one.
+        /// The kind of fault.
         nemesis: Nemesis,
     },
 }
@@ -359,7 +359,8 @@ impl PlannedFault {
         }
     }
 
-    /// Whether its nodes can have no other process or disk fault at the same time.
+    /// Returns whether this fault needs its nodes exclusively, with no other process or disk fault
+    /// on them at the same time.
     pub const fn holds_nodes(&self) -> bool {
         !matches!(
             self.fault,

@@ -10,7 +10,7 @@ use crate::drive::nemesis::Nemesis;
 use crate::record::{call_off, draw};
 use crate::seed::Seed;
 
-/// Failpoints that a run passes by itself or can be made to pass.
+/// Failpoints that a run reaches by itself or can be made to reach.
 const POINTS: &[&str] = &[
     "log_append_before",
     "apply_commit_after",
@@ -25,8 +25,8 @@ const POINTS: &[&str] = &[
     "membership_save_before",
 ];
 
-/// Failpoints between the steps of a payment, in turn. The leader passes them. Every second one ends
-/// it, so an odd number of points have all done so after two rounds.
+/// Failpoints that the leader reaches between the steps of a payment, used in turn. Every second
+/// fault is a panic and the list has an odd length, so each one has panicked after two rounds.
 const PAYMENT_POINTS: &[&str] = &[
     "payment_call_after",
     "log_append_after",
@@ -117,7 +117,7 @@ pub(super) fn draw_fault(
             (leader_mostly, (7_000, 9_000), Fault::Damage { mode, draw: seed.draw() })
         }
         Nemesis::Failpoint => {
-            // In chaos the failpoint cannot cause a snapshot or a membership change.
+            // In chaos, skip the failpoints that need a snapshot or a membership change triggered.
             let by_itself = |name: &&str| {
                 request.nemesis != Nemesis::Chaos
                     || !(name.starts_with("snapshot") || name.starts_with("membership"))

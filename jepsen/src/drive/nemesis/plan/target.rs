@@ -8,9 +8,9 @@ use serde::{Deserialize, Serialize};
 pub enum Target {
     /// Any one node.
     One,
-    /// As many nodes as may fail.
+    /// The largest minority of the nodes.
     Minority,
-    /// One node more than may fail.
+    /// The smallest majority of the nodes.
     Majority,
     /// The leader.
     Leader,

@@ -1,4 +1,4 @@
-//! What every plan promises.
+//! Tests of the properties that every fault plan must have.
 
 use std::collections::BTreeSet;
 

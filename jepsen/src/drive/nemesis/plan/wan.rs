@@ -26,10 +26,10 @@ pub(super) fn plan(request: &PlanRequest) -> DrawnPlan {
     }
     let (at_ms, target) = match nemesis {
         Nemesis::Distance => (QUIET_MS, Target::All),
-        // While nobody buys.
+        // Start in the quiet phase, while nobody buys.
         Nemesis::Blip => (QUIET_MS + 1_500, Target::Leader),
         Nemesis::SlowNode => (QUIET_MS + 1_500, Target::Follower),
-        // Just before all buyers click.
+        // Start just before all buyers order at once.
         Nemesis::LargePackets => (BURST_MS - 500, Target::Leader),
         // While purchases are in flight.
         _ => (BURST_MS + 2_000, Target::Leader),

@@ -1,5 +1,5 @@
-//! The admin race: the only two admins demote each other at once; then a tool promotes the loser
-//! again.
+//! The admin race: the only two admins demote each other at once. Then the staff token is used to
+//! promote the loser again.
 
 use super::context::{ScenarioContext, login_of};
 use super::registration::{Progress, Registration};
@@ -17,16 +17,16 @@ enum Step {
     Bootstrap,
     LogIn,
     Arrive,
-    /// Which versions and roles they have.
+    /// Reads of both admins' versions and roles.
     Look,
     Demote,
-    /// Their tokens are too old.
+    /// New logins of both admins, after a token was refused.
     LogInAgain,
-    /// Both used what only staff may.
+    /// Both admins' staff-only requests, or the loser's promotion.
     Tried,
 }
 
-/// The two of them.
+/// The scenario in which two admins demote each other.
 #[derive(Debug)]
 pub(super) struct AdminRace {
     step: Step,
@@ -54,7 +54,7 @@ impl AdminRace {
 
     fn arrive(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Next {
         match self.rival.next(context, replies) {
-            // Another rival.
+            // The registration failed, so start again with a new rival.
             Progress::Next(Next::Over) => {
                 self.rival = Registration::careful(context);
                 Next::Wait
@@ -108,7 +108,7 @@ impl Scenario for AdminRace {
                     self.step = Step::Arrive;
                     self.arrive(context, &[])
                 }
-                // Somebody else was the first admin: this cluster is older than the run.
+                // Another user became the first admin: the cluster has data from an earlier run.
                 None if replies.iter().any(Reply::is_known) => Next::Over,
                 None => self.log_in(context),
             },

@@ -1,5 +1,6 @@
-//! Sign-in by code: one code under several keys on all nodes at once, the same keys again, and once
-//! more after the logout. Some people sign up with a password at the same moment, or just before.
+//! Sign-in by code. One code is sent under several idempotency keys to all nodes at once, then
+//! again with the same keys, and once more after the logout. Some people also sign up with a
+//! password at the same moment, or just before.
 
 use std::time::Duration;
 
@@ -9,7 +10,7 @@ use super::{Batch, Next, Scenario};
 use crate::record::account::{self, Login};
 use crate::record::invocation::{Invocation, Reply};
 
-/// Keys under which a code is sent at once. One more comes later.
+/// The number of idempotency keys under which a code is sent at once. One more key is used later.
 const KEYS: usize = 3;
 
 /// What a sign-in waits for.
@@ -39,13 +40,13 @@ enum SignUp {
     Never,
 }
 
-/// One person after another.
+/// The scenario in which one person after another signs in by code.
 #[derive(Debug)]
 pub(super) struct CodeLogin {
     round: u64,
     step: Step,
     registration: Registration,
-    /// The code under each key.
+    /// The sign-in requests: the same code under each idempotency key.
     logins: Vec<Invocation>,
     login: Option<Login>,
     tries: u64,
@@ -65,7 +66,8 @@ impl CodeLogin {
         }
     }
 
-    /// By turns and not by chance, so that a short run has every case.
+    /// Returns when this person signs up with a password. The cases rotate instead of being random,
+    /// so that a short run covers them all.
     const fn sign_up(&self) -> SignUp {
         match self.round % 4 {
             0 => SignUp::AtOnce,
@@ -83,7 +85,7 @@ impl CodeLogin {
         Next::Send(batch)
     }
 
-    /// Sends requests that may have been sent before, or gives this person up.
+    /// Sends or resends a batch. After too many tries, starts again with a new person.
     fn retry(&mut self, context: &mut ScenarioContext, step: Step, batch: Batch) -> Next {
         self.tries += 1;
         if self.tries < TRIES { self.send(step, batch) } else { self.restart(context) }
@@ -121,7 +123,7 @@ impl CodeLogin {
         }
     }
 
-    /// The first key goes to two nodes.
+    /// Sends the code under several keys at once. The first key goes to two nodes.
     fn race(&mut self, context: &mut ScenarioContext) -> Next {
         let sign_up = self.registration.sign_up_request();
         let sign_up = sign_up.filter(|_| self.sign_up() == SignUp::AtOnce);
@@ -154,7 +156,7 @@ impl Scenario for CodeLogin {
             },
             (Step::Confirm, _) => self.confirm(context, replies),
             (Step::Ask, _) if all_never(replies) => self.ask(context),
-            // A request without an answer is not repeated: nobody would know which code was used.
+            // Do not retry after a lost response: it would be unclear which code is valid.
             (Step::Ask, _) => {
                 self.mail_until = mail_until(context.now, replies.first());
                 self.mail(context)
@@ -165,7 +167,8 @@ impl Scenario for CodeLogin {
             (Step::Repeat, None) if !replies.iter().all(Reply::is_known) => self.repeat(context),
             (Step::Repeat, Some(login)) => {
                 let mut batch = context.uses(&login);
-                // Shows whose the password is, even if the answer to the sign-up was lost.
+                // A password login shows whether the sign-up took effect, even if its response was
+                // lost.
                 if self.sign_up() == SignUp::AtOnce {
                     batch.extend(context.send(account::login(&self.registration.person)));
                 }

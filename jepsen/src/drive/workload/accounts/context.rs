@@ -9,16 +9,16 @@ use crate::record::account::{self, Login, Person};
 use crate::record::invocation::{Invocation, Reply};
 use crate::seed::Seed;
 
-/// How many characters of an id make a run's addresses its own.
+/// How many characters of the product id go into the mail domain, to make it unique to the run.
 const TAIL: usize = 12;
 
-/// The same for all scenarios.
+/// The state that all scenarios share.
 #[derive(Debug)]
 pub(super) struct ScenarioContext {
     pub(super) seed: Seed,
     pub(super) staff: String,
     pub(super) mail: Mailbox,
-    /// From the start of the run.
+    /// The time since the start of the run.
     pub(super) now: Duration,
     nodes: usize,
     domain: String,
@@ -27,7 +27,7 @@ pub(super) struct ScenarioContext {
 
 impl ScenarioContext {
     pub(super) fn new(config: WorkloadConfig) -> Self {
-        // A run that continues with the data of another one meets nobody from it.
+        // Use a new mail domain, so that a resumed run never reuses an earlier run's addresses.
         let id = config.product.to_lowercase();
         let tail = id.len().saturating_sub(TAIL);
         Self {
@@ -47,7 +47,7 @@ impl ScenarioContext {
         format!("{of}-{}", self.named)
     }
 
-    /// Somebody new.
+    /// Returns a person with an unused mail address.
     pub(super) fn person(&mut self) -> Person {
         let name = self.name("p");
         Person { email: format!("{name}@{}", self.domain), password: 0 }
@@ -57,7 +57,7 @@ impl ScenarioContext {
         usize::try_from(self.seed.below(self.nodes as u64)).unwrap_or(0)
     }
 
-    /// Sends requests to one node after another, from any node on.
+    /// Assigns the requests to the nodes round-robin, starting at a random node.
     pub(super) fn spread(&mut self, invocations: impl IntoIterator<Item = Invocation>) -> Batch {
         let first = self.first_node();
         let nodes = (first..).map(|node| node % self.nodes);
@@ -69,7 +69,7 @@ impl ScenarioContext {
         self.spread([invocation])
     }
 
-    /// What a session can do, once on every node: read or write.
+    /// Builds one request per node that uses the session: a read or a write, at random.
     pub(super) fn uses(&mut self, login: &Login) -> Batch {
         let one = |context: &mut Self| {
             if context.seed.below(2) == 0 {
@@ -81,7 +81,7 @@ impl ScenarioContext {
         self.everywhere(one)
     }
 
-    /// What staff can do, once on every node: read or write.
+    /// Builds one staff-only request per node: a read or a write, at random.
     pub(super) fn staff_uses(&mut self, login: &Login) -> Batch {
         let one = |context: &mut Self| {
             if context.seed.below(2) == 0 {
@@ -104,7 +104,7 @@ impl ScenarioContext {
     }
 }
 
-/// The session that an answer opened or renewed; the latest one of several.
+/// Returns the newest session that one of the replies opened or renewed.
 pub(super) fn login_of(replies: &[Reply]) -> Option<Login> {
     let login = |reply: &Reply| {
         let text = |name: &str| reply.text(name).map(str::to_owned);

@@ -1,5 +1,5 @@
-//! The lifecycle of an account: each action ends a session in another way, and then tries it on
-//! every node.
+//! The lifecycle of an account. Each action ends a session in a different way, and then tries to
+//! use that session on every node.
 
 use std::time::Duration;
 
@@ -9,30 +9,31 @@ use super::{Batch, Next, Scenario};
 use crate::record::account::{self, Change, Login, Person};
 use crate::record::invocation::Reply;
 
-/// Actions of one life.
+/// The number of actions in one lifecycle.
 const ACTIONS: u64 = 6;
-/// A role of staff, with what `staff_uses` needs.
+/// A staff role with the permissions that `staff_uses` needs.
 const OPERATOR: &str = "operator";
 const CUSTOMER: &str = "customer";
 
-/// What is done, step by step; each variant waits for the answers to its own requests.
+/// The steps of a lifecycle. Each waits for the responses to its own requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Step {
     Arrive,
     LogIn,
-    /// Renewed on all nodes at once; renewed once more; the first token again.
+    /// The session is renewed on all nodes at once. `RenewAgain` renews it once more, and `Copied`
+    /// reuses the first refresh token.
     Renew,
     RenewAgain,
     Copied,
     Logout,
-    /// For staff: which version the user has, and the change.
+    /// Staff read the user's version. `Change` then applies the action.
     Look(AdminAction),
     Change(AdminAction),
     Issue,
     Reset,
     Mail,
     SetPassword,
-    /// Everything was tried that must not work any more: log in again, or go on.
+    /// The ended session was tried in every way. Next, the user logs in again.
     Ended,
     Unblock,
     Demoted,
@@ -64,7 +65,7 @@ pub(super) struct Lifecycle {
     registration: Registration,
     step: Step,
     login: Login,
-    /// Before it was renewed.
+    /// The login before the session was renewed.
     old: Login,
     /// A token without a refresh token.
     issued: Login,
@@ -100,7 +101,7 @@ impl Lifecycle {
         Next::Send(batch)
     }
 
-    /// Sends once more what had no answer, or gives up.
+    /// Sends or resends a batch. Ends the scenario after too many tries.
     fn retry(&mut self, step: Step, batch: Batch) -> Next {
         self.tries += 1;
         if self.tries < TRIES { self.send(step, batch) } else { Next::Over }
@@ -151,14 +152,14 @@ impl Lifecycle {
         self.retry(Step::Look(action), batch)
     }
 
-    /// Everything that a session can do.
+    /// Builds requests that use the session in every way: read or write on each node, and renew.
     fn attempts(&self, context: &mut ScenarioContext) -> Batch {
         let mut batch = context.uses(&self.login);
         batch.extend(context.send(account::refresh(&self.login)));
         batch
     }
 
-    /// Tries what must not work any more.
+    /// Tries to use the ended session, which must fail.
     fn end(&mut self, context: &mut ScenarioContext) -> Next {
         let batch = self.attempts(context);
         self.send(Step::Ended, batch)
@@ -168,7 +169,7 @@ impl Lifecycle {
         let change = action.change();
         let manage = account::manage(Ok(&context.staff), &self.login.user, version, change);
         let mut batch = context.send(manage);
-        // Meanwhile the user goes on.
+        // The user keeps sending requests during the change.
         match action {
             AdminAction::Block => batch.extend(context.uses(&self.login)),
             AdminAction::Demote => batch.extend(context.staff_uses(&self.login)),
@@ -244,7 +245,7 @@ impl Lifecycle {
     fn password_set(&mut self, context: &mut ScenarioContext, reply: Option<&Reply>) -> Next {
         let is_set = match reply {
             Some(Reply::Done { .. }) => true,
-            // The answer to an earlier one was lost.
+            // An earlier attempt used up the token, but its response was lost.
             Some(Reply::Refused { code, .. }) => self.tries > 1 && code == "code_invalid",
             _ => false,
         };

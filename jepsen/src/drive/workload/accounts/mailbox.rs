@@ -1,5 +1,5 @@
 //! The mail of a development cluster: each node writes what it sends to a folder of its data
-//! directory. The leader at the time writes a mail, so all folders are read.
+//! directory. Any node may have been the leader that sent a mail, so all folders are read.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
@@ -7,7 +7,7 @@ use std::path::{Path, PathBuf};
 
 use crate::record::call_off::REASON;
 
-/// The folder of a data directory.
+/// The name of the mail folder in a data directory.
 const FOLDER: &str = "mail";
 /// What the token of a password reset begins with.
 const RESET: &str = "rst_";
@@ -56,7 +56,7 @@ impl Mailbox {
         notices.map(|(_, to, id)| (to.as_str(), id.as_str())).collect()
     }
 
-    /// Reads what is new. A folder may not exist yet, and a node may lose it together with its disk.
+    /// Reads new mails. A folder may not exist yet, and a node may lose it together with its disk.
     fn look(&mut self) {
         for folder in self.folders.clone() {
             for entry in fs::read_dir(folder).into_iter().flatten().flatten() {
@@ -71,7 +71,7 @@ impl Mailbox {
 
     fn open(&mut self, path: &Path) {
         let Ok(mail) = fs::read_to_string(path) else { return };
-        // The end of a line that was only broken for the mail.
+        // Remove the soft line breaks of quoted-printable encoding.
         let mail = mail.replace("=\r\n", "");
         let header = |name: &str| mail.lines().find_map(|line| line.strip_prefix(name));
         let Some(to) = header("To: ") else { return };

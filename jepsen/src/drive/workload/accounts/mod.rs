@@ -35,12 +35,12 @@ type Batch = Vec<(Invocation, usize)>;
 #[derive(Debug)]
 enum Next {
     Send(Batch),
-    /// Asks again in a while.
+    /// Poll the scenario again after a pause.
     Wait,
     Over,
 }
 
-/// One after another, with all replies to the last batch in its order.
+/// A state machine that sends batches. `next` gets all replies to the last batch, in request order.
 trait Scenario: Debug + Send {
     fn next(&mut self, context: &mut ScenarioContext, replies: &[Reply]) -> Next;
 }
@@ -59,7 +59,7 @@ impl RunningScenario {
     }
 }
 
-/// Whose request a client has sent: the scenario, and the index in its batch.
+/// Identifies a request: the index of its scenario, and its index in the batch.
 type RequestSlot = (usize, usize);
 
 /// How long a scenario waits for mail before it looks again.
@@ -88,7 +88,7 @@ impl AccountsWorkload {
         Self { context, scenarios, ready: VecDeque::new(), in_flight, closing: false }
     }
 
-    /// Lets every scenario go on that can.
+    /// Advances every scenario that has all its replies and is not pausing.
     fn advance(&mut self) {
         for (at, running) in self.scenarios.iter_mut().enumerate() {
             let is_open = running.replies.iter().any(Option::is_none);

@@ -1,5 +1,5 @@
-//! Registration: a code by mail, wrong attempts at it, the right one on two nodes at once, three
-//! sign-ups for one address, and a first login.
+//! Registration: a code arrives by mail, wrong codes are tried, and the right one is sent to two
+//! nodes at once. Three concurrent sign-ups for one address and a first login follow.
 
 use std::time::Duration;
 
@@ -8,20 +8,20 @@ use super::{Batch, Next};
 use crate::record::account::{self, Login, Person};
 use crate::record::invocation::{Invocation, Reply};
 
-/// How long a mail may take: its leader may have been killed.
+/// How long to wait for a mail. The leader that should send it may have been killed.
 const MAIL_LIMIT: Duration = Duration::from_secs(20);
-/// The same for a mail that may never have been asked for.
+/// How long to wait for a mail whose request may not have taken effect.
 const DOUBTFUL_MAIL_LIMIT: Duration = Duration::from_secs(4);
 /// How often a step is repeated.
 pub(super) const TRIES: u64 = 10;
-/// Wrong tries that certainly use a code up, even if one gets no answer.
+/// Enough wrong guesses to invalidate a code, even if one gets no response.
 const TOO_MANY: u64 = 6;
-/// Wrong tries that do not.
+/// A number of wrong guesses that leaves a code valid.
 const FEW: u64 = 4;
-/// Sign-ups for one address.
+/// The number of concurrent sign-ups for one address.
 const RACE: usize = 3;
 
-/// Until when somebody waits for the mail that they asked for.
+/// Returns the deadline for a mail, given the reply to the request for it.
 pub(super) fn mail_until(now: Duration, asked: Option<&Reply>) -> Duration {
     let is_sure = matches!(asked, Some(Reply::Done { .. }));
     now + if is_sure { MAIL_LIMIT } else { DOUBTFUL_MAIL_LIMIT }
@@ -39,10 +39,10 @@ enum Step {
     Login,
 }
 
-/// What comes of it.
+/// The result of one step of a registration.
 pub(super) enum Progress {
     Next(Next),
-    /// They are logged in.
+    /// The person is logged in.
     In(Login),
 }
 
@@ -59,14 +59,14 @@ pub(super) struct Registration {
 }
 
 impl Registration {
-    /// Somebody who may try a code too often, and then never arrives.
+    /// Creates a registration with wrong guesses at the code. A third make too many, and so fail.
     pub(super) fn new(context: &mut ScenarioContext) -> Self {
         let wrong =
             if context.seed.below(3) == 0 { TOO_MANY } else { context.seed.between(0, FEW) };
         Self { wrong, ..Self::careful(context) }
     }
 
-    /// Somebody who types the right code.
+    /// Creates a registration without wrong guesses.
     pub(super) fn careful(context: &mut ScenarioContext) -> Self {
         let code = String::new();
         let token = String::new();
@@ -88,7 +88,7 @@ impl Registration {
                 self.send(Step::Verify, context.send(account::verify(&self.person.email)))
             }
             Step::Verify if all_never(replies) => self.again(Step::Begin),
-            // A request without an answer is not repeated: nobody would know which code was used.
+            // Do not retry after a lost response: it would be unclear which code is valid.
             Step::Verify => {
                 self.step = Step::Mail;
                 self.mail_until = mail_until(context.now, replies.first());

@@ -1,7 +1,8 @@
-//! `draw`: sales with a local draw open one after another, so that some collect while others serve.
-//! Customers enter, leave and enter again, join late, and try to order past the line. Winners pay, cancel
-//! or let the order expire, and staff remove some entries and cancel some winners. Everybody reads the
-//! draws and their outcomes, and at the end every node is asked for each.
+//! `draw`: sales with a local draw open one after another, so that some collect entries while
+//! others serve winners. Customers enter, leave and enter again, join late, and try to order ahead
+//! of the line. Winners pay, cancel or let the order expire, and staff remove some entries and
+//! cancel some winners. All clients read the draws and their outcomes, and at the end every draw is
+//! read from every node.
 
 mod staff;
 
@@ -16,16 +17,17 @@ use crate::record::invocation::{self, Customer, Invocation, Reply};
 use crate::record::{draw, outcome, waitlist};
 use crate::seed::Seed;
 
-/// The newest sales, in which customers take an interest.
+/// How many of the newest sales customers choose from.
 const RECENT: usize = 4;
-/// Customers who try to enter one sale before its opening, and after it. Together they fit one page.
+/// The maximum entry attempts per sale before it opens, and after. Together they fit on one page.
 const EARLY_MAX: u64 = 24;
 const LATE_MAX: u64 = 6;
-/// The pause after an entry into the lasting sale grows by this, so that its list fits one page.
+/// Each entry into the lasting sale adds this to the pause before the next, so that all entries fit
+/// on one page.
 const LASTING_PAUSE: Duration = Duration::from_millis(25);
-/// Customers of one client who have something; the oldest gives way to a new one.
+/// The maximum number of claims per client. The oldest is dropped to make room for a new one.
 const CLAIMS_MAX: usize = 16;
-/// Time between two final reads of a draw that is not there yet.
+/// The pause between two final reads of a draw that has not been drawn yet.
 const PAUSE: Duration = Duration::from_millis(100);
 
 /// The workload.
@@ -34,7 +36,7 @@ pub(super) struct Draws {
     staff: Staff,
     sales: Vec<DrawnSale>,
     lasting: Option<LastingSale>,
-    /// What is to be read at the end.
+    /// The reads that remain to be done at the end of the run.
     unread: VecDeque<FinalRead>,
     must_pause: bool,
     /// The outcomes whose places are to be read: sale and revision.
@@ -44,13 +46,13 @@ pub(super) struct Draws {
 #[derive(Debug)]
 struct DrawnSale {
     id: String,
-    /// When it opens, about, from the start of the run.
+    /// Roughly when the sale opens, counted from the start of the run.
     opens: Duration,
     early: u64,
     late: u64,
 }
 
-/// The sale that collects throughout the run.
+/// The sale that collects entries throughout the run.
 #[derive(Debug)]
 struct LastingSale {
     id: String,
@@ -59,7 +61,7 @@ struct LastingSale {
 }
 
 impl LastingSale {
-    /// Its id, if it is time for another customer to enter.
+    /// Returns the sale's id if it is time for another customer to enter.
     fn take_turn(&mut self, now: Duration) -> Option<String> {
         (self.next <= now && u64::from(self.tried) < draw::LEAVES_MAX).then(|| {
             self.tried += 1;
@@ -69,7 +71,7 @@ impl LastingSale {
     }
 }
 
-/// A draw as one node shows it, and then its list.
+/// A read at the end of the run, at one node: first of a draw, and then of its entry list.
 #[derive(Clone, Debug)]
 pub(super) struct FinalRead {
     sale: String,
@@ -77,7 +79,7 @@ pub(super) struct FinalRead {
     is_drawn: bool,
 }
 
-/// What a customer has in a sale.
+/// A customer's entry or order in a sale.
 #[derive(Clone, Debug)]
 pub(super) struct Claim {
     customer: Customer,
@@ -86,7 +88,8 @@ pub(super) struct Claim {
     plan: Plan,
 }
 
-/// How an entry ends, unless it wins first. A chance at every request would empty the lists of a fast run.
+/// How an entry ends, unless it wins first. This is chosen once per entry, because a random choice
+/// at every request would empty the entry lists of a fast run.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Plan {
     Stay,
@@ -108,7 +111,7 @@ pub(super) enum Pending {
     /// An entry or an order.
     Get(Claim),
     Look(Claim),
-    /// The end of an entry, by its owner or by staff.
+    /// The removal of an entry, by its owner or by staff.
     Leave(Claim),
     /// A payment, after which the order is canceled.
     Pay(Claim),
@@ -158,7 +161,8 @@ impl Draws {
                 return Some((outcome::read(&sale.id), Pending::Outcome(sale.id.clone())));
             }
             _ => {
-                // Those who merely wait come last, and of them the older ones, who may have won.
+                // Prefer claims with an action pending. Otherwise favour older entries, which may
+                // have won.
                 let is_busy =
                     |it: &Claim| it.plan == Plan::Leave || !matches!(it.has, Has::Entry(_));
                 let busy = claims.iter().position(is_busy);
@@ -178,7 +182,7 @@ impl Draws {
     }
 }
 
-/// A third want two units, so that the cursor passes some.
+/// Returns a random quantity. A third of entries want two units, so that the draw skips some.
 fn quantity(seed: &mut Seed) -> u64 {
     if seed.below(3) == 0 { 2 } else { 1 }
 }
@@ -218,7 +222,7 @@ impl Claim {
                 let settle = invocation::settle(staff, key, sale, order);
                 (settle, Pending::Pay(Self { has: Has::Paid(order.clone()), ..self }))
             }
-            // Looks at the draw, and never pays.
+            // The winner reads the draw, and never pays.
             (Has::Order(_), 3) => (draw::read(sale), Pending::End(self.customer)),
             (Has::Order(order), 4) | (Has::Paid(order), 0..4) => {
                 let scrap = has_outcomes && matches!(has, Has::Paid(_)) && seed.below(3) == 0;
@@ -242,7 +246,7 @@ impl SaleWorkload for Draws {
     fn next(&mut self, state: &mut SaleState<Self>, client: usize, now: Duration) -> Step {
         let Some(begun) = self.begin(state, client, now) else { return Step::Wait(IDLE) };
         let policy = match begun.1 {
-            // No dump shows the index or the quantity of an entry.
+            // Retry an entry until its outcome is known: no dump shows its index or quantity.
             _ if begun.0.f == draw::ENTER => RetryPolicy::UntilKnown,
             Pending::Look(_) | Pending::Read | Pending::Outcome(_) => RetryPolicy::Once,
             _ => RetryPolicy::Limited,
@@ -281,7 +285,7 @@ impl SaleWorkload for Draws {
             (Pending::Look(claim), _) if matches!(reply.text("status"), Some("waiting") | None) => {
                 buyer.memory.push(claim);
             }
-            // The customer of a lost response is retired.
+            // After a lost response, the customer is not used again.
             _ if *reply == Reply::Unknown => {}
             (Pending::Leave(claim), _) if buyer.seed.below(2) == 0 => {
                 buyer.memory.push(Claim { has: Has::Nothing, plan: Plan::Stay, ..claim });

@@ -1,7 +1,9 @@
-//! What staff do in `draw`: announce sale after sale, and at the end wait until the lines are at rest.
+//! What staff do in `draw`: create one sale after another, and at the end wait until all lines have
+//! been served.
 //!
-//! With the test clock, the first sale is a lasting one: it collects until staff move the clock at the end.
-//! They also move it a few times on the way, so that unpaid orders expire.
+//! With the test clock, the first sale is the "lasting" one: it collects entries until staff
+//! advance the clock at the end. Staff also advance it a few times during the run, so that unpaid
+//! orders expire.
 
 use std::time::Duration;
 
@@ -13,19 +15,20 @@ use crate::record::{draw, outcome, timestamp, variants};
 
 /// Time between two sales.
 const GAP: Duration = Duration::from_millis(600);
-/// How long a sale collects: two of them do at any time.
+/// How long a sale collects entries. With `GAP`, two sales are collecting at any time.
 const COLLECT_MS: u32 = 1_200;
-/// The time to pay with the test clock, and one step of that clock: longer than the final phase.
+/// The time to pay under the test clock, and the size of one advance of that clock. It is longer
+/// than the final phase.
 const HOLD_SECONDS: u32 = 300;
 /// Number of sales between two advances of the test clock.
 const STEP_SALES: usize = 7;
 /// Maximum number of advances in one run.
 const STEPS_MAX: u32 = 6;
-/// How long the lasting sale collects: longer than all steps and a run.
+/// How long the lasting sale collects entries: longer than a run plus all clock advances.
 const LASTING_SECONDS: u32 = STEPS_MAX * HOLD_SECONDS + 1_200;
-/// The pace of every other sale, so that its line is served over several log entries.
+/// The serving rate of every second sale, so that its line is served over several log entries.
 const PER_SECOND: u64 = 20;
-/// Log time in which a paced line hands out all units of a sale.
+/// The log time that a rate-limited line needs to hand out all units of a sale.
 const REST_MS: i64 = 1_000;
 
 /// The client that opens sales.
@@ -37,23 +40,23 @@ pub(super) struct Staff {
     time_ms: Option<i64>,
     /// When the newest sale opens, in log time.
     opens_ms: i64,
-    /// From when on the lines are at rest, in log time.
+    /// The log time by which all lines have been served.
     rest_ms: Option<i64>,
     has_test_clock: bool,
     /// How often the clock was moved.
     steps: u32,
     level: u64,
-    /// What to ask before the next sale.
+    /// A request to send before the next sale is created.
     errand: Option<Asking>,
     lasting: Lasting,
     is_done: bool,
 }
 
-/// What the lasting sale needs at the end.
+/// The next step for the lasting sale at the end of the run.
 #[derive(Debug)]
 enum Lasting {
     Nothing,
-    /// A read, which shows that it still collects.
+    /// Read its draw, to show that it is still collecting entries.
     Read(String),
     Opening,
 }
@@ -96,7 +99,7 @@ impl Staff {
         self.is_done
     }
 
-    /// Whether every node knows outcomes and removals.
+    /// Returns whether the cluster's feature level supports draw outcomes and entry removals.
     pub(super) const fn has_outcomes(&self) -> bool {
         self.level >= outcome::FIRST_LEVEL
     }
@@ -141,7 +144,8 @@ impl Staff {
         self.asking.begin(0, begun, RetryPolicy::Once, Route::Home)
     }
 
-    /// Sends it once: release 0.2.0 takes longer to repeat this answer than a client waits.
+    /// Advances the test clock, without retries: release 0.2.0 takes longer to replay this response
+    /// than a client waits.
     fn advance<T: SaleWorkload>(
         &mut self,
         state: &mut SaleState<T>,
@@ -166,7 +170,7 @@ impl Staff {
         Some(step)
     }
 
-    /// Creates a sale, unless log time stands still.
+    /// Creates a sale, unless log time has not advanced since the last one.
     fn announce<T: SaleWorkload>(
         &mut self,
         state: &mut SaleState<T>,
@@ -206,7 +210,8 @@ impl Staff {
         Some(self.asking.begin(0, (sale, asking), RetryPolicy::UntilKnown, Route::Home))
     }
 
-    /// Takes a reply; returns a new sale, and about when it opens unless it is the lasting one.
+    /// Handles a reply. If it created a sale, returns that sale and roughly when it opens (`None`
+    /// for the lasting sale).
     pub(super) fn on_reply(&mut self, reply: &Reply) -> Option<(Sale, Option<Duration>)> {
         let (asking, reply) = self.asking.on_reply(0, reply)?;
         if matches!(asking, Asking::Ending) && !reply.is_known() {

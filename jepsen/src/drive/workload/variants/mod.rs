@@ -1,7 +1,7 @@
 //! `variants`: each customer asks for every size of a sale at once, through different nodes. They
 //! settle, cancel or abandon what they get, and wait in line for sizes that are sold out.
 //!
-//! Unlike in other workloads, clients share their customers: that is the race.
+//! Unlike in other workloads, clients share their customers, so that one customer's orders race.
 
 mod staff;
 
@@ -32,7 +32,7 @@ pub(super) struct Variants {
     race: VecDeque<(Customer, Sale)>,
 }
 
-/// What a client does something about later.
+/// An order, waitlist entry or refusal that a client follows up on later.
 #[derive(Clone, Debug)]
 pub(super) enum Claim {
     SoldOut { customer: Customer, sale: String },
@@ -90,10 +90,11 @@ impl Variants {
 }
 
 impl Claim {
-    /// The next request about it; `None` if the customer walks away.
+    /// Returns the next request about this claim, or `None` if the customer abandons it.
     fn follow_up(self, seed: &mut Seed, staff: &str, key: &str) -> Option<(Invocation, Pending)> {
         Some(match (self, seed.below(10)) {
-            // One unit always fits, so free units never lie beside a line, which `undersell` assumes.
+            // Wait for only one unit, so that a sale never has both free units and a waitlist. The
+            // `undersell` checker assumes this.
             (Self::SoldOut { customer, sale }, 0..4) => {
                 (waitlist::join(&customer, key, &sale, 1), Pending::Place { customer, sale })
             }
@@ -118,7 +119,7 @@ impl SaleWorkload for Variants {
     type Memory = Vec<Claim>;
     type Pending = Pending;
 
-    /// The most units of a size, and the limit over all sizes.
+    /// Returns the maximum units per size, and the limit per customer across all sizes.
     fn size(seed: &mut Seed) -> (u64, u64) {
         (seed.between(3, 10), seed.between(1, 3))
     }

@@ -34,7 +34,7 @@ impl Catalogue {
         Self { making: InFlight::new(1), parent: None, sizes: Vec::new(), current: Vec::new() }
     }
 
-    /// Creates what is missing, once the run may begin.
+    /// Creates the product, its next size or the next sale, once `may_begin` is true.
     pub(super) fn next(&mut self, state: &mut SaleState<Variants>, may_begin: bool) -> Step {
         if let Some(step) = self.making.open(0) {
             return step;

@@ -1,7 +1,7 @@
 //! Availability: while a healthy majority of the nodes can talk, the shop sells.
 //!
-//! `majority` judges every run by its steady buyers. The workload `clicks` on distant hosts has
-//! buyers of its own and a single fault, so `distant` can ask more of it.
+//! `majority` judges every run by its steady buyers. The workload `clicks` on distant hosts has its
+//! own buyers and a single fault, so `distant` applies stricter rules to it.
 
 mod distant;
 mod majority;

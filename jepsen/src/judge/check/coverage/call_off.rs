@@ -1,4 +1,4 @@
-//! Call-off coverage: did one take many log entries, and did it outlive a leader?
+//! Call-off coverage: did a call-off span many log entries, and did it continue under a new leader?
 
 use std::collections::BTreeSet;
 

@@ -51,7 +51,7 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     }
 }
 
-/// Outcomes were read after staff had canceled a winner, and at the end from every node.
+/// Requires that outcomes were read after staff canceled a winner, and at the end from every node.
 fn outcomes(evidence: &Evidence, won: &BTreeSet<&str>, finding: &mut Finding) {
     let answers = |f: &str| -> Vec<(&Attempt, u64, &Value)> {
         let attempts = evidence.history.attempts.iter().filter(|it| it.f == f);
@@ -87,7 +87,8 @@ fn outcomes(evidence: &Evidence, won: &BTreeSet<&str>, finding: &mut Finding) {
     finding.note(format!("{outcomes} outcomes were read, with {removed} removed winners"));
 }
 
-/// A draw had entries before the first restart, and was still collecting after the finalization.
+/// Requires a draw that had entries before the upgrade's first restart, and was still collecting
+/// after the upgrade was finalized.
 fn lasting(evidence: &Evidence, finding: &mut Finding) {
     let time = |f: &str| evidence.history.faults.iter().find(|it| it.f == f).map(|it| it.t);
     let began = time("upgrade").unwrap_or(0);

@@ -5,8 +5,9 @@
 //! - Some node is ready.
 //! - There is no election.
 //!
-//! A fault suspends all three for its [grace period](grace), in which buyers retry with their keys.
-//! Even then, a purchase does not stay with the old leader once its node knows the new one.
+//! A fault suspends all three rules for its [grace period](grace), in which buyers retry with their
+//! keys. Even then, a purchase must not keep waiting for the old leader once its node knows the new
+//! one.
 
 mod figures;
 mod timeline;
@@ -26,7 +27,7 @@ fn grace(nemesis: &str) -> Duration {
         "distance" | "blip" => 0,
         // Enough for the probe to see that the node was killed. Its restart gets no grace period.
         "slow_node" => 1,
-        // The leader must notice and give way, and the others must elect a new one.
+        // The leader must notice and step down, and the others must elect a new one.
         _ => 8,
     })
 }

@@ -14,7 +14,7 @@ const CRASHES: [&str; 4] = ["kill", "stop", "cold", "power"];
 pub(super) struct Fault {
     pub(super) from: Duration,
     pub(super) to: Duration,
-    /// Whether it only ended processes. Any other fault may have to be noticed by silence.
+    /// Whether it only ended processes. Peers may need a timeout to detect any other fault.
     pub(super) is_crash: bool,
     /// The nodes that are not healthy while it lasts.
     nodes: Vec<String>,
@@ -50,7 +50,8 @@ impl Fault {
             fault.nodes.clear();
             fault.links = texts(&partition.value["done"]["cut"]);
         }
-        // These name every node, but must leave the shop open. The probes show which node is down.
+        // Upgrades and leadership transfers list every node, but must leave the shop open. The
+        // probes show which node is down.
         if kind == "upgrade" || begin.value["mode"] == "transfer" {
             fault.nodes.clear();
         }

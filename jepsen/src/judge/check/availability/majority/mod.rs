@@ -1,7 +1,7 @@
 //! While a healthy majority can talk, the steady buyer at each of its nodes keeps succeeding.
 //!
-//! A buyer may wait for [`BOUND`]. A fault outside the majority may hit the leader, so it starts that
-//! time again, or [`SILENCE_BOUND`] if the nodes may have to notice it by silence.
+//! A buyer may wait for [`BOUND`]. A fault outside the majority may hit the leader, so it restarts
+//! that limit, or allows [`SILENCE_BOUND`] if the nodes may need a timeout to detect it.
 
 mod faults;
 mod windows;
@@ -16,7 +16,7 @@ use crate::judge::check::Finding;
 use crate::record::history::History;
 use crate::record::purchase::PURCHASE;
 
-/// The time limit after a fault that must be noticed by silence. The product promises 8 s; the rest is
+/// The time limit after a fault that only a timeout detects. The product promises 8 s; the rest is
 /// for a busy machine.
 const SILENCE_BOUND: Duration = Duration::from_secs(10);
 
