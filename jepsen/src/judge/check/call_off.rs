@@ -12,7 +12,8 @@ use crate::record::history::End;
 use crate::record::waitlist::JOIN;
 
 /// Nemeses under which a node may lose the files of mails that it has sent.
-const LOSE_FILES: [&str; 6] = ["membership", "replace", "volume", "disk", "power", "chaos"];
+const LOSE_FILES: [&str; 7] =
+    ["membership", "replace", "volume", "rollback", "disk", "power", "chaos"];
 
 /// Judges the run.
 pub fn check(evidence: &Evidence) -> Finding {
