@@ -70,7 +70,7 @@ use product_edits::ProductEdits;
 /// The maximum staleness of an early refusal (one answered from a read): 200 ms, in nanoseconds.
 pub const EARLY_AGE_NS: u64 = 200_000_000;
 
-/// The maximum number of notes kept per checker. Further ones still affect the verdict.
+/// The number of notes per checker after which only those that change the verdict are kept.
 const NOTES_MAX: usize = 10;
 
 /// A verdict. When verdicts are combined, the greatest one wins.
@@ -95,7 +95,7 @@ pub struct Finding {
     /// How many things it checked.
     #[serde(rename = "looked_at")]
     pub checked: u64,
-    /// What it found; the first ten notes.
+    /// What it found: the first ten notes, and any later one that changed the verdict.
     pub notes: Vec<String>,
     /// When the first offending request was sent, in nanoseconds since the run began, if known.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -141,10 +141,11 @@ impl Finding {
     }
 
     fn add(&mut self, verdict: Verdict, note: String) {
-        self.verdict = self.verdict.max(verdict);
-        if self.notes.len() < NOTES_MAX {
+        // A note that changes the verdict is kept beyond the limit, because it explains the verdict.
+        if verdict > self.verdict || self.notes.len() < NOTES_MAX {
             self.notes.push(note);
         }
+        self.verdict = self.verdict.max(verdict);
     }
 }
 
@@ -472,5 +473,16 @@ mod tests {
             finding.note("another");
         }
         assert_eq!(finding.notes.len(), NOTES_MAX);
+    }
+
+    #[test]
+    fn the_first_violation_is_reported_even_after_many_harmless_notes() {
+        let mut finding = Finding::new("x");
+        for _ in 0..NOTES_MAX {
+            finding.note("harmless");
+        }
+        finding.wrong("first");
+        finding.wrong("second");
+        assert_eq!(finding.notes[NOTES_MAX..], ["first"]);
     }
 }
