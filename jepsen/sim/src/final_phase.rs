@@ -149,15 +149,15 @@ async fn hashes(
         let body = client.retry_until_done(0, &Request::get("/v1/cluster/hash", staff)).await?;
         let revision = body.get("revision").and_then(Value::as_u64).context("no revision")?;
         let rows = body.get("nodes").and_then(Value::as_array).context("no nodes")?;
-        let reply: BTreeMap<String, String> = rows
+        let hashes: BTreeMap<String, String> = rows
             .iter()
             .filter_map(|node| {
                 let text = |name: &str| node.get(name)?.as_str().map(str::to_owned);
                 Some((text("name")?, text("hash")?))
             })
             .collect();
-        if reply.len() >= nodes {
-            return Ok((revision, reply));
+        if hashes.len() >= nodes {
+            return Ok((revision, hashes));
         }
     }
     ensure!(nodes == 0, "not every node tells its hash");

@@ -68,7 +68,7 @@ enum Verb {
         /// The first seed.
         #[arg(long, default_value_t = 1)]
         seed: u64,
-        /// How many.
+        /// The number of seeds.
         #[arg(long, default_value_t = 3)]
         count: u64,
     },
@@ -77,13 +77,13 @@ enum Verb {
 #[derive(clap::Args, Clone)]
 #[expect(clippy::struct_excessive_bools, reason = "flags of a command line")]
 struct RunArgs {
-    /// Where everything comes from.
+    /// The seed for all random choices.
     #[arg(long)]
     seed: u64,
     /// Prints every event, and what nodes log (`RUST_LOG` selects).
     #[arg(long)]
     verbose: bool,
-    /// Keeps the run directory of a run that held, too.
+    /// Keeps the run's directory even if the run passes.
     #[arg(long)]
     keep: bool,
     /// Where run directories go.
@@ -92,13 +92,13 @@ struct RunArgs {
     /// Arms a seeded bug of the product, to see it caught.
     #[arg(long)]
     bug: Option<String>,
-    /// What the clients do, instead of what the seed says.
+    /// The workload, instead of the one that the seed picks.
     #[arg(long, value_enum)]
     workload: Option<Kind>,
-    /// Disks only say that they sync: the run must fail.
+    /// Makes disks acknowledge a sync without doing it, so the run must fail.
     #[arg(long)]
     lying_disks: bool,
-    /// A quarter of the chaos, for gates: other runs than without it.
+    /// Injects faults for a quarter of the time. A seed then gives a different run.
     #[arg(long)]
     short: bool,
 }
@@ -108,10 +108,10 @@ struct SweepArgs {
     /// `A..B`: from A to B - 1.
     #[arg(long, value_parser = range)]
     seeds: std::ops::Range<u64>,
-    /// Processes at once.
+    /// The number of processes that run at once.
     #[arg(long, default_value_t = 2)]
     jobs: usize,
-    /// Real seconds a seed may take.
+    /// The wall-clock limit for one seed, in seconds.
     #[arg(long, default_value_t = 900.0)]
     limit_seconds: f64,
     /// Where run directories go.
@@ -120,7 +120,7 @@ struct SweepArgs {
     /// Arms a seeded bug of the product in every run.
     #[arg(long)]
     bug: Option<String>,
-    /// A quarter of the chaos in every run.
+    /// Injects faults for a quarter of the time in every run.
     #[arg(long)]
     short: bool,
 }

@@ -111,8 +111,8 @@ fn plan(grid: &Grid) -> Vec<(usize, Vec<String>)> {
             let round = usize::try_from(at).unwrap_or(0) / count.max(1);
             let columns = grid.nemeses.len().max(1);
             let turn = (cell / columns + cell % columns + round) % grid.alternate.len();
-            let verdicts = grid.alternate.get(turn).map(|text| text.split_whitespace());
-            arguments.extend(verdicts.into_iter().flatten().map(str::to_owned));
+            let words = grid.alternate.get(turn).map(|text| text.split_whitespace());
+            arguments.extend(words.into_iter().flatten().map(str::to_owned));
         }
         let needs_it = Nemesis::from_str(nemesis, false).is_ok_and(Nemesis::needs_fault_build)
             || Kind::from_str(workload, false).is_ok_and(Kind::ends_holds);
@@ -237,7 +237,7 @@ mod tests {
         let grid = Grid { times: 1, alternate, ..grid() };
         for (nemesis, network) in ["x", "y"].iter().flat_map(|n| networks.map(|w| (n, w))) {
             let met = plan(&grid).into_iter().any(|(_, arguments)| {
-                let has = |verdict: &str| arguments.iter().any(|argument| argument == verdict);
+                let has = |word: &str| arguments.iter().any(|argument| argument == word);
                 has(nemesis) && has(network)
             });
             assert!(met, "{nemesis} over {network}");

@@ -366,13 +366,13 @@ impl Run {
     /// Handles a node that stopped by itself: reports a violation if no fault explains it, and
     /// schedules a restart unless the node was removed.
     fn take_end(&mut self, at: usize, ended: &Ended) {
-        let reply = self.nemesis.was_told_to_fail(&self.cluster, at);
+        let was_told_to_fail = self.nemesis.was_told_to_fail(&self.cluster, at);
         let name = format!("n{}", at + 1);
         let fine = match ended {
             Ended::NotStarted(
                 StartError::Storage(firstcome_storage::Error::Io { .. })
                 | StartError::Failed { code: EXIT_IO, .. },
-            ) => reply,
+            ) => was_told_to_fail,
             Ended::NotStarted(
                 StartError::Storage(firstcome_storage::Error::Corrupt { .. })
                 | StartError::Failed { code: EXIT_CORRUPT, .. },
@@ -380,7 +380,9 @@ impl Run {
             | Ended::Failed(EXIT_CORRUPT, _) => *self.replacement.damaged.lock() == Some(at),
             Ended::NotStarted(StartError::Bootstrap(_) | StartError::Removed) => true,
             Ended::NotStarted(_) => false,
-            Ended::Failed(code, _) => (reply && *code == EXIT_IO) || *code == EXIT_REMOVED,
+            Ended::Failed(code, _) => {
+                (was_told_to_fail && *code == EXIT_IO) || *code == EXIT_REMOVED
+            }
         };
         self.trace.event(&name, &ended.to_string());
         if !fine {

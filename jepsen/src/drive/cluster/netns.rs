@@ -205,27 +205,26 @@ fn address(run: u32, at: usize) -> Ipv4Addr {
 /// The commands that create the namespaces, in order.
 fn set_up(run: u32, nodes: usize) -> Vec<Vec<String>> {
     let mut commands = Vec::new();
-    let mut record_event =
-        |line: String| commands.push(line.split(' ').map(str::to_owned).collect());
+    let mut add = |line: String| commands.push(line.split(' ').map(str::to_owned).collect());
     let bridge = bridge(run);
     let host = address(run, usize::from(HOST) - 1);
     // Without a fixed MAC address, a bridge takes one of its ports', and changes it when that port
     // leaves.
-    record_event(format!("ip link add {bridge} address 02:00:00:00:01:00 type bridge"));
-    record_event(format!("ip addr add {host}/24 dev {bridge}"));
-    record_event(format!("ip link set {bridge} up"));
+    add(format!("ip link add {bridge} address 02:00:00:00:01:00 type bridge"));
+    add(format!("ip addr add {host}/24 dev {bridge}"));
+    add(format!("ip link set {bridge} up"));
     for at in 0..nodes {
         let space = space(run, at);
         let own = address(run, at);
         let outer = wire(run, at);
         let inner = "eth0";
-        record_event(format!("ip netns add {space}"));
-        record_event(format!("ip link add {outer} type veth peer name {inner} netns {space}"));
-        record_event(format!("ip link set {outer} master {bridge}"));
-        record_event(format!("ip link set {outer} up"));
-        record_event(format!("ip netns exec {space} ip addr add {own}/24 dev {inner}"));
-        record_event(format!("ip netns exec {space} ip link set {inner} up"));
-        record_event(format!("ip netns exec {space} ip link set lo up"));
+        add(format!("ip netns add {space}"));
+        add(format!("ip link add {outer} type veth peer name {inner} netns {space}"));
+        add(format!("ip link set {outer} master {bridge}"));
+        add(format!("ip link set {outer} up"));
+        add(format!("ip netns exec {space} ip addr add {own}/24 dev {inner}"));
+        add(format!("ip netns exec {space} ip link set {inner} up"));
+        add(format!("ip netns exec {space} ip link set lo up"));
     }
     commands
 }
