@@ -10,8 +10,8 @@ use crate::kernel::value::Revision;
 use crate::stock::row::Pool;
 use crate::view::{RowSource, View as _};
 
-/// Returns the number of entries ahead of `entry` on its waitlist, counted up to `most`; `None` if
-/// the entry has ended.
+/// Returns the number of entries ahead of `entry` on its waitlist, or `most + 1` if there are more
+/// than `most`. Returns `None` if the entry has ended.
 pub fn position(view: &dyn RowSource, entry: &WaitlistEntry, most: usize) -> Option<u32> {
     if !entry.is_waiting() {
         return None;
@@ -59,7 +59,7 @@ pub fn ahead_in_draw(
 }
 
 /// Returns the number of entries on the waitlist of `entry` that come before the sort key `rank`,
-/// counted up to `most`.
+/// or `most + 1` if there are more than `most`.
 fn before(view: &dyn RowSource, entry: &WaitlistEntry, rank: Revision, most: usize) -> u32 {
     let first = (entry.pool, REVISIONS.0, WaitlistEntryId::new(0));
     let own = (entry.pool, rank, entry.id);
