@@ -7,30 +7,31 @@
 //!
 //! | Rule | What holds |
 //! |---|---|
-//! | S1 | stocked = available + held + sold + scrapped = what came from outside and stayed |
+//! | S1 | a pool's available, held, sold and scrapped units add up to the units added to it, less those removed |
 //! | S2 | every balance equals the ledger's sum |
 //! | S3 | held = units in lines of unpaid orders |
 //! | S4 | sold = units in lines of paid orders that were not refunded |
-//! | S5 | a customer's usage counts exactly their units of S3 and S4, and names their hold |
+//! | S5 | a customer's usage of a sale counts exactly their held and sold units, and refers to their unpaid order |
 //! | S6 | held + sold never exceed stocked |
-//! | S8 | no entry that could be served waits while units are available, unless promotion is due or paced, a draw is pending or holds the units back, or the shop is on hold after a restore |
+//! | S8 | no waitlist entry waits while enough units are available for it, unless promotion from the waitlist is due or rate-limited, a draw is pending or holds the units back, or the shop is closed after a restore |
 //! | S9 | an order's units moved as its status says: held once, released at most once |
 //! | S10 | an order's units are sold exactly when its payment is paid, unless all of the money is going back, or the order ended with a partial refund |
-//! | S11 | the captures that are kept, partial refunds aside, equal the totals of the orders that are paid, or what staff accepted for them |
+//! | S11 | per currency, the captured payments that the shop keeps, ignoring partial refunds, add up to the totals of the paid orders, or to the amounts that staff accepted instead |
 //! | S12 | a closed sale has nothing available, and nobody waits for it unless closing its waitlist is due |
 //! | S13 | the refunds of a capture that have not failed add up to no more than the capture, and to all of it if it is fully refunded |
 //! | S14 | a product or sale with variants has no units of its own |
 //! | S15 | an order's total is the price of its lines and its shipping fee |
 //! | W1 | a pool counts its waiting entries; a customer has at most one per waitlist, and 20 in all; an entry is passed over only while its customer has an unpaid order of the sale |
-//! | W2 | a draw has a leaf for each index, and counts the entries that its cursor has not reached |
-//! | W3 | the report of a draw counts its places, and its free units are the available ones until the sale closes |
-//! | E1 | a payment has an effect exactly when it needs a call to its provider, and for that call |
+//! | W2 | a draw has one Merkle leaf for each entrant, numbered without gaps, and counts the entrants whose turn has not come |
+//! | W3 | a draw's report matches the statuses of its places; until the sale closes, its free units are the sale's available units |
+//! | E1 | a payment has an outbox entry exactly when it needs a call to its provider, and the entry is for that call |
 //! | A1 | a customer with saved addresses has exactly one default |
 //! | U1 | no two users have the same e-mail address |
 //! | U2 | a user has at most 10 logins, and 100 sessions that a shop's server opened |
 //! | U3 | the audit log has no gap, each entry carries the hash of the one before, and its head is the last one |
 //!
-//! S7 is about a decision, not a state.
+//! S7 (no buyer is wrongly refused as sold out) concerns a decision, not a state, so it is not
+//! checked here.
 //!
 //! Archived rows count through their carried-forward sums. S9 compares an order with its movements
 //! only while none of them is archived.
