@@ -1,7 +1,8 @@
-//! Operations: attempts that share a key, seen as one request with one answer.
+//! Merges all attempts with the same idempotency key into one operation with one response.
 //!
-//! An operation lasts from its first call to its first definite answer. An early refusal stores no
-//! receipt and so says nothing about its key: it counts as a read beside the operation.
+//! An operation lasts from its first call to its first definite response. An early refusal (one
+//! answered from a read) stores no idempotency receipt, so it does not settle the key's outcome and
+//! counts as a separate read operation.
 //!
 //! Every specification reads the history once and picks its own requests.
 
@@ -92,7 +93,8 @@ pub fn collapse<S: Specification>(history: &History) -> anyhow::Result<Vec<Opera
         let known = attempt.key.as_deref().and_then(|key| by_key.get(key).copied());
         match known.and_then(|at| operations.get_mut(at)) {
             Some(first) if !operation.early => {
-                // An attempt that is known not to have run never will, so its call does not count.
+                // If all earlier attempts definitely failed, the operation starts with this
+                // attempt.
                 if first.ended == Ended::Never {
                     first.called = operation.called;
                 }

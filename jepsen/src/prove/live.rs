@@ -20,7 +20,8 @@ use crate::record::history::{self, Event};
 
 /// The number of runs after which an undetected bug counts as missed.
 const RUNS_MAX: u64 = 3;
-/// Each run tests a different third of a reopening's interruption points, so three cover them all.
+/// Each run tests a different third of the points at which reopening a restored shop can be
+/// interrupted, so three runs cover them all.
 const INTERRUPTION_STRIDE: usize = 3;
 /// The fault-free period at the end of a run. It is short, because no row depends on it.
 const CALM_SECONDS: &str = "3";

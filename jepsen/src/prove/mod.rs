@@ -246,7 +246,7 @@ enum TestResult {
     Passed,
     /// It failed by an assertion of its own, with this message.
     Failed(String),
-    /// It ended in another way.
+    /// The result proves nothing, for example after a crash or a panic outside the test.
     Nothing(String),
 }
 
@@ -464,7 +464,8 @@ mod tests {
         let own = judge(NAME, &said(failed, "crates/domain/tests/rules/properties.rs:30:52"));
         let announce = "crates/domain/tests/rules/properties.rs:30:52: assertion failed: replayed";
         assert_eq!(own, TestResult::Failed(announce.to_owned()));
-        // Aborted before the summary; a panic of the product; another test; no test at all.
+        // None of these counts as a detection: an abort before the summary, a panic in the
+        // product's code, a failure of a different test, no tests run, and no output.
         for said in [
             said("", "crates/domain/tests/rules/properties.rs:30:52"),
             said(failed, "domain/src/stock.rs:100:9"),

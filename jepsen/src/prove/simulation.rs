@@ -1,8 +1,9 @@
-//! Rows of the simulation (L3): runs seed after seed with the bug armed, until one fails.
+//! Proves seeded bugs in the simulation (layer L3): tries one seed after another with the bug
+//! armed, until a run fails.
 //!
-//! The last line of a failed run names the check that noticed: `violation: <check>: <text>`. Only a
-//! check named by the row counts. A panic, a node that stops by itself and a timeout are reported
-//! in the same way, but no row names them.
+//! The last line of a failed run names the check that failed: `violation: <check>: <text>`. Only a
+//! check listed in the bug's table row counts as a detection. A panic, a node that stops by itself
+//! and a timeout are reported in the same format, but no row lists them.
 
 use std::path::Path;
 use std::process::{Command, Stdio};

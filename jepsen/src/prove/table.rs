@@ -399,7 +399,8 @@ mod tests {
 
     use super::*;
 
-    /// The names are written twice because this crate must not depend on what it tests.
+    /// `ROWS` repeats the bug names of the fault crate, because this crate must not depend on the
+    /// code that it tests. This test keeps the two lists in sync.
     #[test]
     fn the_bug_table_lists_exactly_the_seeded_bugs_of_the_fault_crate() {
         let source = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/fault/src/lib.rs");

@@ -1,7 +1,8 @@
 //! The requests of the workload `accounts`, and the part of each response that is recorded.
 //!
-//! Users, sessions and addresses are recorded by name, so that checkers know what an access was
-//! about. Tokens are recorded too: the master key of a run lies beside its history.
+//! Each request is recorded with the user, session or e-mail address that it concerns, for the
+//! checkers. Tokens are recorded too. That exposes nothing new, because the run's master key is
+//! stored next to its history.
 
 use serde_json::{Value, json};
 
@@ -17,7 +18,7 @@ pub struct Person {
     pub password: u64,
 }
 
-/// A session, or an issued token, as its user holds it.
+/// The credentials of a logged-in user: a session, or an access token that staff issued.
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Login {
     /// `usr_...`
@@ -26,7 +27,7 @@ pub struct Login {
     pub session: String,
     /// The access token.
     pub access: String,
-    /// The refresh token; an issued token has none.
+    /// The refresh token; empty for an access token that staff issued.
     pub refresh: String,
 }
 
@@ -111,7 +112,7 @@ fn account(person: &Person) -> Value {
     })
 }
 
-/// Signs up with the token that the right code gave.
+/// Signs up with the token that was returned for the correct verification code.
 pub fn sign_up(person: &Person, token: &str) -> Invocation {
     let mut body = account(person);
     body["verification_token"] = json!(token);
@@ -176,12 +177,12 @@ pub fn rename(login: &Login, name: &str) -> Invocation {
     with_token(Invocation { request, ..asked }, &login.access)
 }
 
-/// Reads what only staff may see.
+/// Sends a read that requires staff permissions.
 pub fn staff_read(login: &Login) -> Invocation {
     read("staff_read", "/v1/admin/orders?limit=1".to_owned(), about(login), &login.access)
 }
 
-/// Writes what only staff may change.
+/// Sends a write that requires staff permissions.
 pub fn staff_write(login: &Login, key: &str) -> Invocation {
     let body = json!({
         "name": key, "price": {"amount": 1, "currency": "KRW"}, "stock": 0, "no_shipping": true,

@@ -1,4 +1,5 @@
-//! What a run with a bucket has observed, across all the hosts and histories of its shop.
+//! The observations of a run in which the shop backs up to an object storage bucket. They cover
+//! every host that ran the shop, before and after each restore.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -28,11 +29,13 @@ pub struct BucketRun {
     /// Whether the nemesis forced a reopening while the bucket was unreachable. The shop may then
     /// lack paid orders, but must report that.
     pub was_reopened_blindly: bool,
-    /// Whether a host counted calls that bypassed the bucket, although no outage was planned.
+    /// Whether a host's metrics show calls that went ahead without waiting for the bucket, although
+    /// no bucket outage was planned.
     pub was_bucket_late: bool,
     /// The health checks of shops that should have stayed open.
     pub health_checks: Vec<HealthCheck>,
-    /// How each reopening of the same data has ended. The first one was not interrupted.
+    /// The results of reopening the same restored data several times. The first reopening was not
+    /// interrupted, and is the reference for the others.
     pub reopenings: Vec<Reopening>,
 }
 
@@ -80,7 +83,8 @@ pub struct Ending {
     pub refunds: Vec<Vec<u64>>,
     /// The payment of each refund entry in the audit log.
     pub audited_refunds: Vec<String>,
-    /// How many histories have a claim in the bucket.
+    /// The number of claim objects in the bucket. Claims record which history of the shop is
+    /// current.
     pub claims: usize,
 }
 

@@ -37,7 +37,7 @@ pub fn totals(sale: &str) -> String {
 pub struct Progress {
     /// Orders that are still to be canceled.
     pub orders_left: u64,
-    /// Places in line that are still to be ended.
+    /// Waitlist entries that are still to be closed.
     pub entries_left: u64,
     /// Mails that were put into the outbox.
     pub queued: u64,
@@ -68,7 +68,7 @@ impl Progress {
 pub struct SaleResult {
     /// `None` if it is not called off.
     pub progress: Option<Progress>,
-    /// The `Message-ID`s of the mails with its reason, by customer.
+    /// The `Message-ID`s of the mails that contain this sale's call-off reason, by customer.
     pub notices: BTreeMap<String, BTreeSet<String>>,
 }
 

@@ -35,7 +35,7 @@ pub enum Class {
     Breach(String),
 }
 
-/// Refusals that may come from a read.
+/// The error codes of early refusals, which a node may answer from a read without a log entry.
 const EARLY: &[&str] = &["sold_out", "sale_closed", "sale_not_open", "not_found"];
 
 /// Classifies what a client saw. A pure function. Account requests may fail authentication or

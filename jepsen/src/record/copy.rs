@@ -1,4 +1,5 @@
-//! Backups and surviving disks of a run, and what the clusters made from them held: `copies.json`.
+//! `copies.json`: the backups and surviving disks of a run, and the contents of the clusters
+//! restored from them.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -18,13 +19,13 @@ pub const FILE: &str = "copies.json";
 pub struct DataCopy {
     /// The index of the node.
     pub node: usize,
-    /// The revision that the node had applied beforehand.
+    /// The revision that the node had applied before the copy was taken.
     pub applied: u64,
     /// When the copy was complete, in nanoseconds since the run began.
     pub at: u64,
-    /// The last revision in it, according to the product.
+    /// The last revision in the copy, as reported by `firstcome`.
     pub revision: u64,
-    /// What a cluster made from it held, if one was made.
+    /// The contents of the cluster restored from this copy, if one was restored.
     pub restored: Option<Restored>,
     /// What that cluster sold before and after its `restored` alarm was cleared, if it got that
     /// far.

@@ -60,7 +60,7 @@ pub struct OrderRow {
     /// Its refunds, oldest first.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub refunds: Vec<RefundRow>,
-    /// Whether staff find it in the list of money that is owed.
+    /// Whether the admin API lists the order among those for which the shop owes money.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub owed: bool,
 }
@@ -223,7 +223,7 @@ impl Dump {
         self.waiting.retain(|row| row.revision > revision);
     }
 
-    /// Drops the orders, movements and lines of these sales and products.
+    /// Drops the orders, order events, ledger rows and waitlist events of these sales and products.
     pub fn leave_out(&mut self, pools: &BTreeSet<&str>) {
         let dropped = self.orders.extract_if(.., |row| pools.contains(row.pool.as_str()));
         let dropped: BTreeSet<String> = dropped.map(|row| row.id).collect();

@@ -50,8 +50,8 @@ pub enum Reply {
         code: String,
         /// At which revision.
         rev: u64,
-        /// The refusal came from a read: an earlier copy of the request may still be decided
-        /// otherwise.
+        /// Whether the refusal was answered from a read, without a log entry. If so, an earlier
+        /// attempt with the same key may still succeed.
         early: bool,
     },
     /// It did not happen.
@@ -123,7 +123,7 @@ pub struct NewProduct {
 pub struct NewSale {
     /// `prd_...`
     pub product: String,
-    /// Whether the general stock of the product is judged too.
+    /// Whether the stock model also tracks the product's general stock, not only the sale's units.
     pub product_is_judged: bool,
     /// Units taken from the product's general stock.
     pub units: u64,
@@ -306,7 +306,8 @@ pub fn adjust(staff: &str, key: &str, sale: &str, delta: i64, scrap: bool) -> In
     }
 }
 
-/// Staff moves units between a sale and its product, or new ones into the sale.
+/// Staff moves units between a sale and its product's general stock. With `fresh`, the sale gets
+/// new units instead.
 pub fn allot(staff: &str, key: &str, sale: &str, delta: i64, fresh: bool) -> Invocation {
     let from = if fresh { "new" } else { "general" };
     let body = json!({"delta": delta, "from": from});
@@ -354,7 +355,7 @@ pub fn look(customer: &Customer, sale: &str, order: &str) -> Invocation {
     }
 }
 
-/// Staff lists the orders of a sale, in one page, so that it shows one revision.
+/// Staff lists the orders of a sale. A single page is read, so all rows are from one revision.
 pub fn orders(staff: &str, sale: &str) -> Invocation {
     Invocation {
         f: "orders",

@@ -14,7 +14,7 @@ use super::timestamp;
 /// Words that a healthy node never logs, in lower case. A thread that panicked logs `bug: ...`.
 pub const ALARMS: &[&str] =
     &["panic", "\"bug: ", " bug: ", "invariant", "corrupt", "starting over to repair"];
-/// How many alarms of one run are kept.
+/// The maximum number of lines matching `ALARMS` that are kept for one run.
 const ALARMS_MAX: usize = 1_000;
 /// Longer lines are cut for display.
 pub const SHOWN_CHARS: usize = 300;
@@ -43,7 +43,7 @@ pub struct Scan {
     pub alarms: Vec<Line>,
 }
 
-/// Looks for alarms in every log of a run directory.
+/// Collects the lines that match `ALARMS` from every node log in a run directory.
 pub fn scan(dir: &Path) -> anyhow::Result<Scan> {
     let mut scan = Scan::default();
     for place in logs(dir)? {

@@ -15,7 +15,8 @@ pub const REMOVE: &str = "remove";
 /// Reads the feature level.
 pub const LEVEL: &str = "level";
 
-/// The feature level from which a frozen list has an outcome.
+/// The first feature level at which draws publish an outcome. The level when the draw's entry list
+/// was frozen is the one that counts.
 pub const FIRST_LEVEL: u64 = 3;
 
 /// Whether `f` is one of this module's operations.
@@ -23,7 +24,8 @@ pub fn covers(f: &str) -> bool {
     matches!(f, OUTCOME | PLACES | REMOVE | LEVEL)
 }
 
-/// Staff reads the feature level, since an older release lacks the other routes of this module.
+/// Staff reads the cluster's feature level. Clients check it first, because older releases lack the
+/// other routes in this module.
 pub fn level(staff: &str) -> Invocation {
     let request = Request::get("/v1/cluster", staff);
     Invocation { f: LEVEL, pool: None, value: Value::Null, request }

@@ -174,8 +174,8 @@ impl UnitsTaken {
 /// The change in (units, taken) at one revision.
 type Delta = (i64, i64);
 
-/// Counts every sale whose creation was acknowledged. The second list names sales whose orders
-/// released units at a time that no node shows.
+/// Computes the total and taken units over time for every sale whose creation was acknowledged.
+/// Also returns the ids of sales in which an order released its units at an unknown revision.
 pub fn taken(
     operations: &[Operation],
     variants: &BTreeMap<String, VariantSale>,
@@ -193,7 +193,7 @@ pub fn taken(
             _ => None,
         });
     for (sale, units) in plain.chain(variants.iter().map(|(id, sale)| (id, &sale.units))) {
-        // A ledger includes the initial units.
+        // Start at 0 if the sale has ledger rows, because those already include its initial units.
         let first = if supplied.contains(sale.as_str()) { 0 } else { *units };
         let mut sum: Delta = (i64::try_from(first).unwrap_or(i64::MAX), 0);
         let steps = deltas.remove(sale.as_str()).unwrap_or_default();

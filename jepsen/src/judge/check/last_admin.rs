@@ -60,7 +60,8 @@ fn takes_away(access: &Access<'_>) -> bool {
     blocks || access.text("role").is_some_and(|role| role != ADMIN)
 }
 
-/// Whether an access without a response may have made an admin by this time.
+/// Whether `access` is a role change with an unknown outcome that may have made its user an admin
+/// by the time `by`.
 fn may_become_admin(access: &Access<'_>, by: u64, settled: &BTreeMap<&str, u64>) -> bool {
     let makes = access.f == "manage" && access.text("role") == Some(ADMIN);
     let user = access.text("user").unwrap_or_default();

@@ -23,7 +23,7 @@ struct Usage {
 }
 
 impl Usage {
-    /// What these orders add up to once a revision is decided.
+    /// Sums a customer's units and unpaid orders as they are just after `revision`.
     fn after(spans: &[Span<'_>], revision: u64) -> Self {
         let is_later = |end: Option<u64>| end.is_none_or(|end| end > revision);
         let live = spans.iter().filter(|it| it.order.revision <= revision && is_later(it.released));
@@ -34,7 +34,7 @@ impl Usage {
     }
 }
 
-/// The orders of each whole sale and customer.
+/// Orders keyed by (sale, customer), where a sale includes all of its variants.
 type Spans<'a> = BTreeMap<(&'a str, &'a str), Vec<Span<'a>>>;
 
 /// Judges the run.

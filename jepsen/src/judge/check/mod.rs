@@ -336,8 +336,8 @@ fn has_pages(test: &RunMetadata) -> bool {
     test.workload == "pages"
 }
 
-/// Checks whether somebody buys steadily during the run: its steady buyers, or on distant hosts the
-/// clients of `clicks`.
+/// Whether the run has the constant purchase load needed to measure availability. It comes from the
+/// background ("steady") buyers, or from the `clicks` workload on the `wan` network.
 fn measures_availability(test: &RunMetadata) -> bool {
     test.steady_product.is_some() || (test.workload == "clicks" && test.network == "wan")
 }
@@ -352,7 +352,7 @@ fn trades(test: &RunMetadata) -> bool {
         && !has_pages(test)
 }
 
-/// Runs in which a request or a promotion explains every change.
+/// Runs in which every change can be traced to a client request or a waitlist promotion.
 fn explains_changes(test: &RunMetadata) -> bool {
     trades(test) || has_variants(test) || has_draws(test)
 }

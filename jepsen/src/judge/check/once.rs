@@ -1,4 +1,5 @@
-//! Exactly once: one key has one effect and one answer, and a `fail` has no effect.
+//! Checks exactly-once effects: all requests with the same idempotency key have one effect and get
+//! the same response, and a request recorded as `fail` has no effect.
 
 use std::collections::BTreeMap;
 
@@ -17,7 +18,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// Every key among these attempts has one answer; returns the number of keys.
+/// Checks that attempts with the same idempotency key got the same response. Returns the number of
+/// distinct keys.
 pub(super) fn one_answer_each<'a>(
     attempts: impl IntoIterator<Item = &'a Attempt>,
     finding: &mut Finding,
@@ -120,7 +122,8 @@ fn nothing_lost(evidence: &Evidence, finding: &mut Finding) {
     }
 }
 
-/// Everything that happened was requested, and not by a request that was told `executed: "no"`.
+/// Checks that a request explains every order, order event and product version. A request that was
+/// answered with `executed: "no"` does not count.
 fn nothing_unasked(evidence: &Evidence, finding: &mut Finding) {
     for row in &evidence.effects.unexplained_orders {
         let denied = denied(&evidence.operations, |operation| {

@@ -1,4 +1,5 @@
-//! An address has at most one account, ever, and a user who signed up can log in.
+//! Checks that an e-mail address never has more than one account, and that a user who signed up can
+//! log in.
 
 use std::collections::BTreeMap;
 
@@ -7,7 +8,7 @@ use serde_json::Value;
 use super::{Evidence, Finding};
 use crate::judge::model::account::{Access, accesses};
 
-/// The accesses of one address.
+/// The account requests for one e-mail address.
 type OfAddress<'a, 'b> = Vec<&'b Access<'a>>;
 
 /// Judges the run.

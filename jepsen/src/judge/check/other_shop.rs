@@ -1,5 +1,6 @@
-//! Checks that, once the other shop has recovered, its paid and unflagged orders match the
-//! cluster's paid orders, and so never exceed the stock.
+//! Checks sales whose buyers pay in an external shop (the "other shop"). Once that shop has
+//! recovered, the orders that it would ship (paid, and not flagged) must match the cluster's paid
+//! orders, and so never exceed the stock.
 
 use std::collections::BTreeMap;
 

@@ -1,4 +1,4 @@
-//! Nothing is oversold: counted from reads and dumps, without the model.
+//! Checks that nothing is oversold, by counting units in reads and dumps without using the model.
 
 use std::collections::BTreeMap;
 

@@ -1,6 +1,6 @@
-//! Checks a drop that buyers join through the storefront's pages: on the nodes without a fault,
-//! every winner pays and nobody sees an error page. The verdict is unknown unless the fault came in
-//! the middle of a drop that sold out.
+//! Checks a sale whose buyers use the storefront's HTML pages: on the nodes without a fault, every
+//! buyer who gets an order pays for it, and nobody sees an error page. The verdict is unknown
+//! unless the sale sold out and the fault began while buyers were still getting orders.
 
 use super::{Evidence, Finding};
 use crate::record::history::Event;

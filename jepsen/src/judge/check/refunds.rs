@@ -1,8 +1,9 @@
-//! Refunds: each one was answered as the model says and took effect exactly once, and in the end
-//! the money and the units of every order are the model's.
+//! Checks refunds against the refund model: each one gets the predicted response and takes effect
+//! exactly once, and every order ends with the predicted amounts and units.
 //!
-//! One client makes all requests about an order, one at a time, and its cancellation is the last.
-//! `payments` compares the same orders with the provider's transaction list.
+//! A single client makes all requests about an order, one at a time, and a cancellation always
+//! comes last. The `payments` checker compares the same orders with the provider's transaction
+//! list.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -57,7 +58,8 @@ fn replay(evidence: &Evidence, finding: &mut Finding) -> (Model, BTreeSet<u64>) 
         };
         let (lower, higher) = levels::between(evidence, operation.called, *at).into_inner();
         model.level = lower;
-        // While the upgrade is finalized, either level may decide.
+        // A refund that overlaps the finalization of an upgrade may be decided at either feature
+        // level. Use the higher one if the lower one does not predict the response.
         if lower != higher && model.predict("", call, answer) != *answer {
             model.level = higher;
         }
@@ -133,7 +135,8 @@ fn check_units(row: &OrderRow, order: Option<&Order>, finding: &mut Finding) {
     }
 }
 
-/// What was captured and not refunded is what the shop earned, plus what failed refunds left owed.
+/// Checks an order's amounts: captured minus refunded must equal `earned` (what the shop may keep)
+/// plus what the shop still owes the buyer because refunds failed.
 fn check_money(row: &OrderRow, earned: u64, finding: &mut Finding) {
     let id = &row.id;
     let captured = row.captured;

@@ -1,5 +1,6 @@
-//! A cluster made from a backup or from one surviving disk has every order and every movement of
-//! units that was acknowledged up to the revision it claims, and no order from after it.
+//! Checks clusters restored from a backup or from one surviving disk. Each must have every order
+//! and stock movement that was acknowledged up to the revision reported for that copy, and no order
+//! from a later revision.
 
 use super::{Evidence, Finding};
 use crate::record::copy::{DataCopy, Restored};
@@ -32,7 +33,9 @@ fn compare(
     restored: &Restored,
     finding: &mut Finding,
 ) {
-    // A surviving log may end in uncommitted entries, whose revisions the cluster later reused.
+    // A surviving disk's log may end in uncommitted entries, whose revisions the original cluster
+    // later reused. So compare ledgers only up to `confirmed`, the last revision known to be
+    // committed.
     let mut confirmed = copy.applied;
     for attempt in &evidence.history.attempts {
         let End::Ok { at, value, rev, .. } = &attempt.end else { continue };
@@ -50,7 +53,7 @@ fn compare(
     for (order, rev) in restored.orders.iter().filter(|(_, rev)| **rev > copy.revision) {
         finding.wrong_at(copy.at, format!("{name} has {order} of revision {rev}"));
     }
-    // `conservation` checks the ledger of the original cluster.
+    // The original cluster's ledger is the reference; the `conservation` checker verifies it.
     let Some(ledger) = evidence.dumps.iter().find_map(|dump| dump.ledger.as_ref()) else {
         return finding.unknown("no node showed its ledger");
     };

@@ -1,8 +1,9 @@
 //! Session guarantees: a process reads its own writes, its reads are monotonic, and it gets at
 //! least the `Min-Revision` that it requests.
 //!
-//! A process is a session. Its revision is the highest one it was told. Replays and early refusals
-//! are left out, because they may carry an older revision.
+//! Each client process is one session, whose revision is the highest in any of its responses so
+//! far. Idempotent replays and early refusals (answered from a read) are ignored, because they may
+//! carry an older revision.
 
 use std::collections::BTreeMap;
 

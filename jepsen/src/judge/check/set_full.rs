@@ -1,8 +1,10 @@
-//! Every acknowledged order is in every later list of its sale, once.
+//! Checks that every acknowledged order appears exactly once in every later list of its sale's
+//! orders.
 //!
-//! An order is in the set from its acknowledgement on, or from the first list that shows it. If a
-//! later list misses it, that list is stale when a still later one has it; otherwise the order is
-//! lost. Lists are linearizable, so both are wrong at any time, not only at the end.
+//! An order must be listed from the time it is acknowledged or first appears in a list. If a list
+//! omits it after that, the list is reported as stale when a later list has the order; otherwise
+//! the order is reported as lost. List reads are linearizable, so both are violations at any point
+//! in the run, not only at the end.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -79,7 +81,7 @@ fn held(sale: &str, id: &str, since: u64, lists: &[List<'_>], finding: &mut Find
     );
 }
 
-/// Everything listed was requested.
+/// Checks that every listed order was created by a client request.
 fn nothing_invented(
     evidence: &Evidence,
     lists: &BTreeMap<&str, Vec<List<'_>>>,

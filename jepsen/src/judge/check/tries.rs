@@ -1,5 +1,5 @@
-//! The attempt limit of an e-mail code: after five wrong attempts, on any nodes, the right one is
-//! refused; and it is exchanged only once.
+//! Checks the attempt limit of e-mail verification codes: after five wrong guesses, on any nodes,
+//! even the right code is refused. A code can also be exchanged for a token only once.
 
 use std::collections::BTreeMap;
 

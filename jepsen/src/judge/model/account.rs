@@ -1,5 +1,5 @@
-//! The account model: the request and response of each access, and what a revocation forbids
-//! afterwards.
+//! The account model: the request and response of each account request (an "access"), and which
+//! requests must be refused after a revocation.
 //!
 //! This is not a sequential specification, because most requests only reveal whether their session
 //! is valid. The model is based on time instead: a request that begins after a revocation was
@@ -143,7 +143,7 @@ enum Right {
     ToEnter,
 }
 
-/// What ends with a revocation.
+/// What a revocation invalidates.
 #[derive(Clone, Copy, PartialEq, Debug)]
 enum Scope<'a> {
     /// One session.
@@ -252,7 +252,8 @@ impl<'a> Revocations<'a> {
         self.by_name.entry(name).or_default().push(Revocation { scope, span, why });
     }
 
-    /// Why an access that was carried out should have been refused, and since when.
+    /// If `access` succeeded although a revocation forbids it, returns the reason and the time at
+    /// which that revocation was acknowledged.
     pub fn forbid(&self, access: &Access<'a>) -> Option<(&'static str, u64)> {
         let (at, _) = access.done()?;
         let email = access.text("email").filter(|_| access.f == "login");
@@ -279,8 +280,9 @@ impl<'a> Revocations<'a> {
         about.filter(forbids).map(|revocation| (revocation.why, revocation.span.1)).next()
     }
 
-    /// Whether a right may have been given back by this time. A change names the version that it
-    /// was made for, so one for an earlier version cannot come after the revocation.
+    /// Whether a revoked right may have been restored by the time `by`. Changes are conditional on
+    /// the user's version, so a change based on a version below `version` cannot have followed the
+    /// revocation.
     fn may_be_back(&self, right: Right, (user, version): (&str, u64), by: u64) -> bool {
         self.given_back
             .get(user)
@@ -290,7 +292,8 @@ impl<'a> Revocations<'a> {
     }
 }
 
-/// Whether the answer to an access says that its session is over, for good.
+/// If `access` was refused because its session has ended permanently, returns the time of the
+/// response and the reason.
 fn ended(access: &Access<'_>) -> Option<(u64, &'static str)> {
     let reuse = access.refused("session_reuse").map(|at| (at, "closed after a copied token"));
     reuse.or_else(|| access.refused("token_revoked").map(|at| (at, "refused as revoked")))

@@ -26,7 +26,7 @@ pub fn root(leaves: &[Vec<u8>]) -> [u8; 32] {
     }
 }
 
-/// The place of every index of a sale's list.
+/// Computes the draw's shuffle: element `i` is the drawn place of the entry at list index `i`.
 pub fn places(sale: &str, root: &[u8], randomness: &[u8], entries: usize) -> Vec<u64> {
     let seed = hash(&[b"firstcome.draw.v1", sale.as_bytes(), root, randomness]);
     let entries = entries as u64;
@@ -53,7 +53,7 @@ pub fn places_root(places: &[Place]) -> [u8; 32] {
     root(&(0..).zip(places).map(leaf).collect::<Vec<_>>())
 }
 
-/// The bytes that the shop signs for an outcome of the list with this root.
+/// The bytes that the shop signs for `outcome`. `root` is the Merkle root of the draw's entry list.
 pub fn signed(root: &[u8], outcome: &Value) -> Vec<u8> {
     let mut members = outcome.as_object().cloned().unwrap_or_default();
     members.remove("signature");

@@ -1,8 +1,8 @@
 //! Models: independent sequential specifications.
 //!
-//! A specification is one state and two questions: what would the answer be now ([`predict`]), and
-//! what is the state afterwards ([`step`]). Both get the answer that was given, and take only new
-//! ids and deadlines from it, because the node chooses those.
+//! A specification is a state with two methods: [`predict`] returns the expected response to a
+//! call, and [`step`] also applies the call. Both receive the node's actual response, but take only
+//! new ids and deadlines from it, because the node chooses those.
 //!
 //! [`predict`]: Specification::predict
 //! [`step`]: Specification::step

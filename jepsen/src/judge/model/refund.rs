@@ -17,8 +17,8 @@ use crate::record::refund::{REFUND, Terms};
 /// The reason of a refund that returns a second charge. That money never paid for the order.
 const SECOND_CHARGE: &str = "payment_not_accepted";
 
-/// From this feature level on, a refund that names units leaves the buyer the other units, even if
-/// it returns all the remaining money.
+/// From this feature level on, a refund with an explicit unit count takes back only those units,
+/// even if it returns all the remaining money.
 const KEEPS_UNITS: u64 = 3;
 
 /// A refund by staff.
@@ -65,7 +65,8 @@ pub struct Order {
     pub sold: u64,
     /// Units that were refunded and written off.
     pub scrapped: u64,
-    /// The money that the shop may keep, in KRW. A refund that fails does not raise it again.
+    /// The money that the shop may keep, in KRW. A refund still reduces it if the refund later
+    /// fails.
     pub earned: u64,
     refunds: Vec<Refund>,
 }
@@ -131,7 +132,7 @@ impl Order {
 #[derive(Clone, PartialEq, Eq, Debug, Default)]
 pub struct Model {
     orders: BTreeMap<String, Order>,
-    /// The feature level that decides the next refund.
+    /// The feature level whose rules apply to the next refund.
     pub level: u64,
 }
 

@@ -9,7 +9,7 @@ use crate::judge::model::stock::{Answer, Call};
 use crate::judge::operation::{Ended, Operation};
 use crate::record::run_event::{NOT_RECOVERED, RECOVERED};
 
-/// What a workload must have done in every ten seconds.
+/// The minimum counts that a workload must reach. All but `concurrency` are per ten seconds.
 struct Floors {
     workload: &'static str,
     /// Decided operations of any kind.
@@ -26,10 +26,11 @@ struct Floors {
 /// is no leader for half of the time.
 const BUSY: u64 = 400;
 
-/// The workloads and nemeses that gate a change, plus `none` as the quickest such run. They must
-/// reach the test plan's 8,000 decided operations and 50 sold-out sales per minute. The lowest
-/// rates measured under `kill` on two shared cores are 39,000 and 267. A debug build decides 2,600
-/// to 9,000 under `chaos`, so only the common floors apply to it.
+/// The runs that must pass before a change is accepted, plus the nemesis `none` as the quickest
+/// such run. With a release build, they must reach 8,000 decided operations and 50 sold-out sales
+/// per minute. The lowest rates measured under `kill` on two shared cores are 39,000 and 267. A
+/// debug build decides only 2,600 to 9,000 operations per minute under `chaos`, so it only has to
+/// meet `FLOORS`.
 const GATE_WORKLOADS: [&str; 2] = ["flash_sale", "orders_once"];
 const GATE_NEMESES: [&str; 3] = ["none", "kill", "chaos"];
 const GATE_DECIDED_PER_MINUTE: u64 = 8_000;
@@ -110,7 +111,7 @@ const FLOORS: &[Floors] = &[
         sold_out: 0,
         concurrency: 2,
     },
-    // A payment is up to four requests, and the provider fails as well.
+    // Lower than `BUSY`: a payment takes up to four requests, and the provider has faults too.
     Floors {
         workload: "payments",
         decided: 60,
@@ -141,7 +142,7 @@ const FLOORS: &[Floors] = &[
         sold_out: 1,
         concurrency: 0,
     },
-    // The sizes of the call-offs are counted separately.
+    // `coverage::call_off` checks how many orders and waitlist entries the call-offs ended.
     Floors {
         workload: "call_off",
         decided: 60,
@@ -165,7 +166,7 @@ const FLOORS: &[Floors] = &[
         sold_out: 0,
         concurrency: 2,
     },
-    // Fifteen purchases a second, after a quiet phase.
+    // The buyers pause for five seconds near the start, then make 15 purchases a second in total.
     Floors {
         workload: "clicks",
         decided: 40,
@@ -199,7 +200,7 @@ const FLOORS: &[Floors] = &[
     },
 ];
 
-/// Judges what the clients did.
+/// Checks the run's operation counts and concurrency against the floors of its workload.
 pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     let Some(floors) = FLOORS.iter().find(|f| f.workload == evidence.metadata.workload) else {
         finding.unknown(format!("{} has no floors", evidence.metadata.workload));
@@ -320,13 +321,14 @@ fn began_empty(evidence: &Evidence, finding: &mut Finding) {
     }
 }
 
-/// Before the first fault the clients were at least as fast as they must be on average.
+/// Checks that the cluster was healthy at the start: the response rate before the first fault must
+/// reach the floor that applies to the whole run.
 fn began_healthy(evidence: &Evidence, per_ten_seconds: u64, finding: &mut Finding) {
     let by_harness = [RECOVERED, NOT_RECOVERED];
     let mut events = evidence.history.faults.iter().filter(|event| !event.is_observation());
     let first = events.find(|f| !by_harness.contains(&f.f.as_str()));
     let Some(until) = first.map(|fault| fault.t) else { return };
-    // The clients wait while the cluster starts and staff set it up.
+    // Measure from the first request, because clients are idle during cluster startup and setup.
     let began = evidence.history.attempts.iter().map(|attempt| attempt.called).min().unwrap_or(0);
     let seconds = (until / 1_000_000_000).saturating_sub(began / 1_000_000_000);
     if evidence.metadata.nemesis == "none" || seconds >= evidence.metadata.seconds {

@@ -9,7 +9,7 @@ const WRITES: u64 = 5;
 /// The window before the finalization, in nanoseconds. Every node has just been restarted then.
 const BEFORE_NS: u64 = 10_000_000_000;
 
-/// Judges the end of an upgrade.
+/// Checks that the upgrade was finalized, with enough writes just before and after that.
 pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     if evidence.metadata.nemesis != "upgrade" {
         return;

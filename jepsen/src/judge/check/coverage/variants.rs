@@ -1,4 +1,5 @@
-//! Variant coverage: did customers race for several sizes, and reach the limit?
+//! Variant coverage: did customers order several variants of a product concurrently, and did they
+//! reach the per-customer limit?
 
 use std::collections::BTreeMap;
 
@@ -18,8 +19,8 @@ pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     floor("races for two sizes through two nodes", races(evidence), 10, finding);
 }
 
-/// Counts the orders sent while the same customer's previous order, for another size, was still in
-/// flight on another node.
+/// Counts the orders sent while the same customer's previous order, for another variant, was still
+/// in flight on another node.
 fn races(evidence: &Evidence) -> u64 {
     let mut last: BTreeMap<(&str, &str), &Attempt> = BTreeMap::new();
     let mut races = 0;

@@ -78,8 +78,8 @@ fn contradiction(read: &Seen<'_, Draw>, drawn: &Seen<'_, Draw>) -> Option<&'stat
     differences.into_iter().find_map(|(what, differs)| differs.then_some(what))
 }
 
-/// Checks that an entry has a leaf if and only if it came before the opening, and that no customer
-/// has two leaves.
+/// Checks that an entry has a Merkle leaf if and only if it was created before the sale opened, and
+/// that no customer has two leaves.
 fn check_receipts(id: &str, sale: &Record<'_>, leaves: &[String], finding: &mut Finding) {
     let mut indexes = BTreeMap::new();
     for Seen { attempt, value: receipt, .. } in &sale.receipts {

@@ -49,7 +49,8 @@ impl<'a> Lines<'a> {
         Self(lines.collect())
     }
 
-    /// Whether the free units of a sale may have been kept for its draw or its line at this revision.
+    /// Whether a sale's `units` free units may have been reserved at `revision`, either because the
+    /// draw had not run yet or because a waiting entry could claim them.
     pub(super) fn may_keep(&self, sale: &str, units: u64, revision: u64) -> bool {
         self.0.get(sale).is_some_and(|(drawn, stays)| {
             drawn.is_none_or(|drawn| revision < drawn)

@@ -1,5 +1,6 @@
-//! Every outcome is signed, adds up, is the same on all nodes, and equals a recount at its revision.
-//! After the sell-out it is also up to date; before that, a node may answer from its cache.
+//! Checks the published outcome of each draw: it is signed, its totals are consistent, it is the
+//! same on all nodes, and it equals a recount at its revision. After the run's sell-out phase it
+//! must also be up to date; before that, a node may answer from its cache.
 
 use std::collections::BTreeMap;
 
@@ -25,7 +26,7 @@ pub(super) fn sold_out(history: &History) -> Option<(u64, u64)> {
     Some((ended, revisions.max()?))
 }
 
-/// Judges the outcomes of a sale, and the removals that show in them.
+/// Checks the published outcomes of a sale's draw, and the entries that staff removed from it.
 pub(super) fn check(
     (id, sale): (&str, &Record<'_>),
     recount: &Recount<'_>,
@@ -42,7 +43,8 @@ pub(super) fn check(
     for Seen { attempt, revision: read_at, value: outcome } in &sale.outcomes {
         finding.count();
         let sold_out = sold_out.filter(|(ended, _)| attempt.called >= *ended);
-        // A stale cache would have a stale `X-Revision` too.
+        // After the sell-out, the outcome must be current. The response's own `X-Revision` is not
+        // enough to check that, because a stale cached response has a stale header too.
         let final_at = sold_out.map(|(_, revision)| revision.max(*read_at));
         let node = attempt.node.as_deref().unwrap_or_default();
         let Some(revision) = outcome["revision"].as_u64() else {
@@ -88,8 +90,8 @@ pub(super) fn check(
     check_removals(id, sale, finding);
 }
 
-/// Whether the list was frozen at a feature level that has outcomes; `None` if the reads do not
-/// show it.
+/// Whether the draw must publish an outcome, which it must if its list was frozen at feature level
+/// `FIRST_LEVEL` or later. `None` if the reads do not show the level at that time.
 fn is_due(sale: &Record<'_>, evidence: &Evidence) -> Option<bool> {
     let (before, after): (Vec<_>, Vec<_>) =
         sale.reads.iter().partition(|it| it.value.state == State::Collecting);
@@ -172,7 +174,7 @@ fn wrong_place(places: &[Place], recount: &Recount<'_>, revision: u64) -> Option
     Some(format!("have place {place} as {shown}, and a recount as {counted}"))
 }
 
-/// A removal closes the entry, and its owner cannot enter that draw again.
+/// Checks that an entry removed by staff is closed, and that its owner cannot enter the draw again.
 fn check_removals(id: &str, sale: &Record<'_>, finding: &mut Finding) {
     for Seen { attempt, revision, value } in &sale.removals {
         finding.count();

@@ -31,17 +31,17 @@ pub(super) struct Record<'a> {
     pub(super) places: Vec<Seen<'a, (usize, u64)>>,
     /// Requests to enter the draw that got no response on any attempt.
     pub(super) unanswered: Vec<&'a Attempt>,
-    /// Its outcomes, or the refusals to show one.
+    /// The responses to reads of the draw's outcome, including refusals.
     pub(super) outcomes: Vec<Seen<'a, &'a Value>>,
     pub(super) pages: Vec<Seen<'a, Places>>,
-    /// The removals that were acknowledged.
+    /// The acknowledged requests by staff to remove an entry.
     pub(super) removals: Vec<Seen<'a, &'a Value>>,
     /// The entries that staff may have removed, and the orders that they may have canceled.
     pub(super) targets: BTreeSet<&'a str>,
 }
 
 impl Record<'_> {
-    /// The first revision that a read shows in this state.
+    /// The lowest revision at which a read showed the draw in `state`.
     pub(super) fn first(&self, state: State) -> Option<u64> {
         self.reads.iter().filter(|it| it.value.state == state).map(|it| it.revision).min()
     }

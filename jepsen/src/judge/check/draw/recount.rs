@@ -1,8 +1,8 @@
-//! What the outcome of a draw must say at any revision, counted from the orders, the events of its line
-//! and the requests of staff.
+//! Recomputes the expected outcome of a draw at any revision, from the sale's orders, its waitlist
+//! events and the staff requests.
 //!
-//! In this workload staff neither add nor withdraw units, and no order is canceled by both its
-//! buyer and staff.
+//! This relies on two properties of the `draw` workload: staff neither add nor withdraw units, and
+//! no order is canceled by both its buyer and staff.
 
 use std::collections::BTreeMap;
 
@@ -76,7 +76,8 @@ impl<'a> Recount<'a> {
             let order = self.orders.get(order.as_str())?;
             return Some((u32::try_from(order.row.quantity).ok()?, self.fate(order, revision)));
         }
-        // Nobody reaches the limit while in line: a direct order gives up the place.
+        // `Fate::OverLimit` cannot occur here: a customer who orders directly leaves the waitlist,
+        // so nobody reaches the per-customer limit while waiting.
         let is_removed =
             end.name == "waitlist.closed" && self.sale.targets.contains(end.entry.as_str());
         Some((asked, if is_removed { Fate::RemovedByShop } else { Fate::Left }))
@@ -94,7 +95,8 @@ impl<'a> Recount<'a> {
         })
     }
 
-    /// How many places must have had their turn after a revision: those up to the last winner.
+    /// A lower bound on the number of places that the draw has reached after `revision`: all places
+    /// up to and including the last one that got an order.
     pub(super) fn reached_min(&self, revision: u64) -> usize {
         let has_won = |stay: &Stay<'_>| {
             stay.ended.is_some_and(|(_, end)| end.order.is_some() && end.revision <= revision)

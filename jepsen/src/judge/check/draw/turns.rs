@@ -91,7 +91,8 @@ pub(super) fn may_wait(stays: &[Stay<'_>], revision: u64) -> bool {
     stays.iter().any(|it| !it.is_late() && it.may_claim(u64::MAX, revision))
 }
 
-/// Judges who got the units of a sale.
+/// Checks that a sale's units went to its entries in the right order, and that no eligible entry
+/// was left waiting at the end.
 pub(super) fn check(
     (id, sale): (&str, &Record<'_>),
     (stays, places): (&[Stay<'_>], &[u64]),
@@ -126,7 +127,9 @@ pub(super) fn check(
         let ready = || stays.iter().filter(|it| !it.is_passed_over(revision, Some(name)));
         let served = promoted.get(name.as_str());
         let passed = if let Some(served) = served {
-            // A lower bound on the free units: this revision may have released more only later.
+            // Compute a lower bound on the units that were free when this entry was served. Units
+            // released in the same revision may have been released after that, so they count only
+            // if the order could not have been filled without them.
             let later = stays.iter().filter(|it| it.ended >= served.ended);
             let later: BTreeSet<_> = later.filter_map(|it| it.ended?.1.order.as_ref()).collect();
             let together = || orders.iter().filter(|it| it.revision == revision);
@@ -159,8 +162,10 @@ pub(super) fn check(
     }
 }
 
-/// Whether the order was placed while free units had to be held back for larger entries: the draw
-/// ran at a feature level that does so, and no such wait could have timed out yet.
+/// Whether the order was placed while free units had to be held back for entries that want more
+/// than are free. That is certain if the draw ran at feature level `UNITS_WAIT` or later, and less
+/// than one payment window had passed since the sale opened, so the hold-back cannot have timed
+/// out.
 fn is_placed_while_units_wait(order: &OrderRow, sale: &Record<'_>, evidence: &Evidence) -> bool {
     let undrawn = sale.reads.iter().filter(|it| it.value.state != State::Drawn);
     let mut before = undrawn.map(|it| it.attempt).chain(sale.created);

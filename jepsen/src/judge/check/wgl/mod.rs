@@ -1,13 +1,14 @@
 //! Linearizability by search (Wing, Gong and Lowe): is there any order of the operations on each
 //! sale and each product in which every response is right?
 //!
-//! The search ignores revisions, so a wrong revision cannot mislead it. Where the witness fails, it
-//! tells a wrong result from a wrong revision. An object that is too hard to search is accepted
-//! only if the order of its revisions fits every answer and every time.
+//! Unlike the `witness` checker, which replays operations in revision order, the search ignores
+//! revisions. So when `witness` fails, the search shows whether a result was wrong or only a
+//! reported revision. If the search gives up on an object, the object passes only if revision order
+//! explains every response and respects real-time order.
 //!
-//! It looks at one object at a time. Answers that depend on other objects are left out, and so are
-//! reads that may be older than their call (early refusals and local reads). Objects that are too
-//! large, or whose units move without a request, are skipped and counted.
+//! Each object (a sale or a product) is searched separately. Responses that depend on other objects
+//! are left out, and so are reads that may be stale (early refusals and local reads). Objects that
+//! are too large, or whose units move without a request, are skipped and counted.
 
 mod object;
 pub mod search;
@@ -85,7 +86,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     judge(products(evidence), &mut effort, &mut finding);
     if finding.checked == 0 {
         let note = "nothing was small enough to search";
-        // Seven nodes have more concurrent clients than a search can handle.
+        // A seven-node run has more concurrent clients than the search can handle. If concurrency
+        // was the only reason to skip objects, add a note rather than make the verdict unknown.
         let only_busy =
             effort.skipped.keys().all(|why| *why == TOO_CONCURRENT) && !effort.skipped.is_empty();
         if only_busy { finding.note(note) } else { finding.unknown(note) }
@@ -157,7 +159,8 @@ fn by_revision<S: Searchable>(spans: &Spans<S>) -> Vec<usize> {
     order.into_iter().map(|(.., at)| at).collect()
 }
 
-/// Whether this order of all answered and some lost operations is valid.
+/// Whether `order` is a valid linearization. It must contain every answered operation, and may
+/// contain operations whose responses were lost.
 fn is_right<S: Searchable>(object: &Object<S>, spans: &Spans<S>, order: &[usize]) -> bool {
     let answered = |span: &SpanOf<S>| span.returned.is_some();
     let placed: BTreeSet<usize> = order.iter().copied().collect();
@@ -184,7 +187,8 @@ fn is_right<S: Searchable>(object: &Object<S>, spans: &Spans<S>, order: &[usize]
     is_whole && keeps_time && answers_fit()
 }
 
-/// Where the witness fails, says whether the result is wrong or only the revision.
+/// If the `witness` checker failed, adds a note to the `wgl` finding that says whether a result was
+/// wrong or only a reported revision.
 pub(super) fn explain_false_witness(judgement: &mut Judgement) {
     let word = |name: &str| {
         judgement.findings.iter().find(|finding| finding.checker == name).map(|f| f.verdict)
@@ -205,8 +209,8 @@ pub(super) fn explain_false_witness(judgement: &mut Judgement) {
     }
 }
 
-/// Every object without a valid order, with the end of the longest prefix and the state of the
-/// model after each step of it.
+/// Returns every object that has no valid linearization, with the last operations of its longest
+/// linearizable prefix and the model's state after each of them.
 pub fn stuck(evidence: &Evidence) -> Vec<StuckObject> {
     let mut found = stuck_of(sales(evidence));
     found.extend(stuck_of(products(evidence)));
@@ -259,7 +263,7 @@ type Objects<'a, S> = BTreeMap<&'a str, Result<Spans<S>, &'static str>>;
 
 fn sales(evidence: &Evidence) -> Objects<'_, stock::Model> {
     let mut sales = objects(&evidence.operations, &evidence.effects.resolved);
-    // A product that is judged as a register has no stock to judge.
+    // Products with price operations are searched with the register model, so skip them here.
     let edited: BTreeSet<&str> =
         evidence.edits.operations.iter().filter_map(|o| object_of::<register::Model>(o)).collect();
     sales.retain(|id, _| !edited.contains(id));
@@ -375,7 +379,7 @@ mod tests {
         Answer::Value { price, version }
     }
 
-    /// A product is created, changed, and read.
+    /// A history in which a product is created, changed, and read.
     fn life() -> Spans<Model> {
         let created = Answer::Created { product: "prd_1".into(), version: 1 };
         let mut spans = vec![

@@ -1,4 +1,4 @@
-//! One sale or product, as the search sees it.
+//! Adapts the model of a single sale or product to the linearizability search.
 
 use std::hash::Hash;
 use std::marker::PhantomData;
@@ -86,7 +86,8 @@ pub(super) struct Object<S> {
 pub(super) struct ObjectCall<S: Specification> {
     pub(super) call: S::Call,
     pub(super) unseen: S::Answer,
-    /// Its revision, for the order that is tried when the search gives up.
+    /// The operation's revision, if known. When the search gives up, revision order is tried
+    /// instead.
     pub(super) revision: Option<u64>,
 }
 

@@ -71,7 +71,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// The operations with an answer, and those found to have taken effect.
+/// Builds the entries to replay: the answered operations, plus the writes whose responses were lost
+/// but that the dumps show to have taken effect.
 fn entries<'a, S: Specification>(
     operations: &'a [OperationOf<S>],
     resolved: &'a [Resolved<S::Answer>],
@@ -158,7 +159,7 @@ fn replay<S: Specification>(entries: &[Entry<'_, S>], finding: &mut Finding) -> 
     Some(model)
 }
 
-/// Nothing sorts before an operation that had returned when it was called.
+/// Checks real-time order: if A returned before B was called, B must not sort before A.
 fn real_time<S: Specification>(entries: &[Entry<'_, S>], finding: &mut Finding) {
     let mut returned: Vec<(u64, u64)> =
         entries.iter().filter_map(|e| Some((e.span?.1, e.revision))).collect();

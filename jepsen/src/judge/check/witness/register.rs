@@ -1,6 +1,8 @@
-//! The witness for products: the version and price in every dump must be the model's.
+//! The product part of the `witness` checker: every dump must show the same version and price as
+//! the model.
 //!
-//! Lost responses are placed by the versions they made, see [`crate::judge::check::product_edits`].
+//! A write whose response was lost gets its revision from the product version that it created; see
+//! [`crate::judge::check::product_edits`].
 
 use super::{entries, replayed};
 use crate::judge::check::{Evidence, Finding};

@@ -1,10 +1,10 @@
-//! The witness for stock: expiries are taken from the events, and every order and balance of every
-//! dump must be the model's.
+//! The stock part of the `witness` checker: order expiries are taken from the events, and every
+//! dump must show the same orders and balances as the model.
 //!
-//! Lost responses leave traces: an order in the list of orders, its later statuses in the events.
-//! Sales, corrections, allotments and closings leave no trace that names their request, so
-//! workloads send them until their outcome is known. If one stays open all the same, the result is
-//! unknown.
+//! If the response to an order or a status change was lost, the dump's orders and events show
+//! whether it took effect. Sale creations, corrections, allotments and closings cannot be matched
+//! to their requests in that way, so workloads retry them until the outcome is known. If an outcome
+//! is still unknown at the end, so is the verdict.
 
 use std::collections::BTreeMap;
 

@@ -108,8 +108,8 @@ impl Model {
         }
     }
 
-    /// Applies a call; returns what the answer should have been. A used key changes nothing and
-    /// gets its first answer again.
+    /// Applies a call and returns the expected response. A call with an idempotency key that was
+    /// already used changes nothing, and gets that key's first response.
     pub fn step(&mut self, pool: &str, key: Option<&str>, call: &Call, answer: &Answer) -> Answer {
         if let Some((first, given)) = key.and_then(|key| self.keys.get(key)) {
             let reused = Answer::Refused("idempotency_key_reused".into());
@@ -127,7 +127,7 @@ impl Model {
         decided
     }
 
-    /// The answer to a call that was not refused; for a write, after it.
+    /// The response to a call that is not refused. For a write, call this after applying it.
     fn answer(&self, pool: &str, call: &Call, minted: &Answer) -> Answer {
         match call {
             Call::Product { .. } | Call::Sale { .. } | Call::Order { .. } => minted.clone(),
