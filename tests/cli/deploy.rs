@@ -103,7 +103,8 @@ fn deployed_settings_are_valid_and_their_ports_match() {
     assert!(image.contains("EXPOSE 8080 9090"), "{image}");
 }
 
-/// Docker counts the failures of `on-failure:N` over a container's whole life.
+/// Docker counts restarts under `on-failure:N` over a container's whole life, so with such a limit
+/// a long-running node would eventually stay down.
 #[test]
 fn the_compose_file_restarts_nodes_without_a_retry_limit() {
     let compose = std::fs::read_to_string(deploy().join("compose.yaml")).expect("the file");
@@ -111,7 +112,8 @@ fn the_compose_file_restarts_nodes_without_a_retry_limit() {
     assert_eq!(policies.collect::<Vec<_>>(), ["unless-stopped"]);
 }
 
-/// systemd.exec(5): later lines change the filter, and `@resources` includes `setpriority`.
+/// `setpriority` is in the `@resources` group. Later `SystemCallFilter` lines override earlier ones
+/// (systemd.exec(5)), so the line that allows it must come last.
 #[test]
 fn the_systemd_unit_allows_the_setpriority_system_call_for_password_hashing() {
     let unit = std::fs::read_to_string(deploy().join("firstcome@.service")).unwrap();

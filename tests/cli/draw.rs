@@ -12,7 +12,8 @@ use tempfile::TempDir;
 use crate::support::draw::{DrawShop, PAGE, example_file, verify};
 use crate::support::process::{code, stderr, stdout};
 
-/// Changes to the example's document that are signed with its key, as a cheating shop would.
+/// Forged changes to the example's draw document. They are validly signed with the example's key,
+/// as they would be by a cheating shop.
 const FORGERIES: &str = include_str!("draw_forgeries.json");
 
 /// A directory with the example's three files, plus `frozen.json`, its document before the draw.
@@ -260,7 +261,8 @@ fn a_postponed_draw_uses_a_later_beacon_round_and_verifies_with_a_warning() {
     let printed = exits(&home, 0, &format!("{verify} --receipt entered.json --earlier early"));
     assert!(printed.contains("off after people had entered"), "{printed}");
 
-    // An earlier opening time that the shop does not list is still reported as a forgery.
+    // Verification still fails if the earlier copy has an opening time that the shop does not list
+    // among its postponements.
     let file = home.join("early").join("draw.json");
     let mut early: Value = serde_json::from_slice(&fs::read(&file).unwrap()).unwrap();
     early["opens_at"] = "2020-01-01T00:00:00.000Z".into();

@@ -53,8 +53,9 @@ impl<'s> Drop<'s> {
         );
     }
 
-    /// Asserts that the draw verifies with `named` in the verdict, and that `--strict` fails if
-    /// there are interventions. Returns the output for the first-placed entrant's receipt.
+    /// Asserts that the draw verifies, that the verdict contains the text `named`, and that
+    /// `--strict` reports this many interventions and fails if there are any. Returns the output of
+    /// verifying the first-placed entrant's receipt.
     #[track_caller]
     fn shows(&self, interventions: u64, named: &str) -> String {
         let home = self.shop.home();
@@ -204,7 +205,8 @@ fn verify_draw_lists_staff_interventions_and_rejects_a_report_older_than_one_sav
     drop.shows(1, "the shop kept entrants waiting by a pause");
     exits(home, 0, &format!("{page} --earlier first --save second"));
 
-    // Swapping the two files simulates a restore to the earlier outcome.
+    // Passing the newer copy as `--earlier` makes it look as if the shop had been rolled back to
+    // the older outcome.
     let printed = exits(home, 65, "first --earlier second");
     for what in
         ["the revision, which went back", "the interventions", "place 0 (from paid to holding)"]

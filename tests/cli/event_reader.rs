@@ -232,8 +232,8 @@ fn state_rebuilt_from_the_event_feed_matches_the_api_across_event_expiry_and_res
             0 => drop(world.shop.ends(0, "backup save shop.backup")),
             1 => world.restore(),
             _ => {
-                // Old events are pruned once a minute, or when an order's timer fires. An unpaid
-                // order saves the wait.
+                // Old events are pruned once a minute, or when an order's timer fires. With an
+                // unpaid order, advancing the clock fires a timer, so the test need not wait.
                 while !world.shown().0.statuses.values().any(|it| it == "payment_pending") {
                     world.act();
                 }

@@ -22,7 +22,8 @@ pub(crate) fn retry(cluster: &Cluster, token: &str, key: &str, body: &str) -> Re
         turn += 1;
         let ask = Request::post("/v1/orders", body).by(token).key(key);
         let answer = ask.send(cluster.api(turn % 3));
-        // The harness shows this only if the test fails. 50 is no multiple of 3, so all nodes appear.
+        // Logs every 50th attempt, which the test harness shows only on failure. 50 is not a
+        // multiple of 3, so the logged attempts cover all three nodes.
         if turn % 50 == 0 {
             eprintln!("node {} still answers {answer:?}", turn % 3);
         }

@@ -63,7 +63,7 @@ fn a_login_remembers_the_node_urls_and_the_certificate_authority() {
     let noted = stderr(&attempt(here, "whoami --ca certs/ca.pem"));
     assert!(noted.lines().count() == 1 && noted.contains(&format!("using {}", urls[0])), "{noted}");
 
-    // A login trusts the saved CA only for the node that it was given for.
+    // A login at another node does not reuse the CA that was saved for the first node.
     let refused = attempt(here, &format!("login {ANN} --url {}", urls[1]));
     assert!(code(&refused) == 69 && stderr(&refused).contains("--ca"), "{refused:?}");
     ok(here, "certs init --dir other");

@@ -164,7 +164,7 @@ fn three_nodes_start_with_one_command_from_any_directory_and_accept_the_setup_li
     assert_eq!(shop.text("url"), base);
     assert_eq!(names(&here.join("new/my shop/data")), ["n1", "n2", "n3"]);
 
-    // The ports are in use.
+    // A second `cluster start` fails, because the running cluster holds the ports.
     let again = run(here, &["cluster", "start", "--config", "new/my shop/cluster.toml"]);
     assert_eq!(code(&again), 75, "{again:?}");
     assert_eq!(terminate(cluster.process), 0);

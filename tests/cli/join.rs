@@ -53,7 +53,7 @@ struct Shop {
     node: Option<Started>,
     init: String,
     start: String,
-    /// The arguments for commands at this host.
+    /// The flags that direct a CLI command to this host.
     remote: String,
     api: String,
     acme_calls: Arc<AtomicUsize>,
@@ -66,7 +66,7 @@ impl Shop {
         let host = own_host();
         let (acme, acme_calls) = server();
         let [https, http] = free_ports(2)[..] else { unreachable!() };
-        // Outside production, so that the clock can be moved.
+        // Production mode is off, so that tests can advance the clock.
         let init = format!(
             "init --json --dir a --address {host} --url localhost:{https} --accept-acme-terms \
              --set node.listen.http={host}:{http} --set tls.acme.url=https://127.0.0.1:{acme}/dir \

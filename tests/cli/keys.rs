@@ -118,7 +118,7 @@ fn rotating_the_master_key_under_load_causes_no_401() {
     let directory = cluster.directory().to_owned();
     let addresses: Vec<String> = (0..3).map(|at| cluster.api(at).to_owned()).collect();
     let buyers = cluster.customers(200);
-    // An account that depends on the first version.
+    // Creates an account and a session under version 1 of the master key, before the rotation.
     let session = logged_in(&cluster, "kim@example.com");
     let first = Request::post("/v1/orders", &one_unit(&sale))
         .by(&buyers[0])

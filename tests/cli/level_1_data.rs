@@ -1,6 +1,7 @@
-//! Opens the data written by the last release at feature level 1 (`tests/fixtures/level-1`).
+//! Tests upgrading the data written by the last release at feature level 1
+//! (`tests/fixtures/level-1`).
 //!
-//! [`Shop`] also serves the data of later levels.
+//! The tests of later levels also use [`Shop`] to run a node on their fixtures.
 
 use std::path::Path;
 use std::process::{Command, Output};
@@ -252,7 +253,8 @@ fn old_data_stays_at_level_1_until_the_upgrade_is_finalized_and_its_orders_still
     assert_eq!(shop.level(), NEWEST);
     shop.shows_what_it_did("audit-log");
 
-    // A receipt, a password, a session and an API key.
+    // An idempotency key, a password, a refresh token and an API key from the old release still
+    // work.
     let admin = &shop.admin;
     let customer = &shop.customer;
     let empty = &json!({});
@@ -436,7 +438,8 @@ fn level_1_orders_keep_their_automatic_status_changes_after_an_upgrade_and_a_par
     shop.run("inspect check");
 }
 
-/// A shop with default settings has no settings row, like a new cluster before its bootstrap.
+/// A shop that never changed its settings has no settings row, and neither has a new cluster before
+/// its bootstrap. The upgrade must not mistake it for a new cluster and apply the newer defaults.
 #[test]
 fn a_shop_with_default_settings_keeps_the_feature_level_1_defaults_after_an_upgrade() {
     let mut shop = Shop::unpack(1);

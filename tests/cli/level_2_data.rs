@@ -184,7 +184,8 @@ fn finalizing_the_upgrade_sends_no_mail_and_changes_no_setting_or_price() {
         );
     }
 
-    // Messages and notices share a queue, so any unwanted notice would be sent before this message.
+    // The changes above must not have mailed any buyer. Staff messages and automatic notices share
+    // a queue, so once this message is sent, any unwanted notice would have been sent too.
     let path = format!("/v1/admin/sales/{}/messages", shop.sale("drop"));
     let message = json!({"to": "line", "subject": "Thank you", "text": "More lamps soon."});
     shop.send(Request::post(&path, &message.to_string()).by(&shop.admin).key("message"));

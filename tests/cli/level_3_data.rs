@@ -44,7 +44,7 @@ fn level_3_data_reads_the_same_and_stays_usable_after_the_upgrade() {
     assert_eq!(shop.get("/v1/admin/revenue")["days"], shop.facts["revenue"]["days"]);
     shop.run(&format!("verify draw {}", shop.sale("drawn")));
 
-    // One of three units comes back.
+    // Staff receive the return of one of the order's three units, which refunds that unit.
     shop.act(&shop.admin, "returning_one", "return-receipts", &json!({"restock": true}));
     until("the unit is refunded", || {
         (shop.order("returning_one")["payment"]["refunded"]["amount"] == 15_000).then_some(())

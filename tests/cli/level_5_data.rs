@@ -33,7 +33,8 @@ pub(crate) fn upgraded(level: u64) -> (Shop, Running) {
     (shop, node)
 }
 
-/// Like [`upgraded`], and asserts before and after the upgrade that the data reads as it did.
+/// Like [`upgraded`], but also asserts, before and after finalizing, that the API returns the same
+/// data as the old release did.
 pub(crate) fn upgraded_with_the_same_data(level: u64) -> (Shop, Running) {
     let mut shop = Shop::unpack(level);
     let node = shop.start_with(&[LOOPBACK]);
@@ -164,7 +165,8 @@ fn level_5_data_reads_the_same_before_and_after_the_upgrade() {
     let served = Request::get(text(&thumbnail["path"])).text_from(&shop.address).expect("a file");
     assert_eq!(served, String::from_utf8_lossy(&bytes));
 
-    // The bucket no longer exists, so a successful connection test must be the stored response.
+    // Retries a connection test with its old idempotency key. The bucket no longer exists, so a
+    // successful result can only be a replay of the response that the old release stored.
     let stored = &shop.facts["stored_response"];
     let operator = shop.run(&format!("token --role=admin --subject={}", text(&stored["by"])));
     let retry =
@@ -173,7 +175,8 @@ fn level_5_data_reads_the_same_before_and_after_the_upgrade() {
     shop.stops_with_valid_data(node);
 }
 
-/// Commits to the open reservations and pays them, and serves the waitlist.
+/// Asserts that the fixture's open reservations can be confirmed and paid, and that a canceled
+/// order's unit goes to the waitlist.
 pub(crate) fn completes_reservations(level: u64) {
     let (shop, node) = upgraded(level);
     shop.run(&format!(
@@ -189,7 +192,8 @@ pub(crate) fn completes_reservations(level: u64) {
     }
     shop.is_paid_by("committed", TOTAL);
 
-    // Only the deposit made this order binding.
+    // The deposit is what confirmed this reservation, so reversing it makes the order a reservation
+    // again.
     shop.run(&format!("order reverse-transfer {} --number 1", shop.id("committed_by_deposit")));
     assert_eq!(shop.order("committed_by_deposit")["reservation"], true);
 
@@ -203,7 +207,8 @@ fn reservations_made_at_level_5_can_be_confirmed_and_paid_after_the_upgrade() {
     completes_reservations(5);
 }
 
-/// Pays, pays back or expires the orders whose money is not settled.
+/// Asserts that the fixture's unpaid, partly paid and overpaid orders can still be paid, be
+/// refunded or expire.
 pub(crate) fn completes_payments(level: u64) {
     let (shop, node) = upgraded(level);
     shop.is_paid_by("short", TOTAL - DEPOSIT);

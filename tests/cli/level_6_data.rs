@@ -77,7 +77,7 @@ fn a_shop_restored_from_the_level_6_bucket_reopens_and_takes_ownership_of_the_bu
     );
     let written = ok(world.here(), &init);
     let mut written: Value = serde_json::from_str(&written).expect("JSON");
-    // The clock is set back, as for the data directory.
+    // Sets the clock back to when the fixture was made, so that nothing in it has expired.
     let serve = text(&written["start_command"]);
     written["start_command"] =
         json!(format!("{serve} --test-clock --clock-offset-ms={}", old.clock_offset_ms));
@@ -95,7 +95,8 @@ fn a_shop_restored_from_the_level_6_bucket_reopens_and_takes_ownership_of_the_bu
         }
     }
 
-    // The restored shop still has the bucket's old address.
+    // The restored settings still have the URL that the bucket had when the fixture was made, so
+    // point them at this test's bucket.
     let old_claims = bucket.state().keys(".claim");
     host.ok(&format!("connection set backup --bucket-url {} {BUCKET_KEY}", bucket.url));
     let printed = host.ok("reopen --yes");
@@ -121,7 +122,7 @@ fn the_tls_certificate_stored_at_level_6_is_served_without_requesting_a_new_one(
 fn level_6_data_reads_the_same_before_and_after_the_upgrade() {
     let (shop, node) = upgraded_with_the_same_data(6);
     assert!(shop.run("order search B001PM --json").contains(shop.id("lost")));
-    // "Gone" is from the reference of the erased buyer's bank transfer.
+    // A search must not find an erased buyer's data. "Gone" was in their bank transfer's reference.
     assert!(!shop.run("order search Gone --json").contains(shop.id("erased")));
 
     let checklist = shop.get("/v1/admin/checklist");

@@ -58,8 +58,9 @@ impl Host {
     }
 }
 
-/// A shop in production on one host, in the folder `a`, with an admin and a product. Its relay is in
-/// `cluster.toml`. `saved.key` and `shop.backup` are what its owner has kept.
+/// A production shop on one host, in the folder `a`, with an admin and a product. Its mail relay is
+/// configured in `cluster.toml`. The owner has saved the master key as `saved.key` and a backup as
+/// `shop.backup`.
 struct Shop {
     host: Option<Host>,
     init: String,
@@ -231,14 +232,16 @@ fn a_restore_that_is_killed_at_any_point_can_be_run_again() {
         let mut command = firstcome(here, &restore.split(' ').collect::<Vec<_>>());
         let killed =
             Running(command.stdout(Stdio::null()).stderr(Stdio::null()).spawn().expect("it"));
-        // The sleep only spreads the kills over the run; the result must not depend on it.
+        // The sleep kills the restore at a different point in each round. The test must pass
+        // wherever the kill lands.
         std::thread::sleep(whole * round / ROUNDS);
         drop(killed);
         written = json(here, &restore);
         ok(here, &format!("inspect check --data-dir b{round}/data/n2"));
     }
 
-    // The last step renames the data into place. A kill just before it is too rare to be left to chance.
+    // The restore's last step renames the data into place. A timed kill rarely lands just before
+    // it, so set up that state directly.
     let last = format!("b{ROUNDS}");
     fs::create_dir_all(here.join(&last).join("data/.restoring")).expect("a folder");
     fs::rename(here.join(&last).join("data/n2"), here.join(&last).join("data/.restoring/data"))
@@ -267,7 +270,7 @@ fn a_restore_in_place_keeps_a_copy_of_the_old_config_file_and_any_newer_master_k
     Host::start(here, &written, &address);
 }
 
-/// Story: both machines had a valid certificate, and each sold the last unit.
+/// Story: a host and its clone both had a valid certificate, and each sold the last unit.
 #[test]
 fn a_cloned_host_stops_serving_while_the_original_is_reachable() {
     let mut shop = Shop::start();
@@ -297,14 +300,15 @@ fn a_cloned_host_stops_serving_while_the_original_is_reachable() {
     let host = Host::start(here, &written, &original);
     until("the clone stops serving", || (clone.readiness() == Some(503)).then_some(()));
     until("the admin is told", || shop.relay.with("cloned, n1").pop());
-    // If the node were killed before recording that it sent the mail, it would rightly send it
-    // again.
+    // Wait until the clone has recorded that it sent the alarm mail. If it were killed earlier, it
+    // would correctly send the mail again after its restart.
     until("the clone has recorded its mail", || {
         fs::read(here.join("b/data/n1/outage-mailed")).ok().filter(|time| !time.is_empty())
     });
     drop(clone);
 
-    // The clone now never leads, not even to announce its corrected address.
+    // Once detected, the clone never becomes leader again, even if its settings are changed to
+    // advertise its own address.
     let settings = fs::read_to_string(here.join("b/cluster.toml")).expect("the settings");
     fs::write(here.join("b/cluster.toml"), settings.replace(&original, &address)).expect("it");
     let node = Started::run(here, "firstcome serve --config b/cluster.toml", "clone.log");

@@ -253,8 +253,8 @@ fn settings_set_applies_valid_changes_and_rejects_invalid_ones() {
 #[test]
 fn a_node_that_cannot_write_its_raft_log_exits_with_74() {
     let here = tempfile::tempdir().expect("a directory");
-    // Makes a write beyond the size limit below an error instead of a signal. Only the log is
-    // written: the next checkpoint is an hour away.
+    // Ignores SIGXFSZ, so that a write past the file size limit (set below) fails instead of
+    // killing the node. Only the Raft log is written, because the next checkpoint is an hour away.
     let mut command = Command::new("sh");
     command.args(["-c", "trap '' XFSZ; exec \"$0\" \"$@\""]);
     let node = firstcome(here.path(), SERVE);

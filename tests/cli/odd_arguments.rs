@@ -76,8 +76,8 @@ fn no_argument_value_causes_a_crash_or_an_internal_error() {
     assert!(bugs.is_empty(), "{}", bugs.join("\n"));
 }
 
-/// A command line for each argument and each odd value that gets past its parser. Arguments with the
-/// same name and help, such as `--limit`, run once.
+/// Returns a command line for each argument and each unusual value that its parser accepts. An
+/// argument that several commands share (same name and help, such as `--limit`) is tested once.
 fn lines() -> Vec<Vec<OsString>> {
     let mut tree = firstcome_cli::command_line();
     tree.build();

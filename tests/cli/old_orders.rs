@@ -36,8 +36,9 @@ fn goes_on(level: u64) {
     let mut shop = Shop::unpack(level);
     let names: Vec<_> = shop.facts["orders"].as_object().expect("orders").keys().cloned().collect();
     let node = shop.start_with(&[LOOPBACK, "--set=mail.transport=none"]);
-    // Not every fixture has a queued mail, so one more is queued under the rules of its release.
-    // Release 0.1.0 sent no mails about orders, and buyers without an account get none.
+    // Not every fixture has a queued mail, so ship an order to queue one before finalizing, while
+    // the old feature level still applies. Orders are tried in turn, because buyers without an
+    // account get no mail. Level 1 is exempt: release 0.1.0 sent no mails about orders.
     let queues_a_mail = |name: &String| {
         let path = format!("/v1/admin/orders/{}/shipments", shop.id(name));
         let request = Request::post(&path, r#"{"tracking_no": "OLD-LEVEL-1"}"#).by(&shop.admin);

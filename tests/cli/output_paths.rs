@@ -1,4 +1,4 @@
-//! Links, pipes and the standard streams as the files of commands.
+//! Tests symlinks, pipes and the standard streams as the file arguments of CLI commands.
 
 use std::fs;
 use std::os::unix::fs::{FileTypeExt as _, symlink};
@@ -23,7 +23,7 @@ fn output_goes_through_symlinks_and_pipes_without_replacing_them() {
     fs::create_dir(here.join("disk")).expect("a directory");
     symlink("disk/saved", here.join("link")).expect("a link");
     symlink("loop", here.join("loop")).expect("a link");
-    // `/dev/stdout` is a symlink to the same target.
+    // Stands in for `/dev/stdout`, which is a symlink to the same target.
     symlink("/proc/self/fd/1", here.join("stdout")).expect("a link");
     assert!(Command::new("mkfifo").arg(here.join("pipe")).status().expect("mkfifo").success());
     drop(std::os::unix::net::UnixListener::bind(here.join("socket")).expect("a socket"));

@@ -1,5 +1,5 @@
-//! A follower requests one read index per web page, and the page still sees all earlier writes and
-//! its own.
+//! A follower needs only one Raft read-index round to serve a web page. The page still sees all
+//! earlier writes, and the writes that it makes itself.
 
 use serde_json::json;
 
@@ -55,7 +55,8 @@ fn a_page_served_by_a_follower_makes_only_one_read_index_request_to_the_leader()
         assert_eq!(cost(follower, open), 1, "{path}");
     }
 
-    // This form reads the product that it has created, and again after it has added sizes and a sale.
+    // This form's handler must read its own writes: it reads the product after creating it, and
+    // again after adding the sizes and a sale.
     let new_drop = |attempt| {
         let form =
             format!("key=drop{attempt}&name=Runner&price=9EUR&size0=41&units0=2&size1=42&units1=3");

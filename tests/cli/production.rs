@@ -79,7 +79,8 @@ fn backup_and_diagnostic_commands_accept_the_master_key_while_there_is_no_leader
     let here = &cluster.directory().to_owned();
     for_admins_with_a_leader(here, &n1);
     cluster.kill(&[1, 2]);
-    // The node accepts the session for another 10 seconds, which may run out during this command.
+    // A node without a leader still accepts sessions for 10 seconds. That time may run out during
+    // this command, so both outcomes are allowed.
     let early = ask(here, &format!("backup save early.backup --url {n1}"));
     assert!(code(&early) == 0 || stderr(&early).contains("stale_node"), "{early:?}");
     let refused = until("the session is refused", || {
@@ -150,7 +151,7 @@ fn a_cli_login_at_one_node_is_valid_at_every_node_of_the_cluster() {
     eventually(here, &format!("login {ANN} --url {n2}"));
     assert_eq!(sessions(here).keys().collect::<Vec<_>>(), [&n2], "one login for a cluster");
 
-    // Earlier releases kept a session for each node.
+    // Earlier releases saved one session per node. Logging out must remove all of them.
     let mut both = sessions(here);
     both.extend(renewed);
     let both = serde_json::json!({ "sessions": both }).to_string();

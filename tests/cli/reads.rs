@@ -16,8 +16,9 @@ const PRODUCTS: usize = 400;
 const SALES: usize = 5;
 const PURCHASES: usize = 60;
 const READERS_PER_NODE: usize = 8;
-/// A search that finds nothing, one that finds all and returns a large page, a state that is derived
-/// for every row, and a filter that rejects every row.
+/// Expensive catalogue reads: a search with no matches, a search that matches everything and
+/// returns a large page, a filter on a state that is computed for each row, and a filter that
+/// rejects every row.
 const READS: [&str; 4] = [
     "/v1/products?q=zzzz",
     "/v1/products?q=a&limit=100",

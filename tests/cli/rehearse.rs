@@ -58,7 +58,8 @@ fn a_stripe_rehearsal_completes_every_stage_and_ignores_environment_overrides() 
         json!({"currency": "USD", "in_paid_orders": 19600, "at_provider": 19600, "charges": 4});
     assert_eq!(report["money"], money);
     assert_eq!(report["mail"]["calls"], 10);
-    // 64 connections, at 20 ms for each mail.
+    // The estimated wait for a sign-in code with `--crowd` buyers, given 64 mail connections and 20
+    // ms per mail.
     assert_eq!(report["codes"]["crowd_wait_seconds"], 200.0);
     assert!(report["codes"]["advice"].to_string().contains("mail.connections=256"), "{report}");
     // Each payment causes three webhooks: created, authorized and captured.
@@ -97,7 +98,8 @@ fn a_toss_rehearsal_reports_the_setting_that_causes_the_bottleneck() {
 #[test]
 fn a_draw_rehearsal_compares_the_share_won_by_bots_with_a_first_come_sale() {
     let here = tempfile::tempdir().expect("a directory");
-    // With one unit fewer than buyers, at least 3 of the 4 scripts win, whatever the order.
+    // Four of the five buyers are bots and there are four units, so at least three bots win in any
+    // order.
     let flags = "--opening draw --scripts 80% --buyers 5 --units 4 --nodes 1 --skip-accounts \
                  --provider-delay 20ms --patience 1m --chart drop.html --json";
     let report = report(&rehearse(here.path(), flags).output().expect("it starts"), 0);

@@ -86,8 +86,8 @@ fn a_damaged_node_that_holds_the_only_copy_of_some_orders_raises_an_alarm_instea
     cluster.sell(1, &sale, 7);
     let inspected = run(cluster.directory(), &["inspect", "log", "--data-dir=data/n1"]);
     assert_eq!((code(&inspected), stdout(&inspected).matches("OrderCreate").count()), (65, 6));
-    // Without `peers.json`, only n1's log shows how far it got, as after a crash right after the
-    // last order.
+    // Simulates a crash right after the last order: without `peers.json`, n1's log is the only
+    // evidence that n1 has entries that the others lack.
     fs::remove_file(cluster.data(0).join("peers.json")).unwrap();
     cluster.spawn(0);
     cluster.doctor_says(1, "alarm data_conflict on n1");

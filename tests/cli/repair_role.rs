@@ -77,7 +77,7 @@ fn a_voter_under_repair_stays_unready_across_restarts_until_it_is_promoted_to_vo
     cluster.spawn(2);
     cluster.until_third_awaits_its_vote(4);
 
-    // The second repair finds only a learner in the membership, and no file at all.
+    // Forces a second repair, in which the node is only a learner and has lost all its files.
     delete_directory(&cluster, 2);
     cluster.until_third_awaits_its_vote(5);
     cluster.kill(&[2]);
@@ -177,7 +177,8 @@ fn a_node_that_rejoined_under_a_new_id_leaves_if_an_operator_tried_to_remove_its
     cluster.damage_third(NO_PROMOTION);
     cluster.spawn(2);
     cluster.until_third_awaits_its_vote(4);
-    // The request comes too late, but leaves the same audit entry as one that just precedes the join.
+    // The removal is refused, because the node has already rejoined under a new id. It still leaves
+    // the same audit entry as a removal just before the rejoin would, so the node must leave.
     let removal = Request::delete("/v1/cluster/members/3").by(&cluster.admin);
     assert_eq!(removal.send(cluster.api(0)).expect("a response").status, 409);
     cluster.assert_third_stays_out();
@@ -187,7 +188,7 @@ fn a_node_that_rejoined_under_a_new_id_leaves_if_an_operator_tried_to_remove_its
 fn an_unreachable_rejoining_node_does_not_block_other_membership_commands() {
     let (mut cluster, _) = shop();
     cluster.strand_third();
-    // Calls to n3 are accepted here, and time out.
+    // Listens on n3's peer port without ever responding, so that calls to n3 time out.
     let _silent = TcpListener::bind(&cluster.nodes[2].peer).expect("its port");
     cluster.doctor_says(0, "no TLS handshake in time");
     for _ in 0..10 {

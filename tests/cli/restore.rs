@@ -209,7 +209,8 @@ fn a_restore_reapplies_customer_erasures_and_blocks_made_after_the_restore_point
     shop.start();
     assert_eq!([KIM, LEE, MAX].map(|user| shop.status(user)), ["erased", "active", "blocked"]);
     assert_eq!(shop.ends(0, "webhook list --quiet").0.trim(), hooks[1]);
-    // No token may use the restore's own user id, which can erase customers who have open orders.
+    // The restore acts under a reserved user id that may erase customers with open orders, so a
+    // token with that id must be rejected.
     let posing = "--subject usr_00000000000000000000000000";
     shop.says(1, &format!("customer erase {LEE} {posing}"), &["token_invalid"]);
     shop.ask("reopen --yes");

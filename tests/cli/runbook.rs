@@ -1,4 +1,5 @@
-//! Every page of `docs/runbook`, run on hosts of its own. `tests/runbook/rehearsal.sh` explains how.
+//! Runs the commands of every page in `docs/runbook`, each time on separate test hosts.
+//! `tests/runbook/rehearsal.sh` explains how.
 
 use std::fs;
 use std::io::{self, BufRead as _, BufReader, Write as _};
@@ -202,7 +203,8 @@ impl Script {
     }
 }
 
-/// Runs the commands that a script follows, and the script's own lines between them.
+/// Runs the runbook commands of the script `name`, with the script's own setup and fault injection
+/// lines between them.
 fn rehearse(name: &str) {
     let here = tempfile::tempdir().expect("a directory");
     let network = own_network();

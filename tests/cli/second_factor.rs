@@ -112,7 +112,8 @@ fn staff_with_a_second_factor_can_log_in_while_the_data_is_stale() {
     ok(here, &format!("second-factor confirm --code {} --url {url}", app.code_at(now())));
     assert_eq!(terminate(node), 0);
 
-    // Set the data back to before a write that the log archive has.
+    // Makes the data stale: copy it, make a write that reaches the log archive, and put the copy
+    // back.
     let copied = Command::new("cp").args(["-a", "data", "copy"]).current_dir(here).status();
     assert!(copied.expect("cp runs").success());
     let (node, url) = start(here);

@@ -145,8 +145,8 @@ fn the_cli_sends_no_token_to_a_server_that_cannot_prove_it_is_a_cluster_member()
     ok(here, &format!("login {ann} --url {url}"));
     let kept = session_file(here)["sessions"][&url].clone();
 
-    // This server forwards challenges like a proxy, so its proofs are genuine but for another
-    // address.
+    // This server relays identity challenges to the real node. The proofs that it returns are
+    // genuine, but name the node's address instead of its own, so the CLI must not trust it.
     let proxy = StandIn::start(move |asked| {
         let body = asked.body.to_string();
         let answer = Request::post("/v1/auth/node-proofs", &body).send(&address);
@@ -194,7 +194,8 @@ fn a_command_without_a_url_uses_and_prints_the_url_of_the_last_login() {
         assert_eq!(stderr(&output), format!("using {}, from the last login\n", node.url));
         assert_eq!((code(&output), node.asked()), (0, vec![orders_by("a0")]));
     }
-    // Reading the order is refused. Scripts then expect only the JSON error on standard error.
+    // The command fails when it reads the order. With `--json`, standard error must then hold only
+    // the JSON error, without the "using ..." note, so that scripts can parse it.
     let failed = run(here, &["order", "transfer", "V0000F", "--amount", "1", "--json"]);
     let error: Value = serde_json::from_str(&stderr(&failed)).expect("only JSON");
     assert_eq!((code(&failed), &error["object"]), (1, &json!("error")));

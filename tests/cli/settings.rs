@@ -312,7 +312,7 @@ fn the_example_config_lists_every_setting_with_its_default() {
     std::fs::write(here.path().join("c.toml"), EXAMPLE).expect("the file");
     let defaults = shown(here.path(), &[], &[]);
     let example = shown(here.path(), &["--config", "c.toml"], &[]);
-    // A development node overrides these itself.
+    // A development node sets its own values for these keys, so they differ from the example file.
     let own = ["node.name", "node.data_dir", "node.listen.api"];
     for line in &defaults {
         let key = line["key"].as_str().expect("a key");
@@ -354,7 +354,7 @@ fn an_address_without_a_port_is_invalid() {
     assert!(stderr(&output).contains("invalid address \"zzz\""), "{}", stderr(&output));
 }
 
-/// Settings that are fit for production, on one machine.
+/// Valid production settings for a single machine.
 const PRODUCTION: [&str; 7] = [
     "serve",
     "--production",

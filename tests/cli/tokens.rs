@@ -1,4 +1,5 @@
-//! Tokens of a shop's own issuer: the Rust recipe of docs/integrate/tokens.md, and keys that change.
+//! Tests tokens from a shop's own issuer: the Rust recipe in docs/integrate/tokens.md, and key
+//! rotation.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::{TcpListener, TcpStream};

@@ -1,4 +1,5 @@
-//! Webhooks of real nodes: a receiver on loopback, the death of a leader, and the command line.
+//! Tests webhooks from real nodes to a receiver on loopback, including a leader crash and the CLI
+//! commands.
 
 use std::io::{self, BufRead as _, BufReader, Read as _, Write as _};
 use std::net::{TcpListener, TcpStream};

@@ -107,7 +107,8 @@ fn a_command_that_crashes_every_node_can_be_skipped_by_a_setting_without_losing_
     cluster.insist("backup save after.backup");
     ok(cluster.directory(), "backup verify after.backup --key-file master.key");
 
-    // A node that joins with a corrected release must not replay what the others have skipped.
+    // A node that rejoins without the seeded bug must not apply the entry that the other nodes
+    // skipped, or its state would diverge.
     cluster.kill(&[2]);
     cluster.nodes[2].environment.pop();
     std::fs::write(cluster.data(2).join("state.redb"), "").unwrap();

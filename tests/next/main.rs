@@ -144,7 +144,8 @@ fn a_new_cluster_of_the_next_release_supports_its_new_features_without_an_upgrad
 #[test]
 fn a_mixed_release_cluster_stays_consistent_and_old_nodes_exit_when_the_feature_level_is_raised() {
     let plain = plain();
-    // The later release forms the cluster and leads it first, and must leave it at level 7.
+    // The node with the next release bootstraps the cluster and is its first leader. It must keep
+    // the feature level at 7, which the other nodes support.
     let mut shop = Shop::new(Cluster::start_programs([OWN, &plain, &plain], &[]));
     let all = [PLAIN[0], PLAIN[1], NEXT];
 

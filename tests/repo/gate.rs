@@ -1,4 +1,4 @@
-//! The runner of the gate, `.ci/run`, with made-up steps.
+//! Tests the CI runner, `.ci/run`, with dummy steps.
 
 use std::fs;
 use std::os::unix::process::ExitStatusExt as _;
@@ -63,7 +63,7 @@ fn a_failed_ci_step_that_runs_no_tests_counts_as_one_failure_in_the_summary() {
 fn a_process_left_running_by_a_ci_step_is_killed() {
     let (_, text) = gate("orphan");
     let id = text.lines().find_map(|line| line.strip_prefix("orphan ")).expect("its id");
-    // A process that has ended has no command line, even if nobody has waited for it yet.
+    // A dead process has an empty `cmdline`, even while it is still a zombie.
     assert!(fs::read(format!("/proc/{id}/cmdline")).unwrap_or_default().is_empty(), "{text}");
 }
 

@@ -14,7 +14,7 @@ fn only_the_fault_feature_of_the_root_package_enables_fault_injection() {
         ("Cargo.toml", "required-features = [\"debug-fault\"]"),
         ("Cargo.toml", "name = \"fault\""),
         ("crates/fault/Cargo.toml", "armed = []"),
-        // A workspace of its own, which no release is built from.
+        // The simulator is a separate workspace, so its features cannot reach a release build.
         (
             "jepsen/sim/Cargo.toml",
             "firstcome-fault = { path = \"../../crates/fault\", features = [\"armed\"] }",

@@ -18,8 +18,9 @@ use crate::support::transcript::own_host;
 
 /// The price of every unit, in cents.
 const PRICE: i64 = 2500;
-/// No host serves browsers or contacts the internet, and a busy machine causes no alarm. Outside
-/// production, tokens that the master key has signed need no account.
+/// `init` flags for test hosts. They turn off the public listeners, ACME and the beacon relays, and
+/// keep a busy machine from raising the slow-disk alarm. Production mode is off, so that tokens
+/// signed with the master key work without an account.
 const SETTINGS: &str = "--url https://localhost --accept-acme-terms --set node.production=false \
     --set tls.acme.name= --set node.listen.https= \
     --set node.listen.http= --set beacon.relays= --set autopilot.promote_after=0s --set disk.slow=1h";
@@ -145,7 +146,8 @@ impl World {
         host
     }
 
-    /// Copies a stopped host to a new address, and starts the copy. `flags` of `serve` begin with a space.
+    /// Copies a stopped host to a new address, and starts the copy. `flags` holds extra `serve`
+    /// flags, with a leading space.
     pub(crate) fn start_clone(&self, original: &Host, flags: &str) -> Host {
         let name = own_host();
         let copied = program("cp", self.here(), &["-a", &original.name, &name]).status();

@@ -97,7 +97,8 @@ impl<'d> Shop<'d> {
         Request::post("/v1/orders", &order).by(token).key("o").send(&self.address).expect("one")
     }
 
-    /// Checks that a token of a recipe makes `alice` a customer, and nothing more.
+    /// Asserts that `token` lets `alice` buy as a customer but gives no staff access, and that it
+    /// is rejected once its signature is altered.
     pub(crate) fn accepts_as_alice(&self, token: &str) {
         let order = self.buy(token);
         assert_eq!(order.status, 201, "{order:?}");

@@ -25,8 +25,9 @@ struct Drop {
     draw: String,
 }
 
-/// Runs one round that begins with the shop on `hosts`, and returns the host that it was restored
-/// on. `seed` decides when the hosts are destroyed. With three hosts, the leader goes first.
+/// Starts a drop on `hosts`, destroys them at a time derived from `seed`, restores the shop, and
+/// checks that no payment was lost and no unit oversold. With three hosts, the leader is destroyed
+/// first. Returns the host with the restored shop.
 pub(crate) fn lose_and_restore(world: &World, mut hosts: Vec<Host>, seed: u64) -> Host {
     let moment = Duration::from_millis((seed.wrapping_mul(0x9E37_79B9_7F4A_7C15) >> 32) % DROP_MS);
     let buyers = world.buyers(16);
@@ -117,8 +118,8 @@ fn take_part(
     step(&|api| buyer.confirm(api, &payment).map(|_| String::new())).map(|_| ())
 }
 
-/// Waits until the order of each payment that Stripe has kept is paid, and asserts that none was
-/// refunded. Returns those orders, except for the `earlier` payments.
+/// Asserts that every payment captured at Stripe, except for the `earlier` ones, ends up with a
+/// paid order, and that nothing was refunded. Returns those orders.
 fn check_money(world: &World, host: &Host, earlier: &[String]) -> Vec<Value> {
     let admin = ok(world.here(), "token --role admin --key-file saved.key");
     let paid_order = |payment: String| {

@@ -21,7 +21,7 @@ pub(crate) fn ports() -> (u16, String) {
     (first, format!("--port {first} --peer-port {}", first + 3))
 }
 
-/// A command that runs nodes.
+/// A running command that hosts one or more nodes, and its log file.
 pub(crate) struct Started {
     pub(crate) process: Running,
     log: PathBuf,
@@ -41,7 +41,8 @@ impl Started {
         std::fs::read_to_string(&self.log).expect("the log")
     }
 
-    /// Waits for the link that creates the admin, and returns its base and its token.
+    /// Waits until a node logs the setup link for creating the first admin. Returns the link's base
+    /// URL and its token.
     pub(crate) fn link(&mut self) -> (String, String) {
         let line = until("a node prints the link", || {
             assert!(self.process.0.try_wait().expect("a status").is_none(), "{}", self.log());

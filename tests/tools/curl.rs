@@ -45,7 +45,8 @@ fn https_responses_have_http2_and_the_security_headers() {
             assert!(stdout(&output).contains(part), "{part}: {output:?}");
         }
     }
-    // A resumed session would outlast the client's certificate.
+    // The node must not offer TLS session resumption: a resumed session could outlive the client's
+    // certificate.
     for version in ["-tls1_2", "-tls1_3"] {
         let line = format!(
             "printf 'GET /livez HTTP/1.0\\r\\n\\r\\n' | openssl s_client -quiet {version} -connect {address} \

@@ -101,7 +101,8 @@ fn a_node_in_the_systemd_units_sandbox_exports_process_metrics_and_writes_backup
     });
 }
 
-/// Copies of the systemd unit from release 0.1.0 still have `ProcSubset=pid`.
+/// Operators may still use a copy of release 0.1.0's systemd unit, whose `ProcSubset=pid` hides
+/// `/proc/stat`.
 #[test]
 fn without_access_to_proc_stat_only_the_process_start_time_metric_is_missing() {
     let here = tempfile::tempdir().expect("a directory");

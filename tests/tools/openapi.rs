@@ -40,10 +40,14 @@ include-operation-id = "upload_image" # Invented bytes are no picture.
 checks.positive_data_acceptance.expected-statuses = ["2xx", "4xx"]
 "#;
 
-/// A Schemathesis hook that skips requests which would cause false failures. The node accepts an
-/// unknown header and a number above `int64`, although the document does not list them. It treats a
-/// blank optional text as absent, and replays a retried order change whatever its `If-Match`. A
-/// far-future revision would block, and the settings replace an invalid path with a valid one.
+/// A Schemathesis hook that skips requests which it generates as invalid but the node accepts, and
+/// requests that would hang:
+///
+/// - an unknown header, or a number above `int64`: accepted, although not in the document
+/// - a blank optional text: treated as absent
+/// - a malformed `If-Match` on an order: a retried change is replayed whatever that header says
+/// - an invalid path: the Schemathesis settings replace it with a valid one
+/// - a `Min-Revision` in the future: the node would wait for that revision
 const HOOKS: &str = r#"
 import re
 import schemathesis

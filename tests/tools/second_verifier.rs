@@ -101,8 +101,9 @@ fn signed(home: &Path, path: &str, value: &Value) -> (Output, Output) {
     both(home, "signed")
 }
 
-/// Passes the only unit down the line, with four interventions: a removed winner, a change of terms, a pause, and
-/// closing the sale while the unit is free. Returns the entry of the removed winner.
+/// Makes staff intervene four times while the only unit passes from one entrant to the next: they
+/// remove a winner, change the terms, pause the sale, and close it while the unit is available.
+/// Returns the entry of the removed winner.
 fn intervene(shop: &DrawShop, sale: &str, receipts: &[Value]) -> Value {
     let entry = |buyer: u32| shop.entry(&receipts[buyer as usize - 1], buyer);
     let mut buyers: Vec<u32> = (1..=BUYERS).collect();

@@ -72,7 +72,7 @@ pub fn local_draw() -> Admission {
     Admission { draw, ..Admission::default() }
 }
 
-/// Draws a sale with a [`local_draw`].
+/// Returns the command that runs the draw of a sale created with [`local_draw`].
 pub fn throw(sale: SaleId) -> DrawThrow {
     DrawThrow { sale, round: None, proof: DRAW_SECRET.to_vec() }
 }

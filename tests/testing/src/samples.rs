@@ -1,7 +1,9 @@
-//! Sample commands of every kind, and their values. Adjacent fields have different values.
+//! Sample commands of every kind, and sample values. Adjacent fields have different values, so that
+//! swapping two fields changes the encoded bytes.
 //!
-//! Storage's golden files record their bytes by position. The lists of released levels stay as
-//! they are; a new command goes into a list for its level, and so into [`all_actions`].
+//! Storage's golden files record each sample's bytes by its position in a list, so the lists of
+//! released feature levels must not change. Add a new command to the list for its level, which
+//! [`all_actions`] includes.
 
 #![allow(missing_docs, reason = "a sample is named after its type")]
 #![allow(clippy::wildcard_imports, reason = "every command is used")]
@@ -1281,7 +1283,8 @@ pub fn reminder_rows() -> (SaleReminder, ReminderList) {
     (reminder, list)
 }
 
-/// Returns a sample row that counts a draw's places whose orders were closed in the other shop.
+/// Returns a sample row that counts the draw winners whose unpaid orders were closed in the
+/// seller's external shop.
 pub const fn closed_places() -> ClosedPlaces {
     ClosedPlaces { sale: SALE, count: 289 }
 }
@@ -1415,7 +1418,7 @@ pub fn level_6_actions() -> Vec<Action> {
     .collect()
 }
 
-/// Returns samples of the rows that feature level 7 added for a reopening.
+/// Returns samples of the rows that feature level 7 added for reopening a shop after a restore.
 pub fn level_7_rows() -> (Reopening, LostPayment) {
     let reopening = Reopening {
         attempt: 500,
@@ -1505,7 +1508,7 @@ pub const fn statement_line() -> StatementLine {
     StatementLine { digest: [31; 16], order: ORDER }
 }
 
-/// Returns a sample of the row that finds a lost order by its old number.
+/// Returns a sample row that maps the number of an order lost in a restore to its replacement.
 pub const fn kept_number() -> KeptNumber {
     KeptNumber { number: OrderNumber { ticket: Revision::new(415), position: 416 }, order: ORDER }
 }

@@ -1,4 +1,4 @@
-//! nginx on the node's machine, with nothing but `proxy_pass`.
+//! Tests a node behind nginx on the same machine, configured with only `proxy_pass`.
 
 use serde_json::{Value, json};
 
@@ -55,8 +55,9 @@ fn browsers_get_secure_cookies_and_keep_their_session(proxy: &Proxy, node: &str)
     let fields = format!("email=root%40example.com&password={PASSWORD}");
     let login = browser(&proxy.address, "https://shop.example").form("/login", &fields);
     assert!(login.status == 303 && login.has_secure_cookies(), "{login:?}");
-    // A URL typed into the browser sends no Origin. The loop refreshes more often than the login
-    // rate limit allows.
+    // Session refreshes must work without an Origin header, which a browser omits for a typed URL.
+    // They must not count as logins either, so the loop runs more often than the login limit
+    // allows.
     let mut cookies = login;
     for _ in 0..6 {
         let refresh = cookies.headers("set-cookie").find(|it| it.starts_with("__Host-fc_rt="));

@@ -68,7 +68,8 @@ fn buy(proxy: &Proxy, buyer: &str, key: &str, sale: &str) {
     assert_eq!(reply.status, 201, "{reply:?}");
 }
 
-/// Each of the three nodes sends one mail per client address, so four requests hit the rate limit.
+/// Asserts that the rate limit uses the client's real address, not a forged `X-Forwarded-For`. Each
+/// of the three nodes allows one mail per address, so one of four requests must be refused.
 fn clients_are_told_apart_and_cannot_forge_their_address(at: usize, proxy: &Proxy) {
     let ask = |from: &str, attempt: usize| {
         let body = json!({ "email": format!("{from}-{attempt}@example.com") }).to_string();

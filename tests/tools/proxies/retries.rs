@@ -57,7 +57,8 @@ fn if_a_node_dies_mid_request_the_proxy_retries_a_read_on_another_node_but_not_a
     }
 }
 
-/// Caddy 2.6 cannot retry such a write: it closes the body when the first connection fails.
+/// Caddy is left out: version 2.6 closes the request body when the first connection fails, so it
+/// cannot retry the write.
 #[test]
 fn a_write_is_retried_on_another_node_if_the_connection_is_refused() {
     let (taken, seen) = channel();

@@ -91,7 +91,8 @@ pub const fn is_issued(action: &Action) -> bool {
         Action::EffectReport(_) | Action::MailResend(_) => false,
         // These only read orders.
         Action::OrderReveal(_) | Action::OrdersReveal(_) | Action::OrdersSearch(_) => false,
-        // These write no order, except that some let a waitlist be served, as `StockAdjust` does.
+        // These do not write orders directly. Some can make a waitlist entry become an order, but
+        // `StockAdjust`, which is issued, covers that.
         Action::ProductCreate(_)
         | Action::ProductSetStatus(_)
         | Action::SaleCreate(_)

@@ -1,10 +1,11 @@
-//! A random history of a small shop, with every command that touches an order.
+//! Generates a random sequence of commands (a history) for a small shop, using every command that
+//! touches an order.
 //!
-//! It has no model. A test runs it step by step, and checks what must hold after any command. The same
-//! seed gives the same history.
+//! There is no reference model to compare with. A test runs the history step by step, and checks
+//! its invariants after each command. The same seed gives the same history.
 //!
-//! - `setup`: the shop, with free goods, tickets, a pre-order, sizes in two drops, and waitlists
-//! - `buyers`, `staff`, `node`: what each of them does
+//! - `setup`: the shop, with free goods, tickets, a pre-order, variants in two sales, and waitlists
+//! - `buyers`, `staff`, `node`: the commands of each kind of actor
 //! - `coverage`: which commands a history issues, and which it leaves out
 
 #![cfg_attr(
@@ -133,7 +134,8 @@ impl History {
         ShipTo::sent(Sealed(self.fresh().to_le_bytes().repeat(10)), CountryCode::new(country))
     }
 
-    /// Returns one unit of a line of the order, or no line, which stands for all units.
+    /// Returns either one unit of a random order line, or an empty list, which means the whole
+    /// order.
     fn some_units(&mut self, order: &Order) -> Vec<RequestedLine> {
         let target = self.pick(&order.lines).pool;
         if self.chance(50) { vec![RequestedLine { target, quantity: 1 }] } else { Vec::new() }

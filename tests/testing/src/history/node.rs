@@ -14,7 +14,8 @@ use firstcome_domain::value::Sealed;
 use super::{DAY, History, MINUTE};
 
 impl History {
-    /// Advances a mailing, or lets time pass. After an outage, the timers have not run yet.
+    /// Advances a mailing in progress. If there is none, moves the clock forward and returns a
+    /// tick, or sometimes the end of an outage, during which no timers ran.
     pub(super) fn background(&mut self) -> (Actor, Action) {
         let sending = self.memory.all::<Mailing>().find(|it| it.is_sending()).map(|it| it.id);
         if let Some(id) = sending {
@@ -40,7 +41,8 @@ impl History {
         )
     }
 
-    /// Chooses a report about an order's payment. Most often it answers the call that the order waits for.
+    /// Chooses a provider's report about an order's payment. Usually it is the result of the
+    /// order's pending provider call.
     pub(super) fn report(&mut self, order: &Order) -> Action {
         let id = order.id;
         let attempt = order.payment.attempt;

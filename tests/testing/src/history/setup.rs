@@ -1,4 +1,5 @@
-//! The shop of a random history, and the changes that staff make to it as a whole.
+//! Sets up the shop for a random history, and generates staff commands that are not about a single
+//! order.
 
 use firstcome_domain::command::*;
 use firstcome_domain::extension::row::ExtensionLength;
@@ -28,7 +29,7 @@ const HOODIE_SALE: SaleId = SaleId::new(2);
 const SECOND_SALE: SaleId = SaleId::new(3);
 const CUSTOMERS: u8 = 8;
 
-/// The name, the price and the tax rate of each product, and whether it needs no parcel.
+/// The name, the price and the tax rate of each product, and whether it needs no shipping.
 const PRODUCTS: [(&str, i64, u16, bool); 7] = [
     ("Lamp", 1_000, 1_900, false),
     ("Mug", 333, 700, false),
@@ -47,7 +48,8 @@ impl History {
     pub(super) fn set_up(&mut self, level: Level) {
         fixture::raises(level).for_each(|raise| self.must(raise));
         if level.has(Feature::Reopening) {
-            // Lost orders can be entered only in a shop that was once restored.
+            // Marks the shop as once restored from a backup. Only then may staff re-enter orders
+            // that a restore lost.
             self.memory.put(RestorePoint::default());
         }
         for number in 1..=CUSTOMERS {
@@ -92,7 +94,8 @@ impl History {
             };
             self.must(Action::VariantCreate(variant));
         }
-        // If there is a second sale, one size of the first sale may start with no units.
+        // If the hoodie gets a second sale, then in half of the histories its first sale starts
+        // with no units of one variant (clothing size).
         let has_second = level.has(Feature::OtherSaleUnits);
         let sizes =
             vec![(SIZES[0], 2), (SIZES[1], if has_second && self.chance(50) { 0 } else { 2 })];
@@ -133,7 +136,7 @@ impl History {
         UserId::new(1 + self.below(CUSTOMERS.into()) as u128)
     }
 
-    /// Picks the sale of a plain product or of one size.
+    /// Picks a sale's stock pool: that of the lamp, or that of one hoodie variant.
     pub(super) fn some_sale(&mut self) -> PoolId {
         let has_second = self.memory.get::<Sale>(SECOND_SALE).is_some();
         let drop = if has_second && self.chance(20) { SECOND_SALE } else { HOODIE_SALE };
@@ -154,7 +157,8 @@ impl History {
         PoolId::Product(self.pick(&SIZES))
     }
 
-    /// Chooses a command of staff that names no order, but may change orders or what can be done with them.
+    /// Chooses a staff command that is not about a specific order, but may change orders or the
+    /// actions allowed on them.
     pub(super) fn change_of_shop(&mut self) -> Action {
         let sale = self.pick(&[LAMP_SALE, HOODIE_SALE]);
         let id = self.some_customer();

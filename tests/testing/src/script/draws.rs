@@ -29,8 +29,8 @@ impl<S: Store> Script<S> {
         }))
     }
 
-    /// Formats the draw report of the sale named in `args`: its units, its changes of terms, and
-    /// the fate of each place that had its turn.
+    /// Formats the draw report of the sale named in `args`: its units, the changes to the sale's
+    /// terms, and the outcome for each drawn position that has been reached.
     pub(super) fn report(&mut self, args: &mut ArgumentConsumer<'_>) -> Reply {
         let sale = self.sale(name(args)?);
         let view = self.store.view();

@@ -1,4 +1,4 @@
-//! Commands about bank transfers, withdrawals and the other shop.
+//! Script commands about bank transfers, withdrawals and payments in the seller's external shop.
 
 use std::fmt::Write as _;
 
@@ -72,7 +72,7 @@ impl<S: Store> Script<S> {
                 };
                 Action::ShopUpdate(ShopUpdate { if_version: shop.row.version, profile })
             }
-            // Gives a zone one offset, in seconds.
+            // `offset ZONE SECONDS` gives a time zone a fixed UTC offset.
             "offset" => Action::ZoneOffsetsSet(ZoneOffsetsSet(ZoneOffsets {
                 zone: name(args)?.into(),
                 offsets: vec![(Millis::new(0), name(args)?.parse()?)],
@@ -126,8 +126,9 @@ impl<S: Store> Script<S> {
         }))
     }
 
-    /// Parses an order's name and a link state into a report from the other shop. The report
-    /// answers the order's next call, or else a poll of its first link.
+    /// Parses an order's name and a `LinkState` into a report from the seller's external shop. The
+    /// report is the result of the order's pending call to that shop. If there is none, it is the
+    /// result of polling the order's first payment link.
     fn link_report(&mut self, args: &mut ArgumentConsumer<'_>) -> Result<LinkReport, Fail> {
         let id = self.order(name(args)?);
         let order = self.store.view().order(id).ok_or("no such order")?;

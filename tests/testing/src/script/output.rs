@@ -42,14 +42,14 @@ pub(super) fn shown(decision: &Step) -> String {
 
 fn notice_shown(notice: Notice) -> String {
     if let Notice::OrderChanged { order, change: OrderNotice::Refund(_) } = notice {
-        // The script has no name for the refund.
+        // Omits the refund's id, which has no name in the script.
         return format!("OrderChanged {{ order: {order}, change: Refund }}");
     }
     if let Notice::Reminder { sale, opens_at } = notice {
         return format!("Reminder of {sale} opens_at_ms={}", opens_at.get());
     }
     if let Notice::Mailing(mail) = notice {
-        // The id of a notice is a hash.
+        // Prints only what the mailing is about, because its id is an unreadable hash.
         return format!("Mailing about {:?}", mail.about);
     }
     format!("{notice:?}")

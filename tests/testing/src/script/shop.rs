@@ -17,8 +17,8 @@ use super::{Parsed, Reply, Script, Store};
 use crate::memory::Lookups as _;
 
 impl<S: Store> Script<S> {
-    /// Parses a script command about shipping rules, call-offs or reminders. Returns `Ok(None)` for
-    /// any other verb.
+    /// Parses a script command about shipping rules, sale cancellations or reminders. Returns
+    /// `Ok(None)` for any other verb.
     pub(super) fn about_shop(&mut self, verb: &str, args: &mut ArgumentConsumer<'_>) -> Parsed {
         Ok(Some(match verb {
             // Adds a rule for one country, with its own rate in basis points if it has `tax=`.

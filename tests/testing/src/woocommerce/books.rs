@@ -1,4 +1,4 @@
-//! The stand-in's database, and what staff, buyers and gateways do to it.
+//! The mock WooCommerce's database, and the actions of staff, buyers and payment gateways on it.
 
 use std::collections::BTreeMap;
 
@@ -70,7 +70,8 @@ pub struct Books {
     pub output_of_plugins: &'static str,
     /// The faults to apply to successive requests. The list repeats.
     pub faults: Vec<Fault>,
-    /// The order whose buyer finishes the pay page just before the API next changes a status.
+    /// Simulates a race: just before the API next updates an order, the buyer of the order with
+    /// this id completes checkout with this gateway.
     pub before_update: Option<(usize, Gateway)>,
     /// The highest number of orders for one payment that were payable at the same time. Counts only
     /// orders whose payment page was opened.
@@ -104,7 +105,7 @@ impl Books {
     pub(super) fn new(url: &str) -> Self {
         let url = url.to_owned();
         let currency = "EUR".to_owned();
-        // Many hosts block these methods.
+        // Many web hosts block the HTTP methods listed in `blocked`.
         let gateways = vec!["card"];
         let blocked = vec!["PUT /", "PATCH /", "DELETE /"];
         Self {
