@@ -11,7 +11,7 @@ use firstcome_testing::memory::Memory;
 
 use crate::{Reached, shop};
 
-/// The small shop at each feature level, because each level has rules of its own.
+/// A copy of the test shop for each feature level, because the rules differ between levels.
 static SHOPS: LazyLock<Vec<Memory>> = LazyLock::new(|| {
     let mut memory = shop::memory();
     let mut shops = vec![memory.clone()];
@@ -24,8 +24,9 @@ static SHOPS: LazyLock<Vec<Memory>> = LazyLock::new(|| {
     shops
 });
 
-/// Decodes a command, and decides it in a small shop at each feature level. No sender is trusted,
-/// so any command that decodes must have an outcome, and every invariant must hold after it.
+/// Decodes a command, and runs it through `decide` in the test shop at each feature level. No
+/// sender is trusted, so any command that decodes must have an outcome, and every invariant must
+/// hold after it.
 pub fn command_bytes(data: &[u8]) -> Reached {
     let Ok(command) = codec::decode_command(data) else { return Reached::Refused };
     assert!(codec::is_known_command(data), "decoded, but a peer's would be turned away");

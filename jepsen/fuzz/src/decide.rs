@@ -1,9 +1,12 @@
-//! Fuzz target that decides a sequence of operations and compares the results with a naive model.
+//! Fuzz target that runs a sequence of shop operations through `decide`, and compares the results
+//! with a naive model.
 //!
 //! Each operation takes four bytes: its kind, its actor and target, an amount, and the elapsed
-//! time. After each one the invariants must hold, recounting the orders must give the same
-//! balances, "sold out" must be true, an early refusal must match the outcome, and a retry with the
-//! same idempotency key must get the first outcome.
+//! time. After each one:
+//! - the invariants hold, and each pool's balances match a recount of the orders;
+//! - an order is refused as sold out only if too few units are available;
+//! - if the pre-check (`early_refusal`) refuses the command, `decide` gives the same refusal;
+//! - a retry with the same idempotency key gets the first outcome.
 
 use firstcome_domain::command::{Adjustment, Allotment, Settlement, Tick};
 use firstcome_domain::decide::find_receipt;
@@ -26,7 +29,8 @@ use crate::shop::{
 const STEPS_MAX: usize = 64;
 
 const HOUR: i64 = 3_600_000;
-/// Time jumps by eight of these, which is longer than receipts and facts are retained.
+/// A day in ms. The largest time step is eight days, which outlasts the retention period of
+/// receipts and facts.
 const DAY: i64 = 24 * HOUR;
 
 /// Runs the operations encoded in `data` against a small shop, with checks after each one.

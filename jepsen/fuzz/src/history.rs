@@ -33,7 +33,8 @@ pub fn history_jsonl(data: &[u8]) -> Reached {
         write_event(&mut again, event).expect("memory is writable");
     }
     let reread = read(again.as_slice()).expect("what was written can be read");
-    // A float may be parsed one bit off, and our own histories contain no floats.
+    // Skips the comparison if there are floats, because parsing can change a float's last bit. The
+    // harness never writes floats to a history.
     if !events.iter().any(|event| has_float(&event.value)) {
         assert_eq!(reread, history);
     }

@@ -1,4 +1,4 @@
-//! Requests as bytes on the REST port of a real node.
+//! Fuzz target that sends raw bytes to the REST port of a real node.
 //!
 //! `$CUSTOMER`, `$OPERATOR`, `$ADMIN`, `$PRODUCT` and `$SALE` in the input are replaced with valid
 //! tokens and ids, so that mutated requests get past authentication and lookups.
@@ -169,7 +169,8 @@ fn is_complete(request: &[u8]) -> bool {
     }
 }
 
-/// Status, media type and body of the first answer; `None` without a whole head and body.
+/// Returns the status, media type and body of the first response, or `None` if `answer` is empty.
+/// If the body is incomplete, the media type and body are empty. Panics on an incomplete head.
 fn parse(answer: &[u8]) -> Option<(u16, String, Vec<u8>)> {
     let mut headers = [httparse::EMPTY_HEADER; 64];
     let mut parsed = httparse::Response::new(&mut headers);

@@ -1,4 +1,5 @@
-//! The `Idempotency-Key` header, and what makes two requests the same.
+//! Fuzz target for parsing the `Idempotency-Key` header, and for the request fingerprint that tells
+//! a retry from a different request.
 //!
 //! The input is one header value per line, then a zero byte and a body.
 

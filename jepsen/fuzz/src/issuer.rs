@@ -1,4 +1,4 @@
-//! Tokens and key sets of a shop's own issuer.
+//! Fuzz targets for the JWTs and key sets (JWKS) of an external token issuer that a shop trusts.
 
 use std::sync::OnceLock;
 use std::time::Duration;
@@ -15,7 +15,8 @@ use crate::Reached;
 const NOW: u64 = 1_800_000_000;
 const ISSUER: &str = "shop";
 const AUDIENCE: &str = "firstcome";
-/// Two more issuers, whose tokens name `CLIENT` instead of an audience.
+/// Two more issuers. Their tokens have no `aud` claim, and carry `CLIENT` in `client_id` (Cognito)
+/// or `azp` (Clerk) instead.
 const COGNITO: &str = "cognito";
 const CLERK: &str = "clerk";
 const CLIENT: &str = "web";
@@ -40,7 +41,8 @@ pub fn issuer_token(data: &[u8]) -> Reached {
         assert_eq!(accepted, None, "claims are JSON");
         return Reached::Refused;
     };
-    // The product skips unknown header fields, even with numbers that are too large to parse here.
+    // The server may accept a header that `serde_json` cannot parse into a `Value`: it skips
+    // unknown fields, even those with out-of-range numbers. Such a token is not checked further.
     let Ok(header) = serde_json::from_slice::<Value>(header) else {
         return reached(accepted.is_some());
     };
@@ -68,7 +70,7 @@ pub fn issuer_token(data: &[u8]) -> Reached {
 fn issuers() -> &'static Issuers {
     static ISSUERS: OnceLock<Issuers> = OnceLock::new();
     ISSUERS.get_or_init(|| {
-        // A temporary file is readable by its owner alone.
+        // `NamedTempFile` creates the file with owner-only permissions, which suits a secret.
         let file = tempfile::NamedTempFile::new().expect("a file");
         std::fs::write(file.path(), STANDARD.encode(SECRET)).expect("the secret");
         let options = |(issuer, audience): (&str, Audience)| IssuerOptions {

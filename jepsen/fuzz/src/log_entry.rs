@@ -1,4 +1,4 @@
-//! Frames of the log and the entries in them, as a damaged file may hold them.
+//! Fuzz target for decoding Raft log frames and their entries, as read from a damaged file.
 //!
 //! If the first byte is even, the rest is one entry. If it is odd, the rest is a frame's payload.
 

@@ -11,7 +11,7 @@ use crate::Reached;
 /// The maximum frame size. A forged length must not cause a larger allocation.
 const FRAME_BYTES_MAX: usize = 16 << 20;
 
-/// Frames of a peer, as the node reads them.
+/// Splits and decodes peer frames as a node does, and checks that they survive a round trip.
 pub fn peer_frame(data: &[u8]) -> Reached {
     let Some((&selector, rest)) = data.split_first() else { return Reached::Refused };
     match KINDS.get(usize::from(selector)) {

@@ -1,4 +1,4 @@
-//! Refresh tokens.
+//! Fuzz target for parsing refresh tokens.
 
 use firstcome_api::fuzz;
 

@@ -1,4 +1,4 @@
-//! A file to import: CSV in any encoding, or a workbook.
+//! Fuzz target for reading an import file: CSV in any encoding, or a spreadsheet workbook.
 
 use std::borrow::Cow;
 
@@ -51,7 +51,8 @@ pub fn sheet_file(data: &[u8]) -> Reached {
 fn check_round_trip(line: &Line) {
     let cells = NAMES.map(|name| blank::trim(line.cell(name)));
     assert!(cells.iter().all(|cell| cell.len() <= CELL_BYTES_MAX));
-    // Apostrophes may double the size of a cell.
+    // Skips empty lines, and long ones: the writer's escaping with apostrophes can double a cell's
+    // size and push it over the limit.
     if cells.iter().all(|cell| cell.is_empty()) || cells.concat().len() > CELL_BYTES_MAX / 2 {
         return;
     }
@@ -66,7 +67,8 @@ fn check_round_trip(line: &Line) {
             ([], [fault]) => assert!(matches!(fault.cause, Cause::ErrorValue(_)), "{fault:?}"),
             other => panic!("one line was written: {other:?}"),
         },
-        // A workbook may hold control characters that no text file has.
+        // A cell from a workbook may contain control characters, which the CSV reader rejects as an
+        // encoding error.
         Err(faults) => assert!(matches!(faults[0].cause, Cause::Encoding(_)), "{faults:?}"),
     }
 }

@@ -20,7 +20,8 @@ use firstcome_testing::memory::Memory;
 /// The only product.
 pub const PRODUCT: ProductId = ProductId::new(1);
 
-/// The pools: general stock, a sale that is open, one that opens and closes.
+/// The stock pools: the product's general stock, a sale that is already open, and a sale that opens
+/// and closes later.
 pub const POOLS: [PoolId; 3] =
     [PoolId::Product(PRODUCT), PoolId::Sale(SaleId::new(1)), PoolId::Sale(SaleId::new(2))];
 

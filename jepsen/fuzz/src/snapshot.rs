@@ -1,4 +1,4 @@
-//! Snapshots as a peer streams them.
+//! Fuzz target for installing a snapshot that a peer streams.
 //!
 //! The input is a flags byte, then chunks, each prefixed with its length (two bytes, little
 //! endian). Bit 0 appends a valid checksum to each chunk, so that mutations reach the records. Bit
@@ -114,8 +114,8 @@ pub struct Records {
 }
 
 impl Records {
-    /// Reads a chunk without its checksum; `None` if it does not begin like a snapshot. What
-    /// follows the rows is left out.
+    /// Parses a chunk that has no trailing checksum, and ignores everything after the rows. Returns
+    /// `None` if it is not a well-formed first chunk of a snapshot.
     pub fn read(chunk: &[u8]) -> Option<Self> {
         let (head, records) = chunk.split_at_checked(HEAD_BYTES)?;
         let (b'H', records) = records.split_first().map(|(tag, rest)| (*tag, rest))? else {

@@ -287,7 +287,7 @@ impl World {
         if let Some((view, revision)) = self.view.take() {
             assert_same(&view, &self.states[&revision].rows);
         }
-        // A poisoned state gives no view.
+        // Taking a view fails once an earlier error has poisoned the state.
         let Ok(view) = self.state().view() else { return };
         let revision = self.state().applied().revision.map_or(0, Revision::get);
         assert_same(&view, &self.states[&revision].rows);
@@ -325,7 +325,8 @@ impl World {
     }
 }
 
-/// Ten seconds pass from entry to entry, so an order expires six entries later.
+/// Returns the revision and time of a log entry. Entries are ten seconds apart, so an unpaid order
+/// expires six entries after it was placed.
 fn stamp(revision: u64) -> Stamp {
     let now = Millis::new(i64::try_from(revision).unwrap_or(i64::MAX).saturating_mul(10_000));
     Stamp { revision: Revision::new(revision), now }

@@ -1,4 +1,4 @@
-//! Reads requests, and passes them on to a real server.
+//! Parses HTTP requests, and forwards them to a real S3 server.
 
 use std::collections::BTreeMap;
 use std::io::{BufRead as _, BufReader, Read as _, Write as _};

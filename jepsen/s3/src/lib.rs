@@ -49,7 +49,7 @@ impl Operation {
 pub enum Fault {
     /// An error document with this status and code.
     Error(u16, &'static str),
-    /// Status 200 and only the white space that keeps a slow request alive.
+    /// Status 200 with a body of only white space, which S3 sends to keep a slow request alive.
     Blank,
     /// The connection is closed before the request takes effect.
     Dropped,
@@ -63,8 +63,8 @@ pub enum Fault {
     Held,
     /// A list returns no keys, and a token for the rest. S3 may do that at any time.
     EmptyPage,
-    /// A list claims to be complete without any key, as in a store whose lists lag behind its
-    /// writes.
+    /// A list returns no keys and no continuation token, as in an eventually consistent store whose
+    /// lists lag behind its writes.
     Unlisted,
 }
 
@@ -183,7 +183,7 @@ impl S3 {
             Some(Fault::Error(status, code)) => encode(error(status, code)),
             Some(Fault::Blank) => encode(reply(200, "  \n")),
             Some(Fault::Unlisted) if is_list => encode(document("ListBucketResult", "")),
-            // A real server's tokens cannot be made up.
+            // An empty page needs a continuation token, which cannot be forged for a real server.
             Some(Fault::EmptyPage) if is_list && self.upstream.is_none() => {
                 encode(self.state().list(&request.query, 0))
             }

@@ -16,8 +16,8 @@ const PART_BYTES_MIN: usize = 5 << 20;
 pub(crate) type Reply = (u16, String, Vec<u8>);
 
 impl Request {
-    /// Returns the entity tag of the body. Fails unless the request has its checksum, which Object
-    /// Lock requires.
+    /// Returns the ETag of the body. Fails unless the request has a matching `Content-MD5` header,
+    /// which Object Lock requires.
     fn checked_tag(&self) -> Result<String, Reply> {
         let digest = Md5::digest(&self.body);
         match self.headers.get("content-md5") {
@@ -113,7 +113,8 @@ impl State {
     /// common prefix.
     pub(crate) fn list(&self, query: &BTreeMap<String, String>, keys: usize) -> Reply {
         let prefix = query.get("prefix").map_or("", String::as_str);
-        // A token is opaque to clients. Here it is the last key so far, after a count of the pages.
+        // The continuation token is opaque to clients. Here it is the number of pages returned so
+        // far, a space, and the last key returned.
         let token = query.get("continuation-token").and_then(|token| token.split_once(' '));
         let pages = token.map_or(0_u64, |(pages, _)| pages.parse().unwrap_or(0)) + 1;
         let after = token.map(|(_, key)| key).or_else(|| Some(query.get("start-after")?));

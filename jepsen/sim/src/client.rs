@@ -1,4 +1,5 @@
-//! Clients: the live harness's workloads, sent through each node's real router.
+//! Simulated clients. They run the same workloads as the tests on real processes, and send their
+//! requests through each node's real HTTP router.
 //!
 //! Requests use no sockets. After some latency, a request is passed to the router in the node's own
 //! runtime, and is lost if that runtime ends. A closed endpoint acts as a refused connection. A
@@ -42,7 +43,7 @@ pub struct ClientContext {
     pub recorder: Recorder,
     /// The workload that the clients run.
     pub workload: Mutex<Option<Box<dyn Workload>>>,
-    /// Ends all clients.
+    /// Set to stop all clients.
     pub over: AtomicBool,
     /// Longest pause between two requests of a client, in ms.
     pub think_ms: u64,
@@ -90,7 +91,7 @@ async fn serve(endpoint: Endpoint, request: Request) -> anyhow::Result<Response>
 }
 
 impl Client {
-    /// A client pinned to a node, or roaming.
+    /// Creates a client that uses the node `home` by default, or random nodes if that is `None`.
     pub fn new(context: &Arc<ClientContext>, rng: Rng, home: Option<usize>) -> Self {
         let process = context.recorder.process();
         Self { context: Arc::clone(context), rng, process, home, last: 0 }
@@ -174,7 +175,8 @@ impl Client {
         reply
     }
 
-    /// Does what the workload says until it is done.
+    /// Runs the workload's steps for the client `number`, until the workload is done or `over` is
+    /// set.
     pub async fn work(mut self, number: usize) {
         while !self.context.over.load(Ordering::Relaxed) {
             let now = Duration::from_nanos(self.context.time.now());
@@ -224,7 +226,7 @@ impl Client {
         bail!("{} {} at n{}: {last}", request.method, request.path, at + 1)
     }
 
-    /// All pages of a list, as staff.
+    /// Fetches every page of a list with the staff token, and returns all rows.
     pub async fn list(&mut self, at: usize, staff: &str, path: &str) -> anyhow::Result<Vec<Value>> {
         let mut rows = Vec::new();
         let mut cursor = String::new();

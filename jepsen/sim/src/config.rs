@@ -96,11 +96,11 @@ pub struct Config {
     pub retain_entries: u64,
     /// Time between checkpoints.
     pub checkpoint_interval: Duration,
-    /// Bytes between checkpoints.
+    /// The number of bytes written that triggers a checkpoint.
     pub checkpoint_bytes: usize,
-    /// Entries kept in memory, in bytes.
+    /// The size of the in-memory cache of log entries, in bytes.
     pub log_cache_bytes: usize,
-    /// Size of a file of the log.
+    /// The size of a log segment file, in bytes.
     pub log_segment_bytes: u64,
     /// The maximum number of in-flight commands.
     pub admission_queue: usize,
@@ -149,8 +149,8 @@ impl Config {
         }
     }
 
-    /// Draws the plan of a seed. Half of the seeds get the timings for which the product promises
-    /// availability: its defaults, and round trips of up to 40 ms.
+    /// Generates the configuration for a seed. Half of the seeds get the timings under which the
+    /// product guarantees availability: default timeouts, and round trips of up to 40 ms.
     pub fn draw(seed: u64) -> Self {
         let config = Self::with_drawn_timings(seed);
         let mut rng = Rng::of(seed, 7);

@@ -1,5 +1,5 @@
-//! The final phase of a run, as on live nodes: open orders are settled, every sale is sold out to
-//! fresh buyers, and every node is dumped for the checkers.
+//! The final phase of a simulated run, the same as with real processes: unpaid orders are settled,
+//! new buyers buy all remaining units, and each node's state is dumped for the checkers.
 
 use std::collections::BTreeMap;
 use std::path::Path;

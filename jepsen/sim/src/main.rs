@@ -134,8 +134,8 @@ fn range(text: &str) -> Result<std::ops::Range<u64>, String> {
 fn main() -> anyhow::Result<ExitCode> {
     let held = match Cli::parse().command {
         Verb::Run(args) => {
-            // The variable that arms a bug must be set before anything reads it, so this process
-            // runs itself again with it.
+            // The environment variable that enables a seeded bug must be set before anything reads
+            // it, so the process re-executes itself with the variable set.
             if let Some(bug) = &args.bug
                 && std::env::var_os(BUG).is_none()
             {
@@ -264,7 +264,7 @@ fn one(args: &RunArgs) -> anyhow::Result<bool> {
             }
             println!("\nfiles: {}", dir.display());
             println!("again: cargo run -- run --seed {seed}{bug} --verbose");
-            // The last line is for programs: `jepsen prove` reads it.
+            // `jepsen prove` parses this last line of the output.
             println!("violation: {violation}");
             Ok(false)
         }

@@ -1,4 +1,5 @@
-//! The nemesis: one fault after another, drawn from the seed, each undone after a while.
+//! The fault injector (nemesis). It injects a sequence of faults chosen by the seed, and undoes
+//! each after a while.
 //!
 //! Faults overlap. The nemesis never destroys a disk itself (only the operator does, when it
 //! replaces a member), so every acknowledged write must survive these faults.
@@ -428,7 +429,8 @@ impl Nemesis {
             }
             Fault::Clock => self.skew_clock(cluster, victim, now),
             Fault::ClockStep => {
-                // Holds last at least a minute, so they need this jump to expire within a run.
+                // An unpaid order holds its units for at least a minute, so without this jump no
+                // hold would expire within a run.
                 let ms = i64::try_from(self.rng.between(20_000, 90_000)).unwrap_or(0);
                 for host in &cluster.hosts {
                     host.controls.clock_base_us.fetch_add(ms * 1000, Ordering::Relaxed);

@@ -30,7 +30,8 @@ const WINDOW_BYTES: usize = 256 << 10;
 /// The range of TCP's retransmission delay after a link is healed, in ms.
 const RETRY_MS: (u64, u64) = (1, 400);
 
-/// The largest write that passes a link with a wrong MTU.
+/// The largest write that gets through a link with `drops_large` set, which simulates an MTU black
+/// hole.
 const SMALL_BYTES_MAX: usize = 1400;
 
 /// One direction between two machines.
@@ -192,7 +193,7 @@ impl Net {
         self.inner.lock().dark.get(machine).copied().unwrap_or(true)
     }
 
-    /// Breaks every connection of a machine, or of all.
+    /// Resets every connection of the machine `of`, or of all machines if that is `None`.
     pub fn reset_all(&self, of: Option<usize>) {
         let mut inner = self.inner.lock();
         inner.pipes.retain(|pipe| pipe.strong_count() > 0);

@@ -27,7 +27,7 @@ struct NodeHistory {
     /// The node's last observed state. It survives restarts, and is cleared when the disk is wiped.
     last: Option<Observed>,
     incarnation: u64,
-    /// The log as far as it was read, from the first entry that may still change.
+    /// The log entries read from this node so far, starting at the first that may still change.
     log: BTreeMap<u64, Written>,
     /// The log index up to which entries were compared with the committed ones.
     compared: u64,
@@ -78,7 +78,7 @@ impl Observer {
         }
     }
 
-    /// The last decided index.
+    /// Returns the highest log index known to be committed.
     pub fn decided(&self) -> u64 {
         self.decided.last_key_value().map_or(0, |(index, _)| *index)
     }
@@ -91,7 +91,8 @@ impl Observer {
         }
     }
 
-    /// The disk of a removed member was wiped: what it acknowledged is gone on purpose.
+    /// Forgets a machine's node after its member was removed and its disk wiped. Losing the entries
+    /// that it acknowledged is then expected.
     pub fn forget(&mut self, at: usize) {
         self.lose(at);
         if let Some(seen) = self.seen.get_mut(at) {
@@ -139,7 +140,7 @@ impl Observer {
         let again = seen.incarnation == incarnation;
         let before = seen.last.replace(now.clone());
         if !again {
-            // What was not synced may be gone; read the log anew.
+            // The node has restarted and may have lost unsynced entries, so its log is read again.
             seen.incarnation = incarnation;
             seen.log.clear();
             seen.compared = now.purged.map_or(0, |(_, index)| index);
@@ -312,7 +313,8 @@ impl Observer {
     }
 
     fn on_majority(&self, name: &str, now: &Observed, index: u64, written: Written) {
-        // While members change, a majority of the new ones says nothing about older entries.
+        // Skips the check while nodes disagree on the voters: an entry committed before a
+        // membership change need not be on a majority of the new voters.
         let agreed =
             self.seen.iter().filter_map(|s| s.last.as_ref()).all(|s| s.voters == now.voters);
         if !agreed {

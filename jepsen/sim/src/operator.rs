@@ -28,7 +28,7 @@ const REMOVALS_MAX: usize = 12;
 /// How many times the operator polls a new member that has not learned its id, before adding it
 /// again.
 const POLLS_MAX: usize = 20;
-/// How long, in ms, nobody notices that a disk was lost.
+/// The range of the delay, in ms, between the loss of a disk and the operator's reaction.
 const LOST_MS: (u64, u64) = (500, 4_000);
 
 /// The state of member replacement, shared by the driver, the nemesis and the operator.
@@ -134,8 +134,8 @@ impl Operator {
     async fn replace(&mut self, at: usize) -> bool {
         if !self.is_gone(at) {
             let Some(id) = self.id_of(at) else { return false };
-            // Loses a disk only if the cluster reports that it can lose a member, because the last
-            // membership change may be incomplete.
+            // Destroys or damages the disk only if the cluster reports that it can tolerate losing
+            // a member. The previous membership change may still be incomplete.
             let wished = self.rng.per_mille(400);
             let lost = wished && self.can_lose_one(at).await;
             if lost {
@@ -150,7 +150,8 @@ impl Operator {
             }
             self.trace.event("operator", &format!("removes n{}, member {id}", at + 1));
             let mut removed = self.remove(at, id).await;
-            // A removal that another leader finishes leaves a learner, and has to be repeated.
+            // Keeps retrying if the disk is gone or the removal has begun. If leadership changes
+            // during a removal, the member is left as a learner and must be removed again.
             while !removed && (lost || self.is_half_removed(id)) {
                 removed = self.remove(at, id).await;
             }
@@ -213,7 +214,8 @@ impl Operator {
     /// Adds the machine's node to the cluster and promotes it, retrying until it is a voter.
     async fn add(&mut self, at: usize) {
         let name = format!("n{}", at + 1);
-        // Each new member id is higher, and a lagging node may still report an older one.
+        // The highest member id seen for this node. Ids only increase, so a lower one comes from a
+        // lagging node and is ignored.
         let mut newest = 0;
         let mut looks = 0;
         loop {
@@ -256,12 +258,13 @@ impl Operator {
             }
             looks += 1;
             if looks > POLLS_MAX {
-                // It was added and never learned its id: as the error says, remove and add again.
+                // The node was added but never learned its member id. Removes it and adds it again,
+                // as the product's error message advises.
                 looks = 0;
                 self.trace.event("operator", &format!("takes member {id} back"));
                 if self.remove(at, id).await {
-                    // The node may have learned its id by now but no peers, so it cannot find out
-                    // that it was removed.
+                    // The node may have learned its id by now, but not its peers' addresses. It
+                    // would then never find out that it was removed, so its disk is wiped.
                     self.wipe(at).await;
                 }
             }

@@ -1,4 +1,4 @@
-//! Many seeds, each in a process of its own with a limit of real time.
+//! Runs many seeds, each in its own process with a wall-clock time limit.
 //!
 //! The clocks of this process are frozen (see `main`), so real time is read from the kernel.
 

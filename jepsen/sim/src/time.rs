@@ -22,7 +22,7 @@ pub struct VirtualTime {
 }
 
 impl VirtualTime {
-    /// Begins now; to be called outside of any runtime.
+    /// Starts virtual time at zero. Must be called outside any tokio runtime.
     pub fn begin() -> Self {
         Self { origin: Instant::now(), now: Arc::new(AtomicU64::new(0)) }
     }
@@ -44,7 +44,7 @@ impl VirtualTime {
         u64::try_from(here.as_nanos()).unwrap_or(u64::MAX)
     }
 
-    /// An instant of virtual time, for timers.
+    /// Converts a virtual time in ns to an `Instant`, for use with timers.
     pub fn instant(&self, ns: u64) -> Instant {
         self.origin + Duration::from_nanos(ns)
     }

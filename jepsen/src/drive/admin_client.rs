@@ -86,7 +86,8 @@ impl AdminClient {
         Ok(answer.body.unwrap_or_default())
     }
 
-    /// Repeats a request until it is carried out or refused, or the time is up.
+    /// Retries a request on network errors, 5xx and 429, and returns the first other response.
+    /// Fails after `PATIENCE`.
     pub fn send(&mut self, api: SocketAddr, request: &Request) -> anyhow::Result<Response> {
         let began = Instant::now();
         let mut last = String::new();
@@ -165,7 +166,7 @@ impl AdminClient {
         self.write(api, &request).map(drop)
     }
 
-    /// Turns on withdrawals from the contract in the shop's profile.
+    /// Enables the buyer's right of withdrawal (cancelling a purchase) in the shop's settings.
     pub fn offer_withdrawal(&mut self, api: SocketAddr) -> anyhow::Result<()> {
         let version =
             self.get(api, "/v1/shop")?["version"].as_u64().context("a shop without version")?;
@@ -174,7 +175,8 @@ impl AdminClient {
         self.write(api, &request).map(drop)
     }
 
-    /// The state hash of every one of `nodes` members at one revision, once all of them report it.
+    /// Polls until `nodes` members report their state hash at the same revision. Returns that
+    /// revision and the hashes by node name.
     pub fn hashes(
         &mut self,
         api: SocketAddr,

@@ -1,4 +1,5 @@
-//! One run in a process of its own: if the harness crashes, that is one failed run in a table.
+//! Executes `jepsen run` in a child process, so that a crash of the harness fails only that run and
+//! not the whole series.
 
 use std::fs::{self, File};
 use std::os::unix::process::CommandExt as _;
@@ -84,7 +85,7 @@ pub struct FinishedRun {
     pub output: Vec<String>,
 }
 
-/// Runs `jepsen run` with these arguments. Its output is kept beside the store while it runs.
+/// Runs `jepsen run` with these arguments. While it runs, its output goes to a file in `store`.
 pub fn run(arguments: &[String], seconds: u64, store: &Path) -> anyhow::Result<FinishedRun> {
     fs::create_dir_all(store).with_context(|| format!("cannot create {}", store.display()))?;
     let place = store.join(format!("{}.out", run_metadata::utc_now()?));

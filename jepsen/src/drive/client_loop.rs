@@ -29,7 +29,7 @@ pub struct LiveRun {
     pub nodes: Vec<(String, SocketAddr)>,
     /// The staff token.
     pub staff: String,
-    /// Ends the faults: the rest of the plan is skipped.
+    /// Set to stop fault injection. The remaining planned faults are skipped.
     pub done: AtomicBool,
 }
 
@@ -47,13 +47,13 @@ pub struct ClientLoop<'a> {
     client: HttpClient,
     seed: Seed,
     process: u64,
-    /// The node it is pinned to; `None` if it roams.
+    /// The node that it uses by default, or `None` to pick a random node for each request.
     home: Option<usize>,
     last: usize,
 }
 
 impl<'a> ClientLoop<'a> {
-    /// A client pinned to a node, or roaming.
+    /// Creates a client that uses the node `home` by default, or random nodes if that is `None`.
     pub fn new(live: &'a LiveRun, seed: Seed, home: Option<usize>) -> Self {
         let process = live.recorder.process();
         let client = HttpClient::new(CLIENT_DEADLINE);
@@ -103,7 +103,7 @@ impl<'a> ClientLoop<'a> {
         reply
     }
 
-    /// Does what the workload says until it is done, or until `ended`.
+    /// Runs the workload's steps until the workload is done or `ended` is set.
     pub fn work(&mut self, workload: &Mutex<Box<dyn Workload>>, client: usize, ended: &AtomicBool) {
         let lock = || workload.lock().unwrap_or_else(PoisonError::into_inner);
         while !ended.load(Ordering::Relaxed) {

@@ -91,8 +91,8 @@ pub fn sell_out(
     Ok(())
 }
 
-/// Reads the outcome of every draw, and its places, from every node. The last read was more than a
-/// second ago, so no node has it cached.
+/// Reads the outcome of every draw (raffle), and its ranked list of places, from every node. The
+/// previous read was more than a second ago, so no node answers from its cache.
 pub fn read_outcomes(live: &LiveRun, sales: &[Sale]) {
     let mut client_loop = ClientLoop::new(live, Seed::new(1), None);
     let level = client_loop.until_known(&outcome::level(&live.staff)).number("level");
@@ -138,8 +138,8 @@ pub fn settle_payments(
     wait_for_calls(admin, api)
 }
 
-/// Ends the other shop's faults, and advances the test clock until no order awaits payment and the
-/// cluster has learned the result of every payment link.
+/// Ends the faults of `shop`, the mock external shop in which buyers pay. Then advances the test
+/// clock until no order awaits payment and the cluster knows the result of every payment link.
 pub fn settle_links(
     admin: &mut AdminClient,
     api: SocketAddr,

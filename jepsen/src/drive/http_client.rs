@@ -15,7 +15,7 @@ use crate::record::http::{Lost, Request, Response};
 /// Largest response that is accepted. A page of a hundred orders is far smaller.
 const ANSWER_BYTES_MAX: usize = 8 << 20;
 
-/// The connections of one process.
+/// An HTTP client with at most one keep-alive connection per node.
 #[derive(Debug)]
 pub struct HttpClient {
     deadline: Duration,
@@ -220,7 +220,8 @@ mod tests {
         let lost = client.send(address, &request).unwrap_err();
         assert!(matches!(lost, Lost::AfterFirstByte(_)), "{lost:?}");
         served.join().unwrap();
-        // A process that another test is just starting may still hold a copy of the listener.
+        // Retries until the port refuses connections: a child process that another test has just
+        // forked may still hold a copy of the listening socket.
         let deadline = Instant::now() + Duration::from_secs(20);
         while let Err(Lost::AfterFirstByte(error)) = client.send(address, &request) {
             assert!(Instant::now() < deadline, "{error}");

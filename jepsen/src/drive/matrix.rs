@@ -106,8 +106,8 @@ fn plan(grid: &Grid) -> Vec<(usize, Vec<String>)> {
         .into();
         arguments.extend(grid.further.iter().cloned());
         if !grid.alternate.is_empty() {
-            // Shifted by row, column and round, so that no nemesis always gets the same
-            // alternative.
+            // Rotates through the alternate arguments by workload, nemesis and repetition, so that
+            // no nemesis always gets the same ones.
             let round = usize::try_from(at).unwrap_or(0) / count.max(1);
             let columns = grid.nemeses.len().max(1);
             let turn = (cell / columns + cell % columns + round) % grid.alternate.len();

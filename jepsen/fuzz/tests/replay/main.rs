@@ -48,7 +48,7 @@ fn the_corpus_of_every_fuzz_target_has_both_accepted_and_refused_inputs() {
     }
 }
 
-/// A new kind of row or command is not fuzzed before it has a seed.
+/// The fuzzer is unlikely to reach a new command or table unless a seed input contains it.
 #[test]
 fn the_fuzz_corpus_has_a_seed_input_for_every_command_and_every_table() {
     let seeds = |target| corpus(target).into_iter().map(|file| fs::read(file).unwrap());
@@ -99,7 +99,8 @@ fn every_fuzz_target_has_a_source_file_and_a_corpus_directory_of_the_same_name()
     }
 }
 
-/// The pictures were written by Pillow. All but those called `none` are at 47 degrees north.
+/// The pictures were generated with Pillow. All except those named `none` have a GPS position at
+/// latitude 47 degrees north, which `traces` matches in its various encodings.
 #[test]
 fn stripping_gps_metadata_from_a_picture_keeps_its_pixels_and_orientation() {
     let decoded = |file: &[u8]| {

@@ -21,7 +21,7 @@ use crate::trace::Trace;
 
 /// How long each phase is watched: several election timeouts.
 const PHASE: Duration = Duration::from_secs(6);
-/// How long the leader's links are gone.
+/// How long the leader's links are cut in the brief link failure.
 const BLIP: Duration = Duration::from_millis(300);
 /// The interval between two buyers in a busy cluster.
 const ARRIVAL: Duration = Duration::from_millis(40);

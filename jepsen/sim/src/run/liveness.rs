@@ -49,13 +49,15 @@ struct Progress {
 }
 
 impl Run {
-    /// Runs the phase, after the chaos. The caller heals the cluster afterwards.
+    /// Runs the liveness phase, which follows fault injection. The caller heals the cluster
+    /// afterwards.
     pub(super) fn liveness(&mut self, buyers: &Buyers) -> anyhow::Result<()> {
         self.finish_replacement()?;
         let mut rng = Rng::of(self.config.seed, 8);
         let (majority, others) = self.draw_majority(&mut rng);
         self.nemesis.heal_only(&mut self.cluster, &majority);
-        // The short limit applies only if none of the others runs, which is rare by chance alone.
+        // Kills all nodes outside the majority in 30% of runs. The shorter `BOUND` applies only if
+        // none of them is running, and random faults alone would rarely test that.
         let are_killed = rng.per_mille(300);
         for &at in &others {
             if are_killed {
@@ -77,7 +79,8 @@ impl Run {
 
         let began = self.cluster.time.now();
         let (bound, noticed_by) = self.limits(&others, struck_at);
-        // Goes on for a while after the first purchases, because a faulty node may disturb again.
+        // Keeps checking for a while after the first purchases, because a faulty node may disrupt
+        // the majority again.
         let end = began + ns(rng.time(500, 12_000));
         loop {
             let now = self.cluster.time.now();
@@ -105,8 +108,8 @@ impl Run {
         }
     }
 
-    /// Lets the operator finish replacing a member, so that every node is a voter. That needs a
-    /// healed cluster, and so ends the faults of the chaos.
+    /// Lets the operator finish replacing a member, so that every node is a voter. That requires
+    /// healing the cluster, so new faults are injected for a while afterwards.
     fn finish_replacement(&mut self) -> anyhow::Result<()> {
         self.replacement.closed.store(true, Ordering::Relaxed);
         if !self.replacement.has_begun.load(Ordering::Relaxed) {
@@ -180,7 +183,8 @@ impl Run {
             let host = &self.cluster.hosts[at];
             let is_reached = (0..self.config.nodes).all(|it| self.cluster.net.is_clear(at, it));
             if host.runs() && host.paused_until != u64::MAX {
-                // It may win an election at any time, and only then does its fault show.
+                // A faulty node that is still running may become leader at any time, and only then
+                // does its fault affect buyers. So the longer limit applies throughout.
                 bound = silence_bound;
             } else if host.runs() || self.cluster.net.is_dark(at) || !is_reached {
                 noticed_by = struck_at + ns(silence_bound);

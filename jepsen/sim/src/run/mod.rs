@@ -57,9 +57,9 @@ const CALM: Duration = Duration::from_secs(10);
 const CLIENT_DEADLINE: Duration = Duration::from_secs(2);
 /// The number of customers per client.
 const CUSTOMERS: usize = 60;
-/// Fresh buyers of the sell-out phase.
+/// The number of customers who are reserved for the final sell-out, and buy nothing before it.
 const FRESH: usize = 100;
-/// Clients that sell what is left.
+/// The number of clients that buy the remaining units in the final sell-out.
 const SELLERS: usize = 8;
 /// The interval at which a random node's rows are checked against the domain's invariants.
 const INSPECT_EVERY: Duration = Duration::from_secs(4);
@@ -119,7 +119,7 @@ struct Run {
     inspected: u64,
 }
 
-/// Runs a seed; `dir` gets the run directory.
+/// Runs the simulation for one seed, and writes the run's files to `dir`.
 pub fn run(
     config: &Config,
     dir: &Path,
@@ -260,7 +260,8 @@ impl Run {
             !Operator::is_needed(&run.replacement)
         })?;
         self.until("every member is ready", RECOVERY_LIMIT, Self::is_ready)?;
-        // The rest of the run sends many requests one after another, and has no faults.
+        // Minimizes latency to save time: the rest of the run has no faults, and sends many
+        // sequential requests.
         self.cluster.net.set_latency((1, 1));
 
         if let Some(workload) = context.workload.lock().as_mut() {
@@ -401,7 +402,8 @@ impl Run {
             self.replacement.gone.lock().push(at);
             return;
         }
-        // After a failed sync nobody knows what is on the disk.
+        // After a failed sync, the contents of the disk are undefined, so the restart sometimes
+        // loses part of the unsynced data.
         let lost = self.rng.per_mille(300).then(|| Policy::KeepSome(self.rng.draw()));
         self.cluster.stop(at, lost);
         self.nemesis.restart_later(&mut self.cluster, at);
@@ -507,7 +509,7 @@ impl Run {
         why
     }
 
-    /// Checks all rows of a disk as the next process would find them.
+    /// Checks the consistency of all rows on a copy of a node's disk, as a restart would find them.
     fn inspect(&mut self, at: usize) {
         let Some(host) = self.cluster.hosts.get(at).filter(|host| host.node.is_some()) else {
             return;

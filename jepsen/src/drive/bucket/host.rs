@@ -160,7 +160,8 @@ impl Host {
         Ok(alarms.iter().filter_map(|alarm| Some(alarm["name"].as_str()?.to_owned())).collect())
     }
 
-    /// Returns whether this host has counted a call that did not wait for the bucket.
+    /// Returns whether this host's metrics show an external call that went ahead without waiting
+    /// for the upload to the backup bucket.
     pub(super) fn has_bypassed_bucket(&self) -> bool {
         let request = format!("GET /metrics HTTP/1.1\r\nhost: {}\r\n\r\n", self.api);
         let response = HttpClient::new(RESPONSE_TIME).exchange(self.api, request.as_bytes());

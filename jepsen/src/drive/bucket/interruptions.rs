@@ -1,4 +1,6 @@
-//! Interrupts a reopening before and after each of its requests to the bucket and the provider,
+//! Tests that `reopen`, which puts a restored shop back in service, can be interrupted safely.
+//!
+//! Interrupts it before and after each of its requests to the bucket and the payment provider,
 //! reruns it, and records the result. Each case starts from the same data, bucket contents and
 //! provider transactions.
 
@@ -85,7 +87,8 @@ struct Start<'a> {
 /// Restores the lost shop, and reopens it once cleanly and once for each case.
 pub(super) fn run(world: &World, sale: &str, plan: &Plan) -> anyhow::Result<()> {
     let host = world.restore("--connections keep")?;
-    // Reconciles first, so that those requests are not counted as the reopening's.
+    // The dry run reconciles payments with the provider, so that those requests are not counted
+    // among the ones to interrupt.
     host.run("reopen --dry-run")?;
     host.process.kill();
     copy_folder(&host.folder(), &world.program.dir.join("start"))?;

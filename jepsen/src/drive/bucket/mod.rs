@@ -41,7 +41,7 @@ pub struct Plan {
     pub server: Option<SocketAddr>,
     /// The seeded bug to arm in a fault build, if any.
     pub bug: Option<String>,
-    /// Under [`Nemesis::Interrupted`], only one of this many cases is run.
+    /// Under [`Nemesis::Interrupted`], only every n-th case is run, where n is this value.
     pub stride: usize,
 }
 

@@ -15,7 +15,7 @@ use crate::judge::check::bucket::CLOSING_ALARMS;
 use crate::seed::Seed;
 
 const UNITS: u64 = 12;
-/// More buyers than units, so that any unit which a shop believes to be free is taken.
+/// Twice as many buyers as units, so that every unit that a shop considers available gets sold.
 const BUYERS: u64 = 2 * UNITS;
 const KEEP: &str = "--connections keep";
 /// The flags for a restore while an old host is still running.
@@ -54,7 +54,7 @@ impl Nemesis {
     }
 }
 
-/// Runs a plan's nemesis against a new shop, and fills the world's record.
+/// Runs the plan's failure scenario against a new shop, and records the results in `world`.
 pub(super) fn run(world: &World, plan: &Plan) -> anyhow::Result<()> {
     let count = if plan.nemesis == Nemesis::Clone { 1 } else { plan.hosts };
     let hosts = world.found(count)?;
@@ -96,8 +96,9 @@ impl Shop<'_> {
         world.set_weather(Weather::Down);
         self.sell_some(2)?;
         world.set_weather(Weather::Flaky);
-        // The restart resets the count of unprotected calls, so the next payments wait for the
-        // bucket to catch up.
+        // During the outage, payments went ahead without waiting for their upload to the bucket. A
+        // restart resets the count of those calls, and the next payments wait for the bucket to
+        // catch up.
         self.restart_hosts()?;
         self.sell_some(3)?;
         world.check_health(self.hosts[0], "the shop with a flaky bucket")?;
@@ -170,7 +171,8 @@ impl Shop<'_> {
         self.sell_some(3)?;
         let new = world.restore(KEEP_BY_FORCE)?;
 
-        // Blocks the reopening's claim upload, after its checks have found no problem.
+        // `reopen` runs its checks, and then uploads a claim file to take over the bucket. Blocks
+        // that upload, so that the old shop can take payments between the two steps.
         let meeting = Arc::new(Barrier::new(2));
         let held = Mutex::new(Some(Arc::clone(&meeting)));
         world.bucket.state().chooser = Some(Arc::new(move |operation, key: &str| {
@@ -206,7 +208,8 @@ impl Shop<'_> {
         self.sell_some(3)?;
         wait_until_quiet(world)?;
         world.lose(self.hosts);
-        // A clone that starts first cannot find the original, and records its own address.
+        // Starts the clone first. It then cannot find the original running, and records its own
+        // address in place of the original's.
         let clone = original.clone_machine()?;
         clone.start()?;
         original.start()?;
@@ -236,7 +239,8 @@ impl Shop<'_> {
         }
         world.check_health(real, "the real shop beside a copy")?;
 
-        // This copy believes that it is the real shop, but never writes to the real bucket folder.
+        // Restored with its connections, this copy acts as the real shop. Its backup connection is
+        // replaced, so it never writes to the real shop's folder in the bucket.
         let trial = world.restore(KEEP_BY_FORCE)?;
         trial.run("connection remove backup")?;
         trial.run("reopen --yes --force")?;

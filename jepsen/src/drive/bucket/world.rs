@@ -29,7 +29,7 @@ const BUCKET_SECRET: &str = "jepsen-secret";
 /// How long a shop may take to record the payments that were under way when it was lost.
 const SETTLE_TIME: Duration = Duration::from_secs(20);
 
-/// How the bucket treats requests.
+/// The bucket's simulated health, which determines the faults injected into its requests.
 #[derive(Clone, Copy, Debug)]
 pub(super) enum Weather {
     Calm,
@@ -42,7 +42,7 @@ pub(super) enum Weather {
     Down,
 }
 
-/// The outside world of one run.
+/// The external services and shared state of one run.
 pub(super) struct World {
     pub(super) program: Program,
     pub(super) bucket: S3,
@@ -198,8 +198,8 @@ impl World {
 
     /// Records whether a shop that should be healthy can open a sale, and sell from it.
     pub(super) fn check_health(&self, host: &Host, subject: &str) -> anyhow::Result<()> {
-        // A payment makes the shop check its bucket, so any alarm that would close it is raised by
-        // then.
+        // A payment makes the shop check its bucket, so after these purchases it has raised any
+        // alarm that would stop it from selling.
         let sells = match self.open_sale(host, 3) {
             Ok(sale) => self.sell_out(&[host], &sale, 3)? > 0,
             Err(_) => false,
@@ -222,7 +222,8 @@ impl World {
         self.provider.wait_until_idle();
     }
 
-    /// Notes whether the bucket has been slower than planned for any of these hosts.
+    /// Records whether the bucket was unexpectedly slow, so that one of these hosts made an
+    /// external call without waiting for its upload.
     pub(super) fn note_lateness(&self, hosts: &[&Host]) {
         if hosts.iter().any(|host| host.has_bypassed_bucket()) {
             self.record().was_bucket_late = true;

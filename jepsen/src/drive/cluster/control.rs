@@ -1,6 +1,7 @@
-//! The control socket of a fault build: one JSON object per line in, one out.
+//! Client for the control socket of a node built with fault injection. Each request and each
+//! response is one line of JSON.
 //!
-//! A fresh connection for every request: the node may have died since the last one.
+//! Every request opens a new connection, because the node may have died since the last one.
 
 use std::io::{BufRead, BufReader, Write};
 use std::os::unix::net::UnixStream;

@@ -196,7 +196,8 @@ fn wire(run: u32, at: usize) -> String {
     format!("{PREFIX}{run}v{}", at + 1)
 }
 
-/// A subnet per run, so that two runs do not collide. 10.199.0.0/16 holds 256.
+/// Returns the IP address of the node `at`. Each run uses one of the 256 subnets of 10.199.0.0/16,
+/// chosen by its process id, so that concurrent runs rarely collide.
 fn address(run: u32, at: usize) -> Ipv4Addr {
     let [.., run] = run.to_be_bytes();
     Ipv4Addr::new(10, 199, run, u8::try_from(at + 1).unwrap_or(HOST))

@@ -1,12 +1,13 @@
 //! The links between the nodes, behind one trait, so that a fault need not know how they are
 //! broken.
 //!
-//! `cut(from, to)` means that nothing from `from` reaches `to`. A connection carries requests one
-//! way and responses the other, so with a one-way cut the requests of the other direction arrive
-//! and their responses are lost. There are four back-ends: [`Direct`] (nothing can be broken), the
-//! [`proxy`](super::proxy) (no privileges), [`netns`](super::netns) (root; half-open connections
-//! and random loss) and [`wan`](super::wan) (root; distant hosts). [`NoopNetwork`] wraps any of
-//! them and breaks nothing: a run that claims faults with it must not count.
+//! `cut(from, to)` means that nothing from `from` reaches `to`. Requests from `to` still reach
+//! `from`, but their responses are lost.
+//!
+//! There are four back-ends: [`Direct`] (nothing can be broken), the [`proxy`](super::proxy) (no
+//! privileges), [`netns`](super::netns) (root; half-open connections and random loss) and
+//! [`wan`](super::wan) (root; distant hosts). [`NoopNetwork`] wraps any of them and ignores all
+//! faults. It tests the harness, which must not pass a run whose faults had no effect.
 
 use std::any::Any;
 use std::fmt;
@@ -91,7 +92,8 @@ pub trait Network: Any + fmt::Debug + Send {
     /// Where each node listens, by index.
     fn addresses(&self) -> Vec<Addresses>;
 
-    /// The address that `from` must dial to reach `to`; `None`: its own address.
+    /// Returns the address that `from` must dial to reach `to`, or `None` to dial the peer address
+    /// of `to` directly.
     fn dial(&self, from: usize, to: usize) -> Option<SocketAddr>;
 
     /// Returns a command that runs `program` in the network environment of the node `at`.

@@ -98,7 +98,8 @@ pub fn log_time_ms(api: SocketAddr, token: &str) -> Option<i64> {
     timestamp::unix_ms(body.get("now")?.as_str()?)
 }
 
-/// A gauge or counter of `GET /metrics`, without its prefix: `clock_offset_seconds`.
+/// Reads a gauge or counter from `GET /metrics`. `name` omits the product's prefix, for example
+/// `clock_offset_seconds`.
 pub fn metric(api: SocketAddr, name: &str) -> Option<f64> {
     let mut stream = TcpStream::connect_timeout(&api, ANSWER_LIMIT).ok()?;
     stream.set_read_timeout(Some(ANSWER_LIMIT)).ok()?;

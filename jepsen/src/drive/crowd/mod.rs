@@ -1,6 +1,6 @@
-//! The buyers of the `pages` workload, a drop through the storefront. Ten buyers arrive per second,
-//! each at one node. They open the sale, click Buy, and pay with the sandbox provider if they got a
-//! unit.
+//! The buyers of the `pages` workload, a flash sale through the HTML storefront. Ten buyers arrive
+//! per second, each at one node. They open the sale, click Buy, and pay with the sandbox provider
+//! if they got a unit.
 
 mod browser;
 

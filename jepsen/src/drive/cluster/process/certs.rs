@@ -1,4 +1,4 @@
-//! Certificates between the nodes, made with the product's own commands.
+//! TLS certificates for connections between nodes, created with the product's `certs` commands.
 
 use std::fs;
 use std::path::{Path, PathBuf};

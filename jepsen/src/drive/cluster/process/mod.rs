@@ -1,8 +1,9 @@
-//! Starts, kills, pauses and stops the nodes of one run. Each node has its directory, ports and
-//! log, and a fault build has its control socket.
+//! Starts, kills, pauses and stops the nodes of one run. Each node has its own directory, ports and
+//! log, and a control socket if it is built with fault injection (a fault build).
 //!
-//! The run starts with the founders. Spare nodes have ports of their own and join when a fault adds
-//! them. A `silent` cluster ignores every fault: runs that claim faults with it must not count.
+//! The run starts with the founders, the initial members. Spare nodes have their own ports, and
+//! join when a fault adds them. A `silent` cluster ignores every fault. It tests the harness, which
+//! must not pass a run whose faults had no effect.
 
 pub mod certs;
 
@@ -75,9 +76,9 @@ pub struct Node {
     pub data_dir: PathBuf,
     /// Which binary it runs at its next start.
     pub build: Build,
-    /// Whether it belongs to the cluster and must run once everything is healed.
+    /// Whether it is a member of the cluster, and so must be running once all faults are healed.
     pub is_wanted: bool,
-    /// Whether it may form the cluster: its directory was never wiped.
+    /// Whether it starts with `--bootstrap`. True for a founder until its files are wiped.
     pub bootstrap: bool,
     /// Whether it starts as a container does, with `--form-or-join`.
     pub forms_or_joins: bool,
@@ -311,7 +312,7 @@ impl Cluster {
         if self.silent { Ok(()) } else { self.force_kill(at) }
     }
 
-    /// Kills a node's process, also in a silent cluster.
+    /// Kills a node's process, even if the cluster is `silent` (ignores faults).
     pub fn force_kill(&mut self, at: usize) -> anyhow::Result<()> {
         let Some(mut child) = self.node_mut(at)?.child.take() else { return Ok(()) };
         if let Some(status) = child.try_wait()? {
@@ -386,8 +387,8 @@ impl Cluster {
         Ok(take_exited)
     }
 
-    /// Sends a request to a node's control socket; in a silent cluster only a request for its
-    /// status.
+    /// Sends a request to a node's control socket. If the cluster is `silent` (ignores faults),
+    /// only asks for the node's status instead.
     pub fn control(&self, at: usize, request: &Value) -> anyhow::Result<Value> {
         let socket = &self.node(at)?.socket;
         if self.silent { control::status(socket) } else { control::send(socket, request) }
@@ -407,7 +408,7 @@ impl Cluster {
         if node.disk.is_none() && node.data_dir.exists() {
             fs::remove_dir_all(&node.data_dir)?;
         } else if node.disk.is_some() {
-            // The directory itself is the mount point.
+            // The directory is a mount point and cannot be removed, so only its contents are.
             for entry in fs::read_dir(&node.data_dir)? {
                 let path = entry?.path();
                 if path.is_dir() { fs::remove_dir_all(path)? } else { fs::remove_file(path)? }

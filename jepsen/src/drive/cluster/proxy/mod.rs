@@ -171,7 +171,8 @@ impl Network for Proxy {
         self.lane(from, to)?.change(|rules| rules.cut = Some(how));
         let link = self.links.get(&(from, to)).context("no such link")?;
         if how == CutMode::Refuse {
-            // Refused attempts cannot be counted, closed connections can.
+            // The proxy never sees refused connection attempts, so only the connections that it
+            // closes here count as lost traffic.
             link.wake();
             let ended = link.shared.end(|_| true);
             self.lane(from, to)?.change(|rules| rules.traffic.lost += ended);
@@ -258,7 +259,7 @@ fn listen_on(shared: &Arc<Shared>, at: SocketAddr, first: TcpListener) {
             drop(shared.there.wait_until(|rules| rules.cut != Some(CutMode::Refuse)));
             listener = TcpListener::bind(at).ok();
             if listener.is_none() {
-                // An outgoing connection of this machine took the port for a moment.
+                // The port is briefly in use as the source port of another connection, so retry.
                 shared.there.wait_at_most(Duration::from_millis(50));
             }
             continue;
@@ -267,7 +268,7 @@ fn listen_on(shared: &Arc<Shared>, at: SocketAddr, first: TcpListener) {
         let cut = shared.there.rules().cut;
         match cut {
             Some(CutMode::Refuse) => listener = None,
-            // Closed before its first byte is read, so that the byte is answered with a reset.
+            // Drops the connection unread, so that the client's first byte triggers a TCP reset.
             Some(CutMode::Reset) => shared.there.change(|rules| rules.traffic.lost += 1),
             Some(CutMode::Blackhole) | None => shared.carry(near),
         }
@@ -364,7 +365,8 @@ fn pump(lane: &Lane, pair: &Pair, mut from: &TcpStream, mut to: &TcpStream) {
 }
 
 impl Lane {
-    /// Counts a chunk; returns whether it is forwarded. Nothing counts as carried after a cut.
+    /// Adds a chunk to the traffic counters, and returns whether to forward it. On a cut lane, it
+    /// counts as lost and is not forwarded.
     fn admits(&self, bytes: u64) -> bool {
         let mut rules = self.rules();
         if rules.cut.is_some() {
@@ -422,7 +424,7 @@ impl Journal {
             line.extend(event.clone());
         }
         let mut out = self.out.lock().unwrap_or_else(PoisonError::into_inner);
-        // A failed write shows as a missing line; the history has the facts.
+        // Write errors are ignored: this log is only diagnostic, and verdicts rely on the history.
         _ = writeln!(out, "{line}").and_then(|()| out.flush());
     }
 }

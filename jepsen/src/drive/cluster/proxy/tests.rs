@@ -150,7 +150,8 @@ fn a_bandwidth_limit_slows_the_transfer() {
     proxy.shape(0, 1, Shape { bytes_per_s: 20_000, ..Shape::default() }).unwrap();
     let started = Instant::now();
     echoes(&mut stream, &[1; 6_000]);
-    // Three chunks of 2 000 bytes; the last one is not waited for.
+    // The data goes in three chunks of 2,000 bytes, with a 100 ms pause after each. The echo is
+    // complete before the last pause ends.
     assert!(started.elapsed() >= Duration::from_millis(200), "{:?}", started.elapsed());
     assert!(proxy.traffic(0, 1).unwrap().slowed >= 3);
 }

@@ -1,8 +1,8 @@
-//! Hosts at a distance: one network namespace per node, with a delay line between them. Needs root,
-//! `ip` and a kernel with VXLAN.
+//! Simulates a wide-area network: one network namespace per node, and a relay that delays the
+//! packets between them. Needs root, `ip` and a kernel with VXLAN.
 //!
 //! Each node routes what it sends to other nodes into a VXLAN tunnel that ends at the [`relay`]. So
-//! every packet pays the delay, those of TCP and TLS handshakes too, and the kernel needs no
+//! every packet is delayed, including those of TCP and TLS handshakes, and the kernel needs no
 //! `netem`. Clients reach the nodes over the bridge, without delay.
 
 pub mod relay;

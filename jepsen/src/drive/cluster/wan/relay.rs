@@ -1,5 +1,5 @@
-//! The delay line between distant hosts: it holds each packet of their tunnels for half a round
-//! trip, and drops those that a fault does not let through.
+//! The relay that simulates distance between hosts. It delays each tunnelled packet by half the
+//! round-trip time, and drops packets according to the active fault.
 //!
 //! Packets from one node to another stay in order.
 
@@ -101,7 +101,7 @@ fn receive(socket: &UdpSocket, shared: &Weak<Mutex<Line>>, mut lanes: Vec<Vec<La
             continue;
         };
         if let Some(due) = locked(&state).arrival(packet, Instant::now(), &mut lane.free_at) {
-            // The thread of a lane lives as long as its queue.
+            // Ignores the result: the lane's thread runs until this sender is dropped.
             _ = lane.queue.send((due, datagram.to_vec()));
         }
     }
