@@ -13,7 +13,8 @@ use anyhow::{Context, ensure};
 
 use crate::record::inspect;
 
-/// Moves the key and the data directories of an earlier run into a prepared one.
+/// Copies the master key and moves the data directories from the run directory `previous` to `dir`,
+/// and adds the new peer addresses to the `cluster.toml` in `dir`.
 pub fn take_data(previous: &Path, dir: &Path) -> anyhow::Result<()> {
     let data = previous.join("data");
     ensure!(data.is_dir(), "{} has no data directories to continue with", previous.display());
@@ -29,8 +30,8 @@ pub fn take_data(previous: &Path, dir: &Path) -> anyhow::Result<()> {
 /// How long the state stays unchanged after a run: no paid order ships, and no receipt expires.
 const SAME_FOR: Duration = Duration::from_hours(23);
 
-/// Compares the state after the start with the state at the end of the earlier run, and describes
-/// each loss. `revision` and `hashes` are what the nodes report now.
+/// Compares the state of the restarted cluster with the state in which the earlier run left it, and
+/// describes each loss. `revision` and `hashes` are what the nodes report now.
 pub fn missing_state(
     previous: &Path,
     (revision, hashes): &(u64, BTreeMap<String, String>),

@@ -1,5 +1,7 @@
-//! One run: nodes, clients and a nemesis run side by side; then the cluster is healed, left alone,
-//! sold out, dumped, stopped, inspected and judged.
+//! Executes one run. Clients send requests to the nodes while a nemesis injects faults. Then the
+//! faults are healed, the cluster idles, new buyers buy all remaining units, and each node's data
+//! is dumped. Finally the nodes are stopped, their files are inspected, and the checkers judge the
+//! run.
 
 use std::fs::{self, File};
 use std::io::BufWriter;
@@ -47,12 +49,12 @@ use crate::seed::Seed;
 
 /// The number of customers per client. A customer is not used again after a lost response.
 const CUSTOMERS: usize = 150;
-/// Fresh buyers of the sell-out phase; each may buy from every sale.
+/// The number of unused customers reserved for the final sell-out. Each may buy from every sale.
 const FRESH: usize = 100;
 /// Time limit of the first election on a busy machine.
 const START_LIMIT: Duration = Duration::from_secs(30);
-/// The minimum time that clients get to complete their open requests. In a long run, where each
-/// lists every sale, they get a tenth of the run's length.
+/// The minimum time that clients get to complete their open requests. A long run allows a tenth of
+/// its length instead, because clients may list every sale at the end.
 const CLOSE_LIMIT: Duration = Duration::from_mins(1);
 
 /// The parameters of a run.
@@ -133,8 +135,9 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     let mut metadata = describe(plan, &cluster, binary_sha256)?;
     (metadata.required, metadata.missing, metadata.without) =
         (drawn.required, drawn.missing, drawn.without);
-    // Some pairs cannot run: a data copy needs its timers to stay pending until the restore, and an
-    // upgrade starts on a binary that lacks the newer commands.
+    // Some combinations of workload and nemesis cannot run. A nemesis that copies the data needs
+    // the timers in the copy to stay pending until it is restored. An upgrade starts on an older
+    // binary, which lacks the commands that the newer workloads use.
     let is_upgrade = plan.nemesis == Nemesis::Upgrade;
     let is_left_out = match plan.workload {
         Kind::Variants | Kind::Draw => plan.nemesis.takes_copies(),
@@ -302,8 +305,8 @@ pub fn run(plan: &Plan) -> anyhow::Result<(PathBuf, Judgement)> {
     stop_and_judge(plan, cluster, &live, &timed, dir)
 }
 
-/// Stops the nodes and judges. They have not been touched since they were healed, so an exit or an
-/// unclean stop counts as an error.
+/// Stops the nodes and judges the run. No fault has been injected since the cluster was healed, so
+/// a node that exits by itself or stops uncleanly is an error.
 fn stop_and_judge(
     plan: &Plan,
     mut cluster: Cluster,

@@ -26,7 +26,7 @@ struct Shared {
     sent: AtomicU64,
 }
 
-/// Hostile clients of some nodes.
+/// The fault in which hostile clients misuse the API of the target nodes.
 pub(super) struct HostileClients {
     nodes: Vec<usize>,
     mode: Misuse,
@@ -55,7 +55,7 @@ impl FaultInjector for HostileClients {
                 let request = request.clone();
                 self.clients.push(std::thread::spawn(move || {
                     while !shared.is_over.load(Ordering::Relaxed) {
-                        // A node that is down or hangs up is tried again.
+                        // If the node is down or closes the connection, connect again.
                         if misuse(mode, address, &request, &shared).is_err() {
                             std::thread::sleep(PATIENCE / 10);
                         }

@@ -1,4 +1,5 @@
-//! Kills the leader while it calls a sale off, and asks the next leader what is left to do.
+//! Kills the leader during a call-off (the cancellation of a whole sale), and reads from the next
+//! leader how much of the call-off remains.
 
 use std::thread;
 use std::time::{Duration, Instant};

@@ -223,8 +223,8 @@ fn lying_clock(library: &Path, dir: &Path, nodes: usize) -> anyhow::Result<Vec<(
 }
 
 impl Capabilities {
-    /// Returns what is missing to run a mode of a nemesis here, or `None` if nothing is. In chaos,
-    /// alternatives to a fault build (root, libfaketime) are not considered.
+    /// Returns what is missing to run a mode of a nemesis here, or `None` if nothing is. With
+    /// `in_chaos`, the text does not suggest the alternatives to a fault build (root, libfaketime).
     pub fn lacks(&self, nemesis: Nemesis, mode: &str, in_chaos: bool) -> Option<String> {
         let fault_build = || (!self.fault_build).then(|| "a fault build".to_owned());
         let or = |other: &str| {

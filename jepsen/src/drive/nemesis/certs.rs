@@ -13,7 +13,7 @@ use crate::drive::cluster::process::certs::Authority;
 
 pub(super) struct Rotation {
     pub(super) first: usize,
-    /// The authorities that were in use beforehand.
+    /// The certificate authorities that were in use before the rotation.
     pub(super) before: Vec<String>,
 }
 

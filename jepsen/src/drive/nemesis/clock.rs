@@ -13,10 +13,11 @@ use crate::drive::cluster::watch;
 
 /// The smallest clock offset in a node's status that cannot be a measurement error.
 const OFFSET_SEEN_SECONDS: f64 = 0.3;
-/// Nodes compare their clocks once a second, and accept the new time after a few seconds.
+/// How long to wait for the cluster's time to follow an advance of all clocks. Nodes compare their
+/// clocks once a second, and accept the new time after a few seconds.
 const BELIEVED_WITHIN: Duration = Duration::from_secs(8);
 
-/// Sets the error of one clock.
+/// Sets the offset and the drift of one node's clock.
 fn set(
     context: &FaultContext<'_>,
     at: usize,

@@ -43,8 +43,8 @@ pub(super) struct FaultContext<'a> {
     pub(super) touched_members: bool,
     /// Nodes whose disk is lost and that are not yet back as new members.
     pub(super) destroyed: BTreeSet<usize>,
-    /// Nodes whose removal was requested, whatever the response, and that are not back as new
-    /// members.
+    /// Nodes that may have been removed: their removal was requested, successfully or not, and they
+    /// have not rejoined as new members.
     pub(super) leaving: BTreeSet<usize>,
     /// Exit codes that active faults allow, by node and by the fault that allows them.
     allowed_exits: BTreeMap<(usize, &'static str), Vec<i32>>,

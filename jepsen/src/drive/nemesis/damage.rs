@@ -52,7 +52,8 @@ impl BadData {
         let dir = node.data_dir.clone();
         let Some(status) = watch::status(api, &context.live.staff) else { return Ok(()) };
         self.old_id = status.id;
-        // A node does not repair itself while files from a repair on the same day remain.
+        // Delete the `damaged-*` directories of earlier repairs. A node refuses to repair itself
+        // while one from the same day exists.
         for entry in fs::read_dir(&dir)?.flatten() {
             if entry.file_name().to_string_lossy().starts_with("damaged-") {
                 fs::remove_dir_all(entry.path())?;
@@ -73,8 +74,9 @@ impl BadData {
         Ok(())
     }
 
-    /// Rolls the node back to the copy, once every other node has persisted that the node got past
-    /// the copy's revision. An earlier rollback would be outside the fault model.
+    /// Rolls the node back to the copy, but only once every other node has recorded in its
+    /// `peers.json` a checkpoint of this node that is newer than the copy's `revision`. An earlier
+    /// rollback would be outside the fault model.
     fn set_back(&mut self, context: &mut FaultContext<'_>, revision: u64) -> anyhow::Result<()> {
         let dir = context.cluster.node(self.at)?.data_dir.clone();
         let remembered = |dir: &Path| {

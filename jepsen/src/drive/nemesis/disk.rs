@@ -25,7 +25,7 @@ use crate::seed::Seed;
 const EXIT_IO: i32 = 74;
 /// Exit code: data on disk is corrupt.
 const EXIT_CORRUPT: i32 = 65;
-/// The size of the pages from which those to damage are chosen.
+/// Files are divided into pages of this size to choose where to flip bits.
 const PAGE_BYTES: usize = 4096;
 /// How many pages are damaged, when it is more than one.
 const PAGES_MAX: usize = 24;
@@ -51,7 +51,7 @@ struct FaultyDisk {
     /// The files whose I/O calls are affected: `log` or `any`.
     file: &'static str,
     before: Vec<u64>,
-    /// Number of exits before this fault.
+    /// The length of `FaultContext::exits` when this fault began. Earlier exits are ignored.
     ends: usize,
 }
 
@@ -143,7 +143,7 @@ struct BitFlip {
     path: PathBuf,
     /// The offset and the new value of each changed byte.
     flipped: Vec<(usize, u8)>,
-    /// Number of exits before this fault.
+    /// The length of `FaultContext::exits` when this fault began. Earlier exits are ignored.
     ends: usize,
     refused: bool,
     same_hash: bool,

@@ -28,7 +28,7 @@ const PAUSE: Duration = Duration::from_millis(10);
 pub(super) struct KilledInDraw {
     step: String,
     leader: usize,
-    /// The sale that was at the step.
+    /// The sale whose draw reached the target step, if one did.
     sale: Option<String>,
     killed: KilledNodes,
 }
@@ -49,7 +49,8 @@ impl KilledInDraw {
         let mut get = |path: &str| client.send(api, &Request::get(path, "")).ok()?.body;
         let wall_ms = || i64::try_from(run_metadata::unix_ms().ok()?).ok();
         let now_ms = timestamp::unix_ms(get("/v1/time")?["now"].as_str()?)?;
-        // The test clock is ahead by whole seconds.
+        // Round the offset to remove request latency: the test clock only advances by whole
+        // seconds.
         let ahead_ms = (now_ms - wall_ms()? + 500).div_euclid(1_000) * 1_000;
         let sales = get("/v1/sales?state=scheduled&consistency=local")?;
         let opening = |sale: &Value| {

@@ -34,7 +34,7 @@ const PATIENCE_IN_CHAOS: Duration = Duration::from_secs(4);
 const REPEATS_MAX: usize = 2;
 /// How long a repeated fault waits for a leader.
 const PAUSE_MAX: Duration = Duration::from_secs(2);
-/// The event at the end of the nemesis.
+/// The name of the history event that records statistics after all faults are healed.
 const NOTES: &str = "nemesis_notes";
 
 /// An active fault.
@@ -100,7 +100,8 @@ fn repeat(
     Ok(())
 }
 
-/// The names under which a fault can be required.
+/// Returns the two names by which a plan's `required` list may refer to this fault, such as `kill`
+/// and `kill/leader`.
 fn names(planned: &PlannedFault) -> [String; 2] {
     let kind = planned.kind().name();
     [kind.to_owned(), format!("{kind}/{}", planned.mode())]
@@ -209,15 +210,16 @@ fn begin(
         ),
         Err(error) => fault.errors.push(format!("{error:#}")),
     }
-    // A fault that was slow to begin still lasts as long as planned. A pause keeps its end time.
+    // Count the duration from now, so that a slow `begin` does not shorten the fault. A pause is
+    // the exception: it keeps its original end time.
     if !matches!(fault.planned.fault, Fault::Pause { .. }) {
         fault.until = Instant::now() + Duration::from_millis(fault.planned.lasts_ms);
     }
     open.push(fault);
 }
 
-/// Returns why a fault must be skipped, if it must. Only a minority of disks may be lost at once:
-/// one of three, and to be safe also only one of five.
+/// Returns the reason to skip a fault, or `None` if it can run. Three nodes tolerate the loss of
+/// only one disk at a time. To be safe, the same limit applies to five nodes.
 fn obstacle(
     planned: &PlannedFault,
     nodes: &[usize],
@@ -250,7 +252,8 @@ fn end(mut fault: ActiveFault, context: &mut FaultContext<'_>, took_effect: &mut
     context.live.record_event(fault.planned.kind().name(), said);
 }
 
-/// Undoes everything: no link is cut, the members are the founders, and all of them run.
+/// Undoes all faults: heals the links, makes the original nodes the only members, and starts those
+/// that are down.
 fn heal(context: &mut FaultContext<'_>, limit: Duration) -> anyhow::Result<()> {
     let ways = context.cluster.network.heal_all();
     all_run(context)?;
@@ -303,7 +306,8 @@ mod tests {
         assert!(context.cluster.is_running(0).unwrap());
     }
 
-    /// Checks that a node's exit is tolerated if the fault that causes it is just being healed.
+    /// Checks that a node's exit counts as expected if it happens while the fault that caused it is
+    /// being undone.
     #[track_caller]
     fn is_let_off(fault: Fault, who: &'static str, code: i32) {
         let (dir, mut cluster) = scripted(&format!("sleep 0.1; exit {code}"), false);

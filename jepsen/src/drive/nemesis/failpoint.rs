@@ -32,7 +32,7 @@ pub(super) struct Failpoint {
     /// The last log index that the node applied before it was killed.
     applied: f64,
     fired: u64,
-    /// Number of exits before this fault.
+    /// The length of `FaultContext::exits` when this fault began. Earlier exits are ignored.
     ends: usize,
 }
 

@@ -1,4 +1,4 @@
-//! Links that are slow, narrow, stalling or lossy.
+//! Link faults: added latency, limited bandwidth, stalls and packet loss.
 
 use serde_json::{Value, json};
 

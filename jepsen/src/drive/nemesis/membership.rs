@@ -38,7 +38,7 @@ fn named<'a>(members: &'a [Member], name: &str) -> Option<&'a Member> {
     members.iter().find(|member| member.name == name)
 }
 
-/// Makes a waiting node a learner.
+/// Adds a running node that is not yet a member to the cluster, as a learner.
 pub(super) fn add(
     context: &mut FaultContext<'_>,
     at: usize,

@@ -45,7 +45,8 @@ impl FaultInjector for Partition {
         let nodes = context.wanted();
         let grudges = grudges(self.cut, &nodes, self.leader, self.node);
         for &(from, to) in &grudges {
-            // A connection that the cut closes counts as lost; earlier traffic does not matter.
+            // Read the baseline of `lost` before the cut, so that connections that the cut closes
+            // are counted. Read `carried` after it, so that earlier traffic is not.
             let lost = context.cluster.network.traffic(from, to)?.lost;
             context.cluster.network.cut(from, to, self.how)?;
             let carried = context.cluster.network.traffic(from, to)?.carried;

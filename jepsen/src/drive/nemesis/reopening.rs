@@ -1,8 +1,10 @@
-//! The reopening of a restored shop, while customers try to buy everything in it.
+//! Reopens a shop that was restored from a copy. The shop must sell nothing until its release,
+//! which is when staff clear the alarm `restored`.
 //!
-//! They try three times: when the cluster has started, after the timed stock is overdue and freed,
-//! and after staff have resumed all sales and offered all products. Then the alarm `restored` is
-//! cleared. This file records the responses; the checker `closed_shop` judges them.
+//! Before the release, customers try to buy everything three times: after the cluster has started,
+//! after the deadlines of the `TimedStock` have passed and its units were freed, and after staff
+//! have resumed all sales and offered all products. This file records the responses; the checker
+//! `closed_shop` judges them.
 
 use std::collections::BTreeMap;
 use std::net::SocketAddr;
@@ -48,15 +50,15 @@ pub(super) fn reopen(
     shop.resume(&sales, &withdrawn)?;
     shop.buy_everything(Stage::Resumed, &token(context.cluster, "customer")?, stock, &pools)?;
 
-    // The first buyer races a waitlist. The other waitlists must be served with no order to trigger
-    // it.
+    // Order from the first pool right after the release, to check that its waitlist is served
+    // before a new buyer. The other waitlists must be served without an order to trigger it.
     let (raced, others) = stock.lines.split_first().context("no line")?;
     let first = token(context.cluster, "customer")?;
     let released = shop.release()?;
     shop.buy_after_release(&first, &raced.pool)?;
     context.wait(LIMIT, |_| Ok(shop.waiting(stock)?.is_empty()))?;
-    // A restored shop may refuse the copy's own revision as a position, if that log entry has no event.
-    // So read from the beginning.
+    // Read all events and filter them. A restored shop may reject the copy's revision as a cursor
+    // if that log entry produced no event.
     let all = shop.admin.events(shop.api, 0)?;
     let events = all.iter().filter_map(shop_event).filter(|it| it.revision > revision).collect();
     for line in others {
@@ -100,7 +102,8 @@ impl Shop {
         stock: &TimedStock,
         pools: &[String],
     ) -> anyhow::Result<()> {
-        // Try the timed stock first: a shop that wrongly sells soon limits this buyer's orders.
+        // Try the timed stock first. If the shop wrongly accepts orders, this buyer soon reaches
+        // the order limit, and later attempts would be refused for that reason.
         let timed: Vec<&String> = stock.lines.iter().map(|line| &line.pool).collect();
         for pool in timed.iter().copied().chain(pools.iter().filter(|it| !timed.contains(it))) {
             self.attempt(stage, Way::Order, pool, &order(buyer, &self.key(), pool, 1))?;
@@ -130,8 +133,9 @@ impl Shop {
         Ok(())
     }
 
-    /// Clears the alarm `restored`, without waiting for a payment provider. Returns the earliest
-    /// revision at which it may have been cleared, because the response may be to a retry.
+    /// Clears the alarm `restored`, without waiting for a payment provider. Returns a lower bound
+    /// on the revision that cleared it. The response's own revision may be too high, because the
+    /// request may have been retried.
     fn release(&mut self) -> anyhow::Result<u64> {
         let read = Request::get("/v1/admin/orders?limit=1", self.admin.token());
         let before = revision(&self.admin.send(self.api, &read)?)?;
@@ -140,8 +144,8 @@ impl Shop {
         Ok(before + 1)
     }
 
-    /// Orders one unit. An early refusal may be based on state from before the release, so it is
-    /// retried once that state is too old to be used.
+    /// Orders one unit. A node may refuse early, from local state that predates the release. In
+    /// that case, waits until that state has expired and retries once.
     fn buy_after_release(&mut self, buyer: &str, pool: &str) -> anyhow::Result<()> {
         let request = order(buyer, &self.key(), pool, 1);
         let stale_until = Instant::now() + Duration::from_nanos(EARLY_AGE_NS);

@@ -1,5 +1,5 @@
-//! `cluster replace`: a spare takes the place of a founder in one change. Then the founder, with an
-//! empty disk, takes it back in the same way.
+//! Tests `cluster replace`: a spare node replaces one of the original voters in a single membership
+//! change. When the fault ends, the original node, with an empty disk, replaces the spare again.
 
 use std::thread;
 use std::time::Duration;

@@ -1,7 +1,9 @@
-//! Backups and surviving disks, taken under load and made into clusters after the run.
+//! Copies a cluster's data under load, as a backup or as the disk of the last surviving node, and
+//! restores each copy after the run.
 //!
 //! A restore loses acknowledged writes by design, so the clients stay with the original cluster.
-//! Once that has stopped, each copy takes its place in turn, and is reopened.
+//! Once that cluster has stopped, each copy in turn is restored on its nodes and reopened for
+//! sales.
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -131,7 +133,8 @@ fn next_folder(dir: &Path) -> anyhow::Result<PathBuf> {
     Ok(folder)
 }
 
-/// Adds a copy to the list. Returns the revision that the product printed for it.
+/// Adds a copy to the run's list of copies. Returns its revision, read from `printed`, the JSON
+/// output of `firstcome`.
 fn record(
     context: &FaultContext<'_>,
     node: usize,
@@ -194,7 +197,7 @@ fn restore(
     } else {
         cluster.run_on(first, &["recover", "apply", "--yes"])?;
     }
-    // The new cluster must survive a crash from its first moment.
+    // The restored cluster must survive a crash right after its first start.
     context.start(first)?;
     context.cluster.wait_ready(LIMIT)?;
     context.cluster.kill(first)?;

@@ -1,13 +1,16 @@
-//! Sold-out stock that becomes free while a restored shop is closed, set up before any copy is taken.
+//! "Timed stock": sold-out products and sales whose units become available again while a restored
+//! shop is still closed. It is created before any copy is taken, to check that a closed shop
+//! neither sells freed units nor serves its waitlists.
 //!
-//! | Pool | Its units | They come back |
+//! | Pool | Why it is sold out | When its units are freed |
 //! |---|---|---|
-//! | a product | all are in a sale | when the run is over: between the copy and its restore |
-//! | another product | all are in a sale | after [`DUE_SECONDS`], when the sale closes |
-//! | a sale | one unpaid order holds all | when staff cancel it; a closed shop must not let it expire after [`DUE_SECONDS`] |
+//! | a product | all units are in a sale | when the run ends, between the copy and its restore |
+//! | another product | all units are in a sale | after [`DUE_SECONDS`], when the sale closes |
+//! | a sale | one unpaid order holds all units | when staff cancel the order |
 //!
-//! Each pool has one customer on its waitlist, for one unit. The workload does not know these
-//! pools, so their rows are left out of the dumps.
+//! A closed shop must not let that order expire after [`DUE_SECONDS`]. Each pool has one customer
+//! on its waitlist, for one unit. The workload does not know these pools, so their rows are left
+//! out of the dumps.
 
 use std::collections::BTreeSet;
 use std::net::SocketAddr;
@@ -22,7 +25,8 @@ use crate::record::payment::UNIT_PRICE;
 use crate::record::rows::order_row;
 use crate::record::timestamp::{rfc3339, unix_ms};
 
-/// Three hours: longer than any run (its tokens last two hours), and than any workload's holds.
+/// The time until the timed stock's order expires and its later sale closes. Three hours is longer
+/// than any run (whose tokens last two hours) and than any workload's holds.
 pub(super) const DUE_SECONDS: u64 = 3 * 3600;
 /// The units of each pool: one for the waitlist, and some for later buyers.
 const UNITS: u64 = 5;

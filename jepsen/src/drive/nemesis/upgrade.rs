@@ -12,7 +12,8 @@ use super::{FaultInjector, Outcome};
 use crate::drive::cluster::process::{Build, Node};
 use crate::record::run_event::FINALIZED;
 
-/// Moves all nodes to the current binary for good, while the clients go on.
+/// Restarts all nodes on the current binary and finalizes the upgrade, while the clients keep
+/// running.
 pub(super) fn finalize(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
     let roll = |context: &mut FaultContext<'_>| {
         context.wanted().into_iter().try_for_each(|at| restart(context, at, Build::Current))
@@ -28,7 +29,7 @@ pub(super) fn finalize(context: &mut FaultContext<'_>) -> anyhow::Result<()> {
         }
         other => context.finding(&format!("the upgrade was not finalized: {other:?}")),
     }
-    // Each node must also start from files of the new level.
+    // Restart all nodes again, to check that they start from files at the new feature level.
     roll(context)
 }
 

@@ -1,5 +1,6 @@
-//! The seller's other shop behind a bridge. It answers late, twice or never until it is healed, and its
-//! buyers pay at any time: also for an order that was closed while their form was open.
+//! A mock of an external shop that takes the seller's payments, which nodes reach through the
+//! bridge API. Until it is healed, it drops, delays and repeats requests. Its buyers pay at random
+//! times, even for an order that was closed while they had the payment form open.
 
 use std::collections::BTreeMap;
 use std::io::{BufReader, Write as _};

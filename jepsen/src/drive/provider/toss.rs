@@ -1,4 +1,5 @@
-//! The payments of the provider, as the API reference of Toss Payments describes them.
+//! The state and request handling of the mock provider, modelled on the API reference of Toss
+//! Payments.
 //!
 //! Nothing runs in the background: each outcome is decided when it is requested, and becomes
 //! visible at a set time.
@@ -48,7 +49,8 @@ pub(super) struct Toss {
 
 #[derive(Clone, Debug)]
 struct Payment {
-    /// When it was requested, as Toss writes times: in Korea, and without an offset.
+    /// When the payment was requested, in the format of Toss: Korean local time, with no UTC
+    /// offset.
     requested_at: String,
     attempt: String,
     amount: u64,
@@ -196,7 +198,7 @@ impl Toss {
         }
     }
 
-    /// Cancels `cancelAmount`, or without it all that is left.
+    /// Refunds `cancelAmount`, or the whole remaining balance if the body has no such field.
     fn cancel(&mut self, name: &str, body: &Value, now: Instant) -> Reply {
         let Some(reason) = body.get("cancelReason").and_then(Value::as_str) else {
             return refused(400, "INVALID_REQUEST", now);

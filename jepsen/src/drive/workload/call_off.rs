@@ -1,5 +1,6 @@
-//! `call_off`: people with accounts buy a sale out, about half of them pay, and latecomers join the
-//! waitlist. Staff call the sale off while the last are still buying, and open the next one.
+//! `call_off`: tests the cancellation of a whole sale. People with accounts buy all its units,
+//! about half of them pay, and latecomers join the waitlist. Staff call the sale off while the last
+//! people are still buying, and open the next one.
 //!
 //! The first sale is small and is never called off, to show that call-offs leave other sales alone.
 
@@ -31,7 +32,7 @@ const UNFINISHED: usize = 4;
 pub(super) struct CallOff {
     product: String,
     people: Vec<Customer>,
-    /// The visits to the current sale, in reverse order, that have not begun.
+    /// The customers who have yet to visit the current sale. The last one goes next.
     due: Vec<Customer>,
     /// Visits that have begun and are not over.
     open: usize,
@@ -138,7 +139,8 @@ impl SaleWorkload for CallOff {
         self.open -= usize::from(buyer.memory.is_none());
     }
 
-    /// Continues the visits until at least one sale is filled, however slow the run was.
+    /// Keeps buying past the end of the run if no sale has been called off yet, so that even a slow
+    /// run has a call-off.
     fn close(&mut self, state: &mut SaleState<Self>, client: usize) -> Step {
         let is_needed = self.settled == 1 && self.due.len() + self.open > 0;
         if is_needed { self.next(state, client, Duration::ZERO) } else { Step::Done }

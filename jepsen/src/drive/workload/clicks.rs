@@ -15,9 +15,10 @@ use super::sales::Sales;
 use super::{Keys, Route, Sale, Step, Workload, WorkloadConfig};
 use crate::record::invocation::{self, Customer, Invocation, Reply};
 
-/// From the start of the clients to the quiet phase, and between two purchases of a buyer.
+/// When the quiet phase begins, in ms since the clients started. Also the time between two
+/// purchases of a buyer.
 pub const QUIET_MS: u64 = 2_000;
-/// From the start of the clients to the moment when all click at once.
+/// When all buyers order at once, in ms since the clients started.
 pub const BURST_MS: u64 = 7_000;
 const BUYERS: usize = 30;
 /// The pause before a request is repeated, and while the sale is not open.

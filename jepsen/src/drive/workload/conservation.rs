@@ -1,6 +1,6 @@
-//! `conservation`: everything that moves units, on products and sales whose stock is judged
-//! exactly: order, settle, cancel, ship, deliver, return, receive, correct, allot, close, and stock
-//! reads throughout.
+//! `conservation`: exercises every operation that moves units (order, settle, cancel, ship,
+//! deliver, return, receive, correct, allot and close) and reads the stock throughout. The checkers
+//! account for every unit of its products and sales.
 //!
 //! A hold lasts a minute, so holds expire only in runs of more than a minute of log time; a client
 //! learns of the expiry from a refusal. Order steps emit events, so the checkers can do without

@@ -14,7 +14,7 @@ use crate::record::invocation::{self, Customer, Invocation, Reply};
 use crate::record::timestamp;
 use crate::seed::Seed;
 
-/// How far from the deadline clients act.
+/// Clients act on an order at most this long before or after its hold expires.
 const AROUND_MS: u64 = 1000;
 /// The maximum number of holds per client: enough that some are always about to expire.
 const HOLDS_MAX: usize = 60;

@@ -6,12 +6,13 @@ use std::time::Duration;
 use super::{Route, Step};
 use crate::record::invocation::{Invocation, Reply};
 
-/// How often one key is sent under [`RetryPolicy::Limited`].
+/// The maximum number of attempts of one request under [`RetryPolicy::Limited`].
 const SENDS_MAX: usize = 20;
 /// A client gives up after this many early refusals of a request whose earlier attempt may have
 /// taken effect. The dump then shows the outcome.
 const RESTS_MAX: usize = 4;
-/// The pause after an early refusal: slightly longer than the state behind it may be stale.
+/// The pause after an early refusal, which a node makes from its local state without using the log.
+/// That state may be up to 200 ms old, so the retry waits slightly longer.
 const REST: Duration = Duration::from_millis(250);
 
 /// How long a client retries.
@@ -23,8 +24,8 @@ pub(super) enum RetryPolicy {
     Limited,
     /// Until the outcome is known, because no dump would show it.
     UntilKnown,
-    /// Like `UntilKnown`, but trusts a node that says the request was not executed. If no client
-    /// did, a node that says so wrongly would go unnoticed.
+    /// Like `UntilKnown`, but stops when a node says that the request was not executed. Some
+    /// clients must believe that, or a retry would hide a node that says so wrongly.
     TrustFailure,
 }
 

@@ -150,7 +150,8 @@ impl Kind {
         matches!(self, Self::Clicks | Self::Pages)
     }
 
-    /// The steps at which `kill` aims in turn, if it does.
+    /// Returns the steps of this workload at which the nemesis `kill` kills the leader, one after
+    /// another. Empty for most workloads.
     pub const fn steps(self) -> &'static [&'static str] {
         match self {
             Self::Draw => &record::draw::STEPS,
@@ -260,7 +261,8 @@ pub trait Workload: Send {
     fn next(&mut self, client: usize, now: Duration) -> Step;
     /// Handles the outcome of the client's last request.
     fn on_reply(&mut self, client: usize, invocation: &Invocation, reply: &Reply);
-    /// Starts nothing new from now on; completes what is open, then returns `Done`.
+    /// Tells the clients to start no new work. Each completes its open requests, and then gets
+    /// `Done` from `next`.
     fn close(&mut self);
     /// Every sale that was created, for the sell-out.
     fn sales(&self) -> Vec<Sale>;

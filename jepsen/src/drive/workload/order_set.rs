@@ -46,7 +46,7 @@ pub(super) enum Pending {
 fn begin(state: &mut SaleState<OrderSet>, client: usize) -> Option<(Invocation, Pending)> {
     let staff = &state.config.staff;
     let buyer = state.buyers.get_mut(client)?;
-    // Unpaid orders first: a customer may have only one per sale.
+    // Settle a backlog of unpaid orders first: a customer may have only one per sale.
     if buyer.memory.unpaid.len() > 2 {
         let owned = buyer.memory.unpaid.remove(0);
         let key = state.keys.next();
@@ -69,7 +69,7 @@ impl SaleWorkload for OrderSet {
     type Memory = Memory;
     type Pending = Pending;
 
-    /// A sale has no more units than one page of a list has orders.
+    /// Keeps a sale small enough that all its orders fit on one page of a list response.
     fn size(seed: &mut Seed) -> (u64, u64) {
         (seed.between(40, 90), 100)
     }
@@ -90,7 +90,8 @@ impl SaleWorkload for OrderSet {
         state.in_flight.begin(client, begun, policy, Route::Home)
     }
 
-    /// The first clients list every sale at their node, once all others are done.
+    /// Once no request is in flight, one client per node lists the orders of every sale at that
+    /// node.
     fn close(&mut self, state: &mut SaleState<Self>, client: usize) -> Step {
         if client >= state.config.nodes {
             return Step::Done;

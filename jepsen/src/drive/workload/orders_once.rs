@@ -17,7 +17,7 @@ use crate::seed::Seed;
 
 /// The delay of a late duplicate: long enough for a new leader or a new snapshot.
 const LATE: Duration = Duration::from_secs(30);
-/// Limit of duplicates kept for later, so that those of a long run are spread over it.
+/// The maximum number of queued late duplicates. The cap spreads them over a long run.
 const LATE_MAX: usize = 400;
 
 /// The workload.

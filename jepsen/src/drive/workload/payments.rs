@@ -129,7 +129,8 @@ impl Payments {
                     _ => return None,
                 }
             }
-            // Cancel, so that the money may arrive for a canceled order.
+            // The payment's outcome is unknown. Cancel the order, to test a payment that succeeds
+            // for an order that is already canceled.
             (Stage::Chosen(_), Reply::Unknown) => Stage::Unwanted,
             // After a decline, choose the provider again to get a new attempt id.
             (Stage::Chosen(_), Reply::Refused { code, .. }) if code == "payment_declined" => {

@@ -16,7 +16,7 @@ use crate::seed::Seed;
 /// Longer than any run, so that no hold expires.
 pub(super) const PAY_WITHIN_SECONDS: u64 = 3600;
 
-/// What differs between workloads with sales.
+/// The behaviour that each sale-based workload supplies to the shared `SaleDriver`.
 pub(super) trait SaleWorkload: Debug + Send + Sized {
     /// What a buyer remembers.
     type Memory: Debug + Default + Send;
@@ -111,8 +111,8 @@ impl<T: SaleWorkload> SaleState<T> {
         }
     }
 
-    /// Opens a sale if one is needed. `product` is the product's id, and whether its stock is
-    /// judged.
+    /// Opens a sale if one is needed. `product` holds the product's id, and whether the checkers
+    /// verify that product's stock.
     pub(super) fn open_sale(&mut self, product: (&str, bool)) -> Step {
         self.sales.next(&mut self.keys, self.closing, product, T::size)
     }

@@ -53,7 +53,8 @@ impl Sales {
         }
     }
 
-    /// What staff does next: opens a sale of (units, limit per customer) if one is needed.
+    /// Returns the staff client's next step, which opens a sale if one is needed. `size` picks the
+    /// sale's units and its limit per customer.
     pub(super) fn next(
         &mut self,
         keys: &mut Keys,

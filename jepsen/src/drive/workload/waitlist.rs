@@ -1,5 +1,5 @@
-//! `waitlist`: order; wait in line when a sale is sold out; cancel or settle what one has, so that
-//! units come back.
+//! `waitlist`: customers order, and join the waitlist if the sale is sold out. Their orders are
+//! settled or canceled, so that some units become free for the waitlist.
 
 use std::time::Duration;
 

@@ -47,8 +47,9 @@ fn paid_once(run: &BucketRun) -> Finding {
     finding
 }
 
-/// Checks that no order was refunded that was shipped or that the shop still has. Buyers never ask
-/// for a refund in these runs.
+/// Checks that an order was refunded only if the shop lost it. A shipped order must not be refunded
+/// either, unless it was paid while the bucket was down. Buyers never ask for a refund in these
+/// runs.
 fn kept(run: &BucketRun) -> Finding {
     let mut finding = Finding::new("kept");
     for charge in run.charges.iter().filter(|charge| charge.taken > 0) {
@@ -66,7 +67,7 @@ fn kept(run: &BucketRun) -> Finding {
     finding
 }
 
-/// The shop has every order whose money was taken while the bucket answered in time.
+/// Checks that the shop still has every order that was paid while the bucket answered in time.
 fn not_lost(run: &BucketRun) -> Finding {
     let mut finding = Finding::new("not_lost");
     let has_alarm = run.final_alarms.iter().any(|alarm| alarm == "orders_lost");

@@ -1,5 +1,6 @@
-//! A restored shop sells nothing, expires no order and serves no waitlist until its release, even
-//! if units become free meanwhile. Afterwards it serves its waitlists first, and sells again.
+//! Checks that a restored shop sells nothing, expires no order and serves no waitlist until its
+//! release (when staff clear the alarm `restored`), even if units become free meanwhile. After the
+//! release it must serve its waitlists first, and sell again.
 
 use super::{Evidence, Finding};
 use crate::record::reopening::{Answer, EXPIRED, ORDERED, PROMOTED, Purchase, Reopening, Stage};

@@ -33,7 +33,8 @@ pub fn check(evidence: &Evidence) -> Finding {
     finding
 }
 
-/// Every unit is in exactly one bucket. A negative balance would not parse as a number at all.
+/// Checks that the available, held, sold and scrapped units add up to the stocked units. Negative
+/// balances need no check here, because they fail to parse.
 fn adds_up(place: &str, read: &Balances, at: Option<u64>, finding: &mut Finding) {
     finding.count();
     if read.available + read.held + read.sold + read.scrapped != read.stocked {
@@ -62,7 +63,8 @@ fn check_dump(evidence: &Evidence, dump: &Dump, closed: &BTreeSet<&str>, finding
     }
 }
 
-/// Held and sold units are the ones in the orders, and what is sold was paid for.
+/// Checks that each pool's held and sold balances equal the sums over its orders, and that every
+/// sold order was paid for.
 fn held_and_sold(dump: &Dump, finding: &mut Finding) {
     let node = &dump.node;
     let mut sums: BTreeMap<&str, (u64, u64)> = BTreeMap::new();
@@ -91,7 +93,8 @@ fn held_and_sold(dump: &Dump, finding: &mut Finding) {
     }
 }
 
-/// The balances are the sums of the ledger, and no bucket went negative on the way.
+/// Replays the ledger, and checks that no balance ever goes negative and that the final sums match
+/// the reported balances.
 fn rebuilt(
     evidence: &Evidence,
     node: &str,
@@ -142,8 +145,8 @@ fn rebuilt(
 fn left_once(node: &str, ledger: &[LedgerRow], finding: &mut Finding) {
     let mut moved: BTreeMap<(&str, &str, &str), u64> = BTreeMap::new();
     for row in ledger {
-        // Units that a closed sale hands back carry the order they came from, but no longer belong
-        // to it.
+        // Skip units that a closed sale returns to its product. Such a row names the order that
+        // released the units, but is not a movement of that order.
         let handed_back = row.from == "available" && row.to == "outside";
         if let (Some(order), false) = (&row.order, handed_back) {
             *moved.entry((order, &row.pool, &row.from)).or_default() += 1;

@@ -1,5 +1,5 @@
-//! Convergence: nodes at one revision report the same hash and the same rows, and the files they
-//! leave behind have that hash and keep every invariant.
+//! Convergence: checks that nodes at the same revision report the same state hash and rows, and
+//! that after they stop, their files have that hash and satisfy every invariant.
 
 use std::collections::BTreeMap;
 

@@ -3,12 +3,13 @@
 
 use super::{CALM_MS, DrawnPlan, FIRST_MS, Fault, PlanRequest, PlannedFault, Target};
 
-/// The time from the stop of the minority to the first kill. By then the others have noticed it.
+/// The time from stopping the minority to the first kill: long enough for the remaining nodes to
+/// notice that the minority is down.
 const SETTLE_MS: u64 = 3_000;
 /// How long the follower is down: long enough for the leader to count as stalled.
 const DOWN_MS: u64 = 4_000;
-/// The time from one kill to the next. After the restart, it leaves more time than the
-/// `availability` checker allows for a purchase.
+/// The time from one kill to the next. The follower is back up for longer than the `availability`
+/// checker allows a purchase to take.
 const ROUND_MS: u64 = 10_000;
 
 /// Plans as many rounds as fit into the run. If none does, the plan says what is missing.

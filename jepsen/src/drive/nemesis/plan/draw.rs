@@ -1,4 +1,4 @@
-//! Draws a plan from the seed: which fault comes when.
+//! Generates a fault plan from the seed: which faults are injected, and when.
 
 use super::fault::{Fault, PlannedFault};
 use super::parameters::draw_fault;
@@ -11,7 +11,7 @@ use crate::seed::Seed;
 const GAP_MS: (u64, u64) = (5_000, 8_000);
 /// Time from the end of a fault to the start of the next one on its track.
 const BREATH_MS: u64 = 1_500;
-/// One fault mode is required to take effect for every this many seconds of a run.
+/// A run must show one fault mode taking effect per this many seconds of its length.
 const SECONDS_PER_MODE: usize = 10;
 
 /// All modes of a nemesis.
@@ -141,9 +141,10 @@ fn track(request: &PlanRequest, kinds: &[Nemesis], mut seed: Seed, drawn: &mut D
         if at_ms + planned.lasts_ms + CALM_MS > request.seconds * 1_000 {
             return;
         }
-        // Some faults cannot be required. In chaos, a bit flip is skipped while another disk is
-        // lost. A short run may miss the step `draw`, which lasts one commit. Kills and partitions
-        // delay repairs, so with repairs only the first two faults are required.
+        // Do not require faults that a correct run may miss. In chaos, a bit flip is skipped while
+        // another disk is lost. A short run may fail to kill the leader at the step `draw`, which
+        // lasts only one commit. Kills and partitions delay repairs, so a nemesis that needs
+        // repairs requires only its first two faults.
         let may_be_left_out = (in_chaos && modes.as_slice() == ["bit_flip"])
             || (aims && floor < all && *mode == "draw")
             || (request.nemesis.needs_repair() && turn > 1);

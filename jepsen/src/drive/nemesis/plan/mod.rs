@@ -37,7 +37,7 @@ const CALM_MS: u64 = 1_500;
 pub struct PlanRequest {
     /// The kind of faults.
     pub nemesis: Nemesis,
-    /// The workload needs its holds to expire.
+    /// Whether all clocks must be moved forward, because the workload needs its holds to expire.
     pub advances: bool,
     /// The workload pays with a provider.
     pub pays: bool,

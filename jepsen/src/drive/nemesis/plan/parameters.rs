@@ -25,8 +25,9 @@ const POINTS: &[&str] = &[
     "membership_save_before",
 ];
 
-/// Failpoints that the leader reaches between the steps of a payment, used in turn. Every second
-/// fault is a panic and the list has an odd length, so each one has panicked after two rounds.
+/// Failpoints that the leader reaches between the steps of a payment, used in turn. Faults
+/// alternate between a panic and a sleep. The list has an odd length, so that two passes through it
+/// make every failpoint panic once.
 const PAYMENT_POINTS: &[&str] = &[
     "payment_call_after",
     "log_append_after",
@@ -44,7 +45,8 @@ pub(super) fn draw_fault(
     request: &PlanRequest,
     seed: &mut Seed,
 ) -> PlannedFault {
-    // Power fails on the same node as before, so that it loses what it received and did not sync.
+    // Every power loss in a run picks the same node, so that this node loses the data that it
+    // received after the previous one and did not sync.
     let mut place = if kind == Nemesis::Power { request.seed.clone() } else { seed.clone() };
     seed.draw();
     let node = usize::try_from(place.below(request.nodes.max(1) as u64)).unwrap_or(0);
@@ -196,8 +198,9 @@ fn shape(mode: &str, seed: &mut Seed) -> Shape {
 
 fn clock_error(mode: &str, request: &PlanRequest, seed: &mut Seed) -> Fault {
     let far = i64::try_from(seed.between(5_000, 60_000)).unwrap_or(60_000);
-    // With libfaketime, the tokens of the run would not be valid yet on a clock that was set back.
-    // Only the control socket moves log time alone.
+    // Only a fault build sets clocks back, because its control socket shifts only log time.
+    // libfaketime shifts the whole wall clock, so the node would reject the run's access tokens as
+    // not yet valid.
     let back = request.capabilities.fault_build && seed.below(2) == 0;
     let offset_ms = if back { -far } else { far };
     match mode {

@@ -1,10 +1,12 @@
-//! The plan for distant hosts: one fault, timed to the phases of the workload `clicks`.
+//! The fault plan for a simulated wide-area network: a single fault, timed to the phases of the
+//! workload `clicks`.
 
 use super::{DrawnPlan, Fault, PlanRequest, PlannedFault, Target};
 use crate::drive::nemesis::Nemesis;
 use crate::drive::workload::{BURST_MS, QUIET_MS};
 
-/// A fault must outlast its grace period by some seconds of purchases.
+/// The minimum length of a run. The fault must last several seconds longer than the time allowed
+/// for recovery, so that some purchases are judged while it is active.
 const SECONDS_MIN: u64 = 25;
 /// The clients go on for this long after the fault has ended.
 const HEALED_MS: u64 = 3_000;

@@ -10,19 +10,19 @@ use crate::record::invocation::Reply;
 const ADMIN: Change = Change::Role("admin");
 const CUSTOMER: Change = Change::Role("customer");
 
-/// What the race waits for.
+/// The steps of the race. Each waits for the responses to its own requests.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Step {
     Begin,
     Bootstrap,
     LogIn,
     Arrive,
-    /// Reads of both admins' versions and roles.
+    /// Both admins' versions and roles are read.
     Look,
     Demote,
-    /// New logins of both admins, after a token was refused.
+    /// Both admins log in again, because a token was refused.
     LogInAgain,
-    /// Both admins' staff-only requests, or the loser's promotion.
+    /// Both admins try staff-only requests, or the demoted admin is promoted again.
     Tried,
 }
 

@@ -13,13 +13,13 @@ use crate::record::invocation::{Invocation, Reply};
 /// The number of idempotency keys under which a code is sent at once. One more key is used later.
 const KEYS: usize = 3;
 
-/// What a sign-in waits for.
+/// The steps of a sign-in. Each waits for its own responses or mail.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum Step {
     Begin,
-    /// Whether the shop has sign-in by code.
+    /// The shop is asked whether sign-in by code is enabled.
     Shop,
-    /// The token for a sign-up with a password.
+    /// The mail address is confirmed, to get the token that a sign-up with a password needs.
     Confirm,
     Ask,
     Mail,
@@ -32,7 +32,7 @@ enum Step {
     Ended,
 }
 
-/// When the same person also signs up with a password.
+/// When the person also signs up with a password, relative to their sign-in by code.
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 enum SignUp {
     AtOnce,

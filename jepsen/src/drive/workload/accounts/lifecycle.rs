@@ -33,7 +33,7 @@ enum Step {
     Reset,
     Mail,
     SetPassword,
-    /// The ended session was tried in every way. Next, the user logs in again.
+    /// The ended session is used for reads, writes and a renewal. Next, the user logs in again.
     Ended,
     Unblock,
     Demoted,
@@ -67,7 +67,7 @@ pub(super) struct Lifecycle {
     login: Login,
     /// The login before the session was renewed.
     old: Login,
-    /// A token without a refresh token.
+    /// An access token that staff issued for the user's session. It has no refresh token.
     issued: Login,
     reset: String,
     actions: u64,
@@ -112,7 +112,7 @@ impl Lifecycle {
         self.retry(Step::LogIn, batch)
     }
 
-    /// The next action.
+    /// Starts a random action, or ends the lifecycle after `ACTIONS` of them.
     fn act(&mut self, context: &mut ScenarioContext) -> Next {
         (self.actions, self.tries) = (self.actions + 1, 0);
         if self.actions > ACTIONS {

@@ -12,7 +12,7 @@ use crate::record::invocation::{Invocation, Reply};
 const MAIL_LIMIT: Duration = Duration::from_secs(20);
 /// How long to wait for a mail whose request may not have taken effect.
 const DOUBTFUL_MAIL_LIMIT: Duration = Duration::from_secs(4);
-/// How often a step is repeated.
+/// The maximum number of tries of one step.
 pub(super) const TRIES: u64 = 10;
 /// Enough wrong guesses to invalidate a code, even if one gets no response.
 const TOO_MANY: u64 = 6;
@@ -59,7 +59,8 @@ pub(super) struct Registration {
 }
 
 impl Registration {
-    /// Creates a registration with wrong guesses at the code. A third make too many, and so fail.
+    /// Creates a registration that first sends some wrong codes. One in three sends enough to
+    /// invalidate the real code, and so fails.
     pub(super) fn new(context: &mut ScenarioContext) -> Self {
         let wrong =
             if context.seed.below(3) == 0 { TOO_MANY } else { context.seed.between(0, FEW) };

@@ -19,11 +19,12 @@ use crate::seed::Seed;
 
 /// How many of the newest sales customers choose from.
 const RECENT: usize = 4;
-/// The maximum entry attempts per sale before it opens, and after. Together they fit on one page.
+/// The maximum number of entry attempts per sale before it opens. `LATE_MAX` is the maximum
+/// afterwards. Together they keep a sale's entry list within one page of results.
 const EARLY_MAX: u64 = 24;
 const LATE_MAX: u64 = 6;
-/// Each entry into the lasting sale adds this to the pause before the next, so that all entries fit
-/// on one page.
+/// The pause between entries into the sale that collects throughout the run grows by this much with
+/// each entry, so that its entry list stays within one page of results.
 const LASTING_PAUSE: Duration = Duration::from_millis(25);
 /// The maximum number of claims per client. The oldest is dropped to make room for a new one.
 const CLAIMS_MAX: usize = 16;
@@ -39,7 +40,7 @@ pub(super) struct Draws {
     /// The reads that remain to be done at the end of the run.
     unread: VecDeque<FinalRead>,
     must_pause: bool,
-    /// The outcomes whose places are to be read: sale and revision.
+    /// The draw outcomes whose list of places has yet to be read, as sale id and revision.
     unlisted: Vec<(String, u64)>,
 }
 
@@ -161,8 +162,8 @@ impl Draws {
                 return Some((outcome::read(&sale.id), Pending::Outcome(sale.id.clone())));
             }
             _ => {
-                // Prefer claims with an action pending. Otherwise favour older entries, which may
-                // have won.
+                // Prefer a claim that needs an action: anything but an entry that just waits for
+                // the draw. Otherwise favour older entries, which may have won.
                 let is_busy =
                     |it: &Claim| it.plan == Plan::Leave || !matches!(it.has, Has::Entry(_));
                 let busy = claims.iter().position(is_busy);
@@ -182,7 +183,8 @@ impl Draws {
     }
 }
 
-/// Returns a random quantity. A third of entries want two units, so that the draw skips some.
+/// Returns a random quantity. A third of entries want two units, so that the draw sometimes has to
+/// skip an entry that wants more units than remain.
 fn quantity(seed: &mut Seed) -> u64 {
     if seed.below(3) == 0 { 2 } else { 1 }
 }

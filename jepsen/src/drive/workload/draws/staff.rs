@@ -144,8 +144,8 @@ impl Staff {
         self.asking.begin(0, begun, RetryPolicy::Once, Route::Home)
     }
 
-    /// Advances the test clock, without retries: release 0.2.0 takes longer to replay this response
-    /// than a client waits.
+    /// Advances the test clock. The request is not retried, because release 0.2.0 answers a retry
+    /// of it only after the client has timed out.
     fn advance<T: SaleWorkload>(
         &mut self,
         state: &mut SaleState<T>,

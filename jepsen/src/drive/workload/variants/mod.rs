@@ -1,5 +1,6 @@
-//! `variants`: each customer asks for every size of a sale at once, through different nodes. They
-//! settle, cancel or abandon what they get, and wait in line for sizes that are sold out.
+//! `variants`: each customer orders every variant of a product in a sale at once, through different
+//! nodes. The variants are called sizes here, as for clothes. Customers settle, cancel or abandon
+//! their orders, and join the waitlists of sizes that are sold out.
 //!
 //! Unlike in other workloads, clients share their customers, so that one customer's orders race.
 
@@ -18,9 +19,9 @@ use crate::record::invocation::{self, Customer, Invocation, Reply};
 use crate::record::waitlist;
 use crate::seed::Seed;
 
-/// A client with this many claims starts no race.
+/// A client that has this many claims to follow up on starts no new set of concurrent orders.
 const CLAIMS_MAX: usize = 8;
-/// A sale gets a successor after about this many orders were refused as sold out.
+/// Staff open the next sale after about this many orders were refused as sold out.
 const REFUSALS_PER_SALE: u64 = 40;
 
 /// The workload.
@@ -119,7 +120,7 @@ impl SaleWorkload for Variants {
     type Memory = Vec<Claim>;
     type Pending = Pending;
 
-    /// Returns the maximum units per size, and the limit per customer across all sizes.
+    /// Returns the maximum units per variant, and the limit per customer across all variants.
     fn size(seed: &mut Seed) -> (u64, u64) {
         (seed.between(3, 10), seed.between(1, 3))
     }

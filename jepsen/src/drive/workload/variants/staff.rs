@@ -1,4 +1,4 @@
-//! What staff do in `variants`: create the product and its sizes, and open sales.
+//! The staff client of `variants`: creates the product and its variants (sizes), and opens sales.
 
 use serde::Deserialize as _;
 
@@ -18,7 +18,7 @@ pub(super) struct Catalogue {
     making: InFlight<Making>,
     parent: Option<String>,
     sizes: Vec<String>,
-    /// The sale of each size; none while the next sale is needed.
+    /// The current sale of each variant. Empty when staff need to open the next sale.
     pub(super) current: Vec<Sale>,
 }
 

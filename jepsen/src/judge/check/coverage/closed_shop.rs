@@ -1,4 +1,5 @@
-//! Coverage of restored shops: were units freed before the release, and did anybody wait?
+//! Checks that a run gave the `closed_shop` checker something to judge: units were freed while a
+//! restored shop was still closed, and customers were on its waitlists.
 
 use super::{Evidence, Finding, floor};
 use crate::judge::check::restores;

@@ -1,5 +1,6 @@
-//! Draw coverage: did customers enter in every way, were they served, did outcomes show what staff
-//! did, and where did leaders die?
+//! Checks that a `draw` run covered enough cases: early, late and repeated entries, winners who got
+//! orders, and outcomes read after staff intervened. Also reports the steps at which leaders were
+//! killed.
 
 use std::collections::BTreeSet;
 

@@ -7,7 +7,7 @@ use super::{Evidence, Finding, floor};
 use crate::judge::check::RunMetadata;
 use crate::record::history::Event;
 
-/// A fault every 5 to 10 s.
+/// A run must have at least one effective fault per this many seconds of its length.
 const FAULT_EVERY_SECONDS: u64 = 10;
 
 /// A node that lost its volume gets 15 s to replace its member, followed by a pause.

@@ -18,7 +18,8 @@ use self::timeline::{Request, Timeline};
 use super::{BOUND, nanoseconds, seconds};
 use crate::judge::check::{Evidence, Finding};
 
-/// How long after a new leader is known a purchase may still fail because of the old one.
+/// Once a node knows the new leader, purchases there that were waiting for the old leader may still
+/// fail for this long.
 const FOLLOW: Duration = Duration::from_millis(1_500);
 
 /// Returns the grace period: how long the cluster may take to recover from this nemesis's fault.

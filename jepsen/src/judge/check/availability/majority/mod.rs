@@ -1,7 +1,9 @@
-//! While a healthy majority can talk, the steady buyer at each of its nodes keeps succeeding.
+//! Checks that purchases keep succeeding while a majority of the nodes is healthy and connected.
+//! Each node has a steady buyer, who buys there throughout the run.
 //!
-//! A buyer may wait for [`BOUND`]. A fault outside the majority may hit the leader, so it restarts
-//! that limit, or allows [`SILENCE_BOUND`] if the nodes may need a timeout to detect it.
+//! At a node of that majority, at most [`BOUND`] may pass without a successful purchase. A fault on
+//! another node may hit the leader, so it restarts that timer. The limit is then [`SILENCE_BOUND`]
+//! if the nodes may need a timeout to detect the fault.
 
 mod faults;
 mod windows;
@@ -62,7 +64,8 @@ impl Wait<'_> {
             }
             let limit = if fault.is_crash { BOUND } else { SILENCE_BOUND };
             let overcome_by = fault.from.max(self.from) + limit;
-            // Once a fault is healed, there is nothing left to notice.
+            // A healed fault no longer needs to be detected, so allow at most `BOUND` after its
+            // end.
             deadline = deadline.max(overcome_by.min(fault.to + BOUND));
         }
         deadline
@@ -122,8 +125,8 @@ fn waits<'p>(window: &Window<'p>, purchases: &Purchases<'_>) -> Vec<Wait<'p>> {
     waits
 }
 
-/// For each restart of processes that brought a majority back, returns how long it took until every
-/// node of the next window had sold something.
+/// Returns one recovery time for each restart that restored a healthy majority: the time from the
+/// restart until a purchase had succeeded at every node of that majority.
 fn times_to_sell_again(
     faults: &[Fault],
     windows: &[Window<'_>],

@@ -1,8 +1,9 @@
-//! Windows: the times in which a healthy majority could talk.
+//! Finds the windows of a run: the intervals in which a majority of the nodes was healthy and
+//! connected.
 //!
 //! A group of nodes has a window while no fault hits it, each of its nodes has opened its data and
-//! ports, and each of them lists the group as a majority of the voters. Readiness and leadership play
-//! no part, because they are what is being judged.
+//! ports, and each of them lists the group as a majority of the voters. Readiness and leadership
+//! play no part, because they are what is being judged.
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
