@@ -43,8 +43,8 @@ fn opening() -> Vec<Committed> {
         .collect()
 }
 
-/// The purchase of a buyer who never bought before. Ids come in time order, as `UUIDv7` does;
-/// buyers and scopes do not.
+/// Returns a purchase by a first-time buyer. Order ids increase over time, like `UUIDv7`, while
+/// buyer ids and idempotency scopes are scattered over the key space.
 fn purchase(revision: u64) -> Committed {
     let spread = u128::from(revision).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
     let mut scope = [0; 32];

@@ -1,4 +1,5 @@
-//! One order on a hot sale, decided against memory: the cost that every log entry pays.
+//! Benchmarks deciding one order on a hot sale against in-memory state. Every log entry has this
+//! cost.
 use std::hint::black_box;
 
 use criterion::{Criterion, criterion_group, criterion_main};

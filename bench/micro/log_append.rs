@@ -1,4 +1,4 @@
-//! How fast entries become durable: 64 of 200 bytes per commit, as under a steady load.
+//! Benchmarks durable log appends, with 64 entries of 200 bytes per commit, as under a steady load.
 
 use std::sync::mpsc;
 

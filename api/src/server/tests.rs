@@ -24,7 +24,8 @@ async fn is_served(client: &mut TcpStream) -> bool {
     client.read_u8().await.is_ok_and(|record| record == ALERT)
 }
 
-/// A full node once closed such a connection silently, which browsers show as an error page.
+/// Regression test: a node with no free slot silently closed new TLS connections, which browsers
+/// show as an error page.
 #[tokio::test]
 async fn a_tls_connection_waits_while_all_slots_and_spare_slots_are_taken() {
     let listener = TcpListener::bind("127.0.0.1:0").await.unwrap();

@@ -11,7 +11,8 @@ const MANUAL: &str = include_str!("../../../docs/reference/account-rules.md");
 const ANN: &str = "ann@example.com";
 /// The address that the change "A new e-mail address" moves to.
 const MOVED: &str = "moved@example.com";
-/// An address whose code is never used by a change.
+/// The target of an e-mail change that is requested during setup and left unconfirmed. The test
+/// tries its code after the account change.
 const WISHED: &str = "wished@example.com";
 const NEW_PASSWORD: &str = "quite another one";
 

@@ -257,7 +257,8 @@ async fn a_refresh_whose_response_was_lost_can_be_repeated_for_five_minutes() {
         }
         me(&site, &again).await.is(200);
     }
-    // A minute after the last repeat, and five after the first request.
+    // Five minutes have now passed since the first refresh. The repeat a minute ago did not extend
+    // that window.
     crate::clock::advance(&site, 60).await;
     refresh(&site, &first).send().await.is_problem(401, "session_reuse");
     refresh(&site, &lost).send().await.is_problem(401, "token_revoked");
@@ -564,7 +565,7 @@ async fn cluster_membership_requests_are_recorded_in_the_audit_log_even_if_refus
     let add = site.post("/v1/cluster/members").token(&site.admin()).json(&node);
     add.send().await.is_problem(409, "cluster_change_rejected");
     let log = site.get("/v1/admin/audit-log?order=asc").token(&site.admin()).send().await.is(200);
-    // The first entries set the feature level.
+    // Skip the first entries, which record the cluster raising its feature level.
     let log = &log["data"].as_array().unwrap()[usize::from(Level::KNOWN.0 - 1)..];
     let shown: Vec<_> = log.iter().map(|it| &it["target"]).collect();
     let expected =
@@ -585,7 +586,7 @@ async fn in_production_a_master_key_token_can_only_create_the_first_admin() {
     site.get("/v1/cluster").token(access(&root)).send().await.is(200);
 }
 
-/// Idempotency records can outlive an account, so they only identify the user.
+/// Idempotency records can outlive an account, so they store the user's id and no personal data.
 #[tokio::test(flavor = "multi_thread")]
 async fn idempotency_records_keep_no_personal_data_of_an_erased_account() {
     let site = Site::start().await;

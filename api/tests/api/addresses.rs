@@ -48,7 +48,7 @@ async fn list(site: &Site, user: u128) -> Vec<Value> {
     list["data"].as_array().unwrap().clone()
 }
 
-/// The ids of the defaults on a customer's list.
+/// Returns the ids of a customer's addresses that are marked as the default.
 async fn defaults(site: &Site, user: u128) -> Vec<Value> {
     let list = list(site, user).await;
     let defaults = list.iter().filter(|address| address["is_default"] == true);

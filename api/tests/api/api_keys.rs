@@ -158,7 +158,8 @@ async fn malformed_keys_are_rejected_and_keys_with_forbidden_scopes_cannot_be_cr
         (ask(json!(["everything"])), "/scopes/0"),
         (json!({ "name": " ", "scopes": ["orders:read"], "owner_id": owner }), "/name"),
         (json!({ "name": "x", "scopes": ["orders:read"], "owner_id": "root" }), "/owner_id"),
-        // The owner defaults to the caller, and a token of the master key has no user row.
+        // The owner defaults to the caller. This caller's token is signed with the master key and
+        // belongs to no stored user, so `owner_id` is required.
         (json!({ "name": "x", "scopes": ["orders:read"] }), "/owner_id"),
         (
             json!({ "name": "x", "scopes": ["orders:read"], "owner_id": owner, "ttl_seconds": 31_536_001 }),

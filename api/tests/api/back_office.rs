@@ -27,7 +27,7 @@ pub(crate) async fn place(site: &Site, token: &str, lines: &[(&Value, u32)]) -> 
     site.post("/v1/orders").token(token).key("order").json(&body).send().await.is(201)
 }
 
-/// An admin takes a step, naming the order by its number.
+/// Posts `body` to `/v1/admin/orders/{number}/{step}` as an admin, and expects 201.
 pub(crate) async fn step(site: &Site, order: &Value, step: &str, body: Value) -> Value {
     let ask = site.post(&format!("/v1/admin/orders/{}/{step}", text(order, "number")));
     let key = uuid::Uuid::now_v7().to_string();

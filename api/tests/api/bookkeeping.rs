@@ -1,4 +1,5 @@
-//! What a warehouse or an accounting system relies on.
+//! Tests what warehouse and accounting integrations rely on: the event stream, incremental exports,
+//! SKU lookups and delivery dates.
 
 use std::time::Duration;
 
@@ -138,7 +139,8 @@ async fn a_product_is_found_by_its_exact_sku_and_shows_its_stock_on_hand() {
 #[tokio::test]
 async fn an_invalid_or_expired_event_position_is_refused_instead_of_skipping_events() {
     let shop = Shop::start().await;
-    // The timer of this order also removes the old events, which would otherwise wait for up to a minute.
+    // This order expires when the test advances the clock. That timer also purges old events, so
+    // the test need not wait up to a minute for the periodic purge.
     shop.person("ann").await.order(&[line_of(&shop.lamp(json!({})).await, 1)]).await;
     shop.idle().await;
     shop.lamp(json!({})).await;

@@ -1,4 +1,4 @@
-//! What the seller sees of a day: customers, parcels and money.
+//! Tests the seller's daily views of customers, shipments and money.
 
 use firstcome_domain::Role;
 

@@ -1,5 +1,8 @@
-//! Nothing that was written about a buyer outlives their erasure. The text fields come from `/openapi.json`:
-//! a new field gets the marker by itself, and a new operation fails until it is sent here or listed.
+//! Tests that erasing a buyer removes all free text about them. The test writes a marker string
+//! into every text field, erases the buyer, and searches for the marker.
+//!
+//! The fields come from `/openapi.json`, so a new field is covered automatically. A new operation
+//! fails the test until the test either sends it or lists it as exempt.
 
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -11,7 +14,7 @@ const MARKER: &str = "zqxmark";
 const PHONE_MARKER: &str = "77774242";
 const EMAIL: &str = "zqxmark@example.com";
 
-/// These operations are about the shop, its staff or many buyers at once.
+/// Operations that are exempt because they concern the shop, its staff or many buyers at once.
 const NOT_ABOUT_A_BUYER: &str = "create_api_key create_first_admin check_key_copy send_test_mail \
     test_message create_product update_product allot_units_of_product send_product_message \
     adjust_product_stock reconcile create_sale update_sale revoke_access_codes allot_units call_off_sale \
@@ -354,7 +357,8 @@ async fn a_bank_reference_stored_before_a_feature_level_upgrade_is_erased_with_i
     shop.act("/v1/admin/payments", &order["payment"], "/resolutions", body).await.is(201);
     assert_eq!(ann.send("DELETE", "/v1/me", json!({})).await.status, 204);
     assert!(!has_marker(shop.get(&payment).await.to_string().as_bytes()));
-    // Receipts keep a copy of the order for retries, which responses no longer show.
+    // Idempotency receipts still hold a copy of the order, although no response shows it. Let them
+    // expire before searching the snapshot.
     advance(&shop.site, 8 * DAY).await;
     let tick = firstcome_domain::Action::Tick(firstcome_domain::command::Tick);
     shop.site.node.propose(firstcome_domain::Command::by_node(tick)).await.unwrap();

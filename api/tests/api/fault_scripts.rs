@@ -1,5 +1,5 @@
-//! Money and units add up, whatever payment providers do: each buyer has a provider that fails in
-//! another way.
+//! Tests that money and stock add up whatever the payment providers do. Each buyer's provider calls
+//! follow a different script of faults.
 
 use std::fmt::Write as _;
 use std::sync::Arc;

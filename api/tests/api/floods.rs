@@ -15,7 +15,7 @@ use tokio::task::JoinSet;
 use crate::images::png;
 use crate::site::{Site, poll_pause};
 
-/// Fewer than one address may have by `admission.connections_ip`.
+/// The node's connection limit. It is below the per-IP limit, `admission.connections_ip`.
 const CONNECTIONS: usize = 32;
 /// How many requests each flooding connection pipelines.
 const PIPELINED: usize = 8;
@@ -28,7 +28,8 @@ struct Shop {
 
 impl Shop {
     async fn start() -> Self {
-        // The buyer's address stands for many buyers here.
+        // One IP address makes all the purchases in this test, so turn off the per-IP purchase
+        // limit.
         let limits = RateLimits {
             loopback: true,
             purchase_ip: None,
@@ -212,8 +213,9 @@ async fn a_flood_of_requests_from_one_client_does_not_trigger_load_shedding() {
             |last| format!("GET {path} HTTP/1.1\r\nhost: x\r\nconnection: {last}\r\n\r\n");
         let began = std::time::Instant::now();
         site.exchange((request("keep-alive").repeat(150) + &request("close")).as_bytes()).await;
-        // With a timer lag of one second, only more than 100 counted requests are a flood. On a
-        // slow machine more requests are counted, so a slow run is inconclusive.
+        // Report a timer lag of one second. At that lag, shedding starts only if the shedder has
+        // counted more than 100 requests. On a slow machine it counts more of the flood, so a slow
+        // run is inconclusive.
         shedder.measured(Duration::from_secs(1));
         let is_conclusive = is_shed || began.elapsed() < Duration::from_millis(900);
         assert!((shedder.load() > 0) == is_shed || !is_conclusive, "{path}, limited: {loopback}");

@@ -28,7 +28,7 @@ const JPEG: &[u8] = b"\xff\xd8\xff\xe1\0\x04\xff\xd9\xff\xc0\0\x0b\x08\0\x02\0\x
 const WEBP: &[u8] = b"RIFF\x12\0\0\0WEBPVP8L\x05\0\0\0\x2f\x02\x40\0\0\0";
 
 fn upload<'s>(site: &'s Site, file: &[u8]) -> Ask<'s> {
-    // What curl sends with --data-binary.
+    // `curl --data-binary` sends this content type by default.
     site.post(IMAGES).token(&site.operator()).raw("application/x-www-form-urlencoded", file.into())
 }
 

@@ -1,4 +1,4 @@
-//! Tokens of a shop's own issuer at the REST port.
+//! Tests REST requests with tokens from an external issuer, such as the seller's own login system.
 
 use std::time::{SystemTime, UNIX_EPOCH};
 
@@ -161,8 +161,8 @@ async fn erasing_an_external_user_deletes_the_key_that_decrypts_their_addresses(
     save().await.is_problem(403, "user_blocked");
 }
 
-/// Each concurrent request generates a data key, so all but one must encrypt again with the
-/// winner's.
+/// Each concurrent request generates a data key for the user. Only one key is stored, so the other
+/// requests must encrypt their data again with that key.
 #[tokio::test(flavor = "multi_thread")]
 async fn concurrent_first_requests_of_an_external_user_share_one_encryption_key() {
     let site = site().await;

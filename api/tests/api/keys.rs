@@ -127,7 +127,7 @@ async fn a_new_master_key_version_is_used_only_after_it_is_activated() {
     assert_eq!(shown["address"]["recipient"], "Kim");
     assert_eq!(shipped_order(&both, 1, "a", &product).await["id"], order["id"]);
 
-    // The keys of a customer and of an account are wrapped with the first version, so it stays.
+    // Master key version 1 still wraps the data keys of two users, so it cannot be retired.
     let path = format!("{KEYS}/1/retirements");
     let reply = both.post(&path).token(&both.admin()).send().await;
     let needed = reply.is_problem(409, "key_version_in_use");

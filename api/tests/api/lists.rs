@@ -44,8 +44,8 @@ async fn products_are_filtered_by_status_and_name() {
     assert_eq!(read("q=").await, ["Plate", "Blue CUP", "Red cup"]);
 }
 
-/// Story: such a query cannot use the index, so anyone could make each request scan a thousand
-/// names.
+/// Regression test: a query with no letter or digit cannot use the search index, so anyone could
+/// make each request scan a thousand names.
 #[tokio::test]
 async fn a_search_without_a_letter_or_digit_is_refused() {
     let site = Site::start().await;

@@ -1,4 +1,5 @@
-//! One chance per person: `limit_by` with mailboxes, and with the claims of a shop's own tokens.
+//! Tests purchase limits per person instead of per account. With `limit_by`, accounts share a limit
+//! if they have the same mailbox, or the same identity claim in an external token.
 
 use std::sync::Arc;
 
@@ -117,7 +118,8 @@ async fn aliases_of_one_email_address_share_a_purchase_limit_if_the_limit_is_per
     let mut alias = String::new();
     for email in ["annlee+2@gmail.com", "ann.lee@gmail.com", "annlee@googlemail.com"] {
         alias = account(&site, email).await;
-        // Not `already_holding`, although the first order is unpaid.
+        // The error is `limit_reached`. `already_holding` would reveal the other account's unpaid
+        // order.
         assert_refused(&order(&site, &alias, &own).await);
         assert_eq!(site.get("/v1/me").token(&alias).send().await.is(200)["email"], email);
     }
@@ -209,7 +211,8 @@ async fn accounts_with_the_same_identity_claim_share_one_purchase_limit() {
     }
     cancel(&site, &ann, &held).await;
     order(&site, &alias, &sale).await.is(201);
-    // The account keeps its claim: for a token without it, and for orders by staff.
+    // The identity claim is stored with the account. So the limit also applies to a token without
+    // the claim, and to orders that staff place for this user.
     assert_refused(&order(&site, &token_of(&claims("ann")), &sale).await);
     let lines = json!([{ "sale_id": sale["id"], "quantity": 1 }]);
     let ask = site.post("/v1/admin/orders").token(&site.admin()).key("k");

@@ -341,7 +341,8 @@ async fn the_password_reset_link_uses_the_url_from_the_shop_profile() {
 async fn a_queued_mail_about_an_extended_payment_deadline_is_dropped_once_the_order_is_paid() {
     let (site, relay) = crate::mail::start_at(Level::KNOWN, |it| it.mail.connections = 1).await;
     let shop = Shop::at(site).await;
-    // A code takes the only connection, so the notices wait.
+    // Block the only SMTP connection with a mail that carries a code, so that order mails stay
+    // queued.
     relay.stalls.send_replace(true);
     crate::mail::ask_for_code(&shop.site, "ann").await;
     crate::support::shop::reaches(1, || relay.received.lock().len()).await;

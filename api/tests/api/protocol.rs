@@ -282,8 +282,8 @@ async fn a_connection_stays_usable_after_a_request_whose_body_the_server_did_not
     let site = Site::start().await;
     let address = site.address().to_owned();
     let body = "x".repeat(1 << 20);
-    // A node waits 20 ms for such a body, which a busy machine may miss. So its time stands still:
-    // paused time does not advance while a blocking task runs.
+    // The node waits only 20 ms for the rest of an unread body, too short on a busy machine. Pause
+    // Tokio's clock to disable that timeout: it does not auto-advance while a blocking task runs.
     tokio::time::pause();
     let client = tokio::task::spawn_blocking(move || {
         for (line, status) in
@@ -342,7 +342,7 @@ async fn requests_over_the_rate_limit_get_a_429_with_a_retry_after_header() {
     let wait: u32 = reply.header("retry-after").unwrap().parse().unwrap();
     assert!((1..=1800).contains(&wait), "{wait}");
     assert!(reply.header("ratelimit").unwrap().contains("r=0"));
-    // Each account has a bucket of its own, and health is never refused.
+    // Each account has its own rate limit, and health checks are never rate-limited.
     for customer in [1, 2] {
         let token = site.customer(customer);
         assert_eq!(site.get("/v1/orders").token(&token).send().await.status, 200);

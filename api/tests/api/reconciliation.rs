@@ -159,8 +159,8 @@ async fn each_day_is_reconciled_automatically_an_hour_after_it_ends() {
         payment
     });
     advance(&site, 24 * 60 * 60).await;
-    // Wait for two reports in a row. By then, every day that was due with the first has been
-    // reconciled.
+    // Request two reports, one after the other. When the second is done, so is every automatic
+    // reconciliation that was due at the time of the first.
     for _ in 0..2 {
         reconcile(&site, &text(day + 1), "stripe").send().await.is(201);
         report(&site, day + 1).await;

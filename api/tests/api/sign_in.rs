@@ -290,14 +290,16 @@ async fn a_known_device_gets_five_sign_in_codes_an_hour_and_five_tries_for_each(
         for _ in 0..5 {
             assert_eq!(enter_on(&site, &device, "00000000").await, 400);
         }
-        // The wrong tries count on every device, so a code cannot be tried ten times this way.
+        // Wrong guesses count against the code on all devices, so switching devices does not give
+        // five more guesses.
         assert_eq!(enter_on(&site, &device, &code).await, 400);
         assert_eq!(enter_on(&site, &Value::Null, &code).await, 400);
     }
     assert_eq!(codes, 5);
 }
 
-/// A thief who has had the password also has a device token, and could use up the owner's tries with it.
+/// An attacker who once logged in with the password holds a device token, and could use it to
+/// exhaust the owner's login attempts.
 #[tokio::test]
 async fn a_password_reset_revokes_previously_issued_device_tokens() {
     let site = Site::start_with(options()).await;

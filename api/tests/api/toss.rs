@@ -126,7 +126,8 @@ async fn a_wrong_amount_or_order_id_is_refused_before_toss_is_called() {
         assert_eq!(problem["errors"][0]["pointer"], "/payment_key");
         assert_eq!(toss.seen(Operation::Confirm), [], "no money was asked for");
         assert_eq!(read(&site, &payment).await["attempts"], 0);
-        // The browser had another amount authenticated: Toss refuses it.
+        // The buyer authenticated a different amount in the browser, so Toss refuses the
+        // confirmation.
         let refused = confirm(&site, &payment, "d", &key, order_id, 15_000).await;
         let problem = refused.is_problem(402, "payment_declined");
         assert_eq!(problem["decline_code"], "invalid_request");
@@ -182,7 +183,8 @@ async fn a_confirmation_that_never_reached_toss_is_resent_after_a_status_lookup(
     }
 }
 
-/// A customer sends the payment key of somebody else, and the refusal gets lost.
+/// A customer confirms with another customer's payment key, and Toss's refusal is lost in transit.
+/// The shop must not mistake the other customer's payment for this one.
 #[tokio::test]
 async fn another_customers_payment_key_cannot_pay_for_an_order() {
     for level in LEVELS {
@@ -214,7 +216,7 @@ async fn another_customers_payment_key_cannot_pay_for_an_order() {
     }
 }
 
-/// Asked to wait, the shop repeats the same call.
+/// After a 429, the shop repeats the same call.
 #[tokio::test]
 async fn a_confirmation_retried_after_a_429_from_toss_keeps_its_idempotency_key() {
     for level in LEVELS {

@@ -402,7 +402,7 @@ async fn events_can_be_replayed_and_expired_ones_are_reported_as_missed() {
     order(&site, 4, &sale).await;
     receiver.answers("200 OK");
 
-    // A week later, its events are removed.
+    // After a week the events are purged, and can no longer be replayed.
     let days = json!({ "seconds": 8 * 24 * 60 * 60 });
     let advance = site.post("/v1/admin/test-clock/advances").token(&site.admin()).json(&days);
     assert_eq!(advance.send().await.status, 201);

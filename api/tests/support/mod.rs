@@ -1,4 +1,4 @@
-//! What the test targets of this package share. Each includes this file by its path.
+//! Helpers shared by this package's test targets. Each target includes this file by its path.
 
 #![allow(dead_code, reason = "each target uses a part of it")]
 

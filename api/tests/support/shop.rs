@@ -99,12 +99,12 @@ impl Shop {
         shop
     }
 
-    /// A shop whose clock is not moved, for a provider that has its own.
+    /// Starts a shop without advancing its clock, for use with a provider that runs on real time.
     pub(crate) async fn in_real_time(configure: impl FnOnce(&mut PaymentOptions)) -> Self {
         Self::open(Level::KNOWN, configure, |providers| providers).await
     }
 
-    /// A shop that was upgraded, and not finalized yet.
+    /// Starts a shop at feature level 1, like a cluster whose upgrade has not been finalized.
     pub(crate) async fn at_level_1() -> Self {
         Self::open(Level::FIRST, |_| {}, |providers| providers).await
     }

@@ -1,4 +1,4 @@
-//! A node that serves the API, and a client that sees every byte.
+//! A test node that serves the API, and a minimal HTTP client that exposes raw responses.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -29,7 +29,7 @@ pub(crate) struct Site {
     pub(crate) keys: Arc<Keys>,
     address: String,
     dir: TempDir,
-    /// Reports the versions of the master key.
+    /// The task that watches the keyring and reports the node's master key versions.
     keyring_watch: AbortHandle,
     /// The same workers as a node of the program has.
     workers: Workers,
@@ -171,7 +171,8 @@ impl Site {
         site
     }
 
-    /// Serves the node of a site once more, with other keys: as if it had started again.
+    /// Serves the same node with a different master key, as if it had been restarted with that key.
+    /// Stops this site's workers.
     pub(crate) async fn with_keys(&self, master: &MasterKey) -> Self {
         self.keyring_watch.abort();
         self.workers.stop(|_| true);
@@ -222,7 +223,8 @@ impl Site {
         };
         let mut workers = Workers::default();
         let outside = services.start(&mut workers, &node, &keys, dir.path());
-        // This worker measures the machine, which other tests keep busy. Tests of overload set the lag.
+        // Stop measuring load, because other tests keep the machine busy. Overload tests report a
+        // timer lag to the shedder themselves.
         workers.stop(|name| name == "load shedding");
         let options = ApiOptions {
             bench_routes: true,

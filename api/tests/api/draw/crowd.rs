@@ -24,7 +24,8 @@ impl Pages {
         Self(host, site.customer(1))
     }
 
-    /// The typed body of a response, which must equal its JSON.
+    /// Sends `request` twice, asking for a typed body and for JSON. Asserts that the two responses
+    /// agree, and returns the typed body.
     async fn send<T>(&self, request: Request<T>) -> Arc<T>
     where
         T: Serialize + Send + Sync + 'static,
@@ -93,7 +94,7 @@ async fn the_cached_waitlist_status_updates_after_the_draw_and_shows_hidden_stoc
     has(&line, &json!({ "state": "open", "lines": [{ "draw": "drawn" }] }));
 }
 
-/// The cache can check the size of JSON only.
+/// The cache can measure the size of JSON but not of a struct, so large responses stay JSON.
 #[tokio::test]
 async fn an_in_process_call_returns_json_instead_of_a_struct_if_the_product_response_is_large() {
     let site = start().await;

@@ -1,4 +1,5 @@
-//! Files that look right, and could be misread.
+//! Tests imports of files that are easy to misread: unquoted commas, currency symbols, and SKUs
+//! that have lost their leading zeros.
 
 use super::{catalogue, counts, imported, shop_in};
 use crate::files::{errors, export, import};

@@ -22,7 +22,8 @@ pub(crate) async fn imported(site: &Site, route: &str, file: &str) -> Value {
     let mut foretold = import(site, &format!("{route}{joint}dry_run=true"), file).await.is(200);
     let done = import(site, route, file).await.is(200);
     foretold["dry_run"] = json!(false);
-    // A dry run shows the values of more unread columns than the import does.
+    // A dry run reports more `unread_values` notes (on ignored columns) than the real import. Drop
+    // the extra ones before comparing.
     let is_repeated = |note: &Value| {
         note["code"] != "unread_values" || done["notes"].as_array().unwrap().contains(note)
     };
@@ -36,7 +37,8 @@ fn counts(report: &Value) -> [u64; 3] {
     ["imported", "unchanged", "skipped"].map(|name| report[name].as_u64().unwrap())
 }
 
-/// The code and the lines of each note, except the notes that most foreign files have. `people` tests those.
+/// Returns the code and line numbers of each note in an import report. Omits `unread_values` and
+/// `tax_included`, which most third-party files cause and which `people.rs` tests.
 fn notes(report: &Value) -> Vec<String> {
     let note = |note: &Value| {
         assert!(note["detail"].as_str().is_some_and(|text| !text.is_empty()), "{note}");

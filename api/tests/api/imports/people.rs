@@ -1,5 +1,5 @@
-//! Files as people and their tills save them: units with decimals, padded cells, prices that may lack tax, and
-//! columns that the import does not read.
+//! Tests imports of files saved by hand or by point-of-sale systems: quantities with decimals,
+//! padded cells, prices that may exclude tax, and columns that the import ignores.
 
 use serde_json::{Value, json};
 
@@ -46,7 +46,7 @@ async fn stock_with_three_decimals_is_imported_only_if_the_number_format_is_unam
         assert_eq!(json!(read), json!(units), "{stocks:?}");
         assert!(offers(&report)[0].ends_with("draft"), "{report}");
     }
-    // With a handle, the file counts as Shopify's.
+    // A `Handle` column makes the import treat the file as a Shopify export.
     let file = "Handle,Name,Available for sale [Shop],Price [Shop],In stock [Shop]\ntee,Tee,N,10.00,5.000\ncap,Cap,Y,12.50,0.000\n";
     assert_eq!(offers(&check(file).await.is(200)), ["Tee 1000 5 draft", "Cap 1250 0 listed"]);
     for (stocks, prices) in [

@@ -1,4 +1,4 @@
-//! Our own export imports again, whatever its texts are.
+//! Tests that the shop's own exports can be imported again, whatever text they contain.
 
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};

@@ -1,4 +1,4 @@
-//! Couriers' sheets.
+//! Tests importing shipments from a courier's spreadsheet.
 
 use serde_json::json;
 

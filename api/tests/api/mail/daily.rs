@@ -21,7 +21,8 @@ async fn admins_get_a_daily_mail_of_pending_work_unless_it_is_turned_off() {
     mail.says(&["Orders to ship: 1"]).lacks(&["Withdrawals", "Kim"]);
     assert!(ann.mails().await.iter().all(|mail| !mail.0.contains("Today at")));
 
-    // No mail is sent for the same morning, when nothing is waiting, or when it is turned off.
+    // No daily mail is sent in these three cases: one was already sent that morning, there is no
+    // work to report, or the setting is off.
     let latest = || shop.site.node.read(|rows| *rows.get::<Digest>(()).unwrap()).unwrap();
     let sent = latest();
     let tomorrow = Digest { morning: sent.morning.plus(24 * HOUR_MS), ..sent };

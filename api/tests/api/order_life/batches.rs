@@ -1,4 +1,4 @@
-//! One action for many orders, the note of staff, and the counts of the day's work.
+//! Tests batch actions on orders, staff notes on an order, and the counts of pending work.
 
 use crate::scenario::*;
 use crate::transfers::statements::{number, unpaid_orders};

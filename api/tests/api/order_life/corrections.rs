@@ -32,7 +32,7 @@ async fn an_order_without_an_address_holds_its_units_but_cannot_be_paid_until_it
     shop.staff(&order, "/settlements", json!({})).await.is_problem(409, "address_required");
     assert_eq!(invalid(&shop.put_address(&order, json!({})).await), "/address required");
 
-    // Staff give the address of a customer who has no key for personal data yet.
+    // Staff can set the address even though the customer has no data encryption key yet.
     let by_staff = path(&order, "/v1/admin/orders", "/address");
     shop.put(&shop.site.admin(), &by_staff, json!({ "address": address("Bo") })).await.is(200);
     assert_eq!(shop.read(&order).await["address"]["recipient"], "Bo");

@@ -1,4 +1,4 @@
-//! The life of an order after the click: timers, refunds, corrections and returns.
+//! Tests what happens to an order after it is placed: timers, refunds, corrections and returns.
 
 mod batches;
 mod corrections;

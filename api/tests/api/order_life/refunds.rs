@@ -1,4 +1,4 @@
-//! Refunds by staff: money and goods are separate facts.
+//! Tests full and partial refunds by staff. A refund is recorded separately from a return of goods.
 
 use firstcome_domain::Role;
 use serde_json::{Value, json};

@@ -1,4 +1,4 @@
-//! The search for orders by what a buyer or a bank quotes.
+//! Tests searching for orders by the details that a buyer or a bank statement provides.
 
 use crate::scenario::*;
 

@@ -1,4 +1,5 @@
-//! Links in a shop whose bucket is slow, and links that wait to be closed.
+//! Tests payment links to the external shop when the backup bucket is slow or unusable, and order
+//! expiry when the external shop is slow to close those links.
 
 use std::time::Duration;
 
@@ -20,7 +21,7 @@ async fn connect_bucket(shop: &Shop) -> S3 {
     bucket
 }
 
-/// Story: with half a second for each request, 44 of 60 buyers got 503.
+/// Regression test: when each request to the bucket took half a second, 44 of 60 buyers got 503.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn all_buyers_get_their_payment_links_even_if_the_backup_bucket_is_slow() {
     let pair = Pair::start().await;
@@ -40,8 +41,8 @@ async fn all_buyers_get_their_payment_links_even_if_the_backup_bucket_is_slow() 
     assert!(!advice.contains("without the bucket"), "{advice}");
 }
 
-/// Story: the backup gate never opened, so each call to the other shop waited seven seconds, and no
-/// alarm was raised.
+/// Regression test: with unusable bucket settings, each call to the other shop waited seven seconds
+/// for a backup that never came, and no alarm was raised.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn unusable_stored_bucket_settings_raise_an_alarm_but_do_not_block_checkout() {
     let pair = Pair::start().await;

@@ -4,7 +4,9 @@ use super::*;
 
 const GRACE: u32 = 120;
 
-/// Places an order whose buyer is at their bank when it is due, and waits until it has its grace period.
+/// Places an order, and lets its payment deadline pass while the buyer is still on their bank's
+/// page. Waits until the deadline is extended by the grace period. Returns the order and its id in
+/// the other shop.
 async fn at_the_bank(pair: &Pair, buyer: &Person<'_>) -> (Value, usize) {
     let (order, id) = pair.at_the_form(buyer).await;
     pair.woo.books().finish(id, Gateway::AtBank);
@@ -45,7 +47,8 @@ async fn a_payment_still_pending_after_the_grace_period_is_flagged_and_the_buyer
     pair.alarm("payment_review", "payment provider").await;
     ann.mail().await.says(&["The time to pay", "may still have gone through"]);
 
-    // Staff find the money, and follow the remedy without waiting for the next poll.
+    // Staff find that the payment went through. They mark it as paid in WooCommerce and reinstate
+    // the order here, without waiting for the next poll.
     pair.woo.books().set(id, "processing");
     has(
         &shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201),
@@ -157,7 +160,8 @@ async fn a_failed_card_capture_or_authorisation_leaves_the_order_unpaid_and_unde
         let failed = json!({ "order_status": "payment_pending", "review": "awaiting_capture", "external": { "state": "open" } });
         pair.reads(&order, failed).await;
         ann.mail().await.says(&["could not be completed", "again"]);
-        // The payment date of the failed capture stays on the order.
+        // The buyer switches to a bank transfer. The WooCommerce order still has the payment date
+        // of the failed capture, which must not make it count as paid.
         pair.woo.books().finish(id, Gateway::Transfer);
         let waiting =
             json!({ "order_status": "payment_pending", "external": { "hold": "transfer" } });

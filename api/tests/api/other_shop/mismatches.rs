@@ -31,7 +31,8 @@ async fn a_canceled_order_that_is_reopened_in_woocommerce_is_put_on_hold_until_s
         .await
         .is_problem(409, "handled_elsewhere");
 
-    // The second round starts from a reinstated order, which WooCommerce knows by the first one's id.
+    // The second iteration uses the reinstated order. WooCommerce still refers to it by the
+    // original order's id.
     for _ in 0..2 {
         pair.woo.books().set(id, "cancelled");
         pair.reads(&order, json!({ "review": "closed_elsewhere" })).await;

@@ -36,7 +36,8 @@ async fn a_payment_link_is_created_in_one_request_and_payments_are_found_by_poll
         |text: &str| pair.woo.books().requests.iter().filter(|it| it.contains(text)).count();
     assert_eq!([count("POST "), count("created_via=")], [8, 0]);
 
-    // Single orders cannot be read, so only the list can show these payments.
+    // Block the requests for these two orders, so that the node can learn of their payments only by
+    // listing orders.
     pair.woo.books().blocked.extend(["/orders/1?", "/orders/2?"]);
     for (id, (order, _)) in ids.into_iter().zip(&buyers).filter(|(id, _)| *id <= 2) {
         pair.woo.books().pay(id);
@@ -61,7 +62,8 @@ async fn an_order_keeps_its_unit_and_gets_more_time_to_pay_while_the_external_sh
         pair.woo.books().faults.clear();
         link_of(&pair, &ann, &order).await;
 
-        // The buyer asked at once, so nearly all of their time to pay is still left.
+        // The buyer asked for the link right after ordering, so the outage has used up almost none
+        // of their time to pay.
         advance(&shop.site, HOLD - 200).await;
         pair.reads(
             &order,

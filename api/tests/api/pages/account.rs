@@ -52,7 +52,8 @@ async fn the_account_erasure_page_explains_what_is_kept_and_what_blocks_the_eras
     assert_eq!(browser.status, 409);
     browser.shows("yet. An order is not finished. <a");
 
-    // A transfer goes back by hand, so it is owed until staff record that.
+    // Staff refund a bank transfer manually, so the shop owes the money until they record the
+    // refund.
     staff(format!("{order}/settlements"), json!({})).await;
     staff(format!("{order}/cancellations"), json!({})).await;
     browser.submit("/account/erasure", &[]).await;
@@ -94,7 +95,7 @@ async fn a_logout_that_did_not_end_the_session_says_so() {
     let admin = json!({ "email": "kim@example.com", "password": PASSWORD, "name": "K", "phone": "01012345678" });
     site.post("/v1/admin/bootstrap").token(&site.admin()).json(&admin).send().await.is(201);
     browser.log_in("kim@example.com").await;
-    // Without its access token, the browser must renew the session. The limit allows that six times.
+    // Use up the rate limit of six session renewals. Removing the access token forces a renewal.
     for _ in 0..6 {
         browser.cookies.remove("__Host-fc_at");
         browser.open("/account").await;

@@ -14,8 +14,8 @@ use crate::order_mails::Mail;
 use crate::site::{Site, path};
 
 const BUYERS: usize = 300;
-/// The number of concurrent buyers: enough to exceed every former limit, without overloading a
-/// debug build.
+/// The number of concurrent buyers: enough to exceed the per-IP limits that once locked such buyers
+/// out, without overloading a debug build.
 const AT_ONCE: usize = 30;
 
 async fn shop(limits: RateLimits) -> (Site, Value) {
@@ -72,7 +72,8 @@ async fn three_hundred_buyers_on_one_ip_can_sign_in_and_buy_although_some_mistyp
     buying.await;
 }
 
-/// Regression test: repeats used up the allowance of the address, and 99 of 300 got no code.
+/// Regression test: repeated code requests used up the IP address's rate limit, and 99 of 300
+/// buyers got no code.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn three_hundred_buyers_on_one_ip_address_sign_in_although_each_requests_three_codes() {
     let (site, _) = shop(RateLimits::default()).await;
@@ -110,7 +111,8 @@ async fn forged_tokens_and_one_buyers_retries_do_not_use_up_the_order_limit_of_a
         buyers.push(site.order(user, &format!("key-{key}"), &sale, 1).send().await.status);
     }
     assert_eq!(strangers, [401, 401, 401, 401, 429, 429]);
-    // A second unpaid order is a conflict, and counts like the first.
+    // The second order is refused with 409 as the first is unpaid, but still counts towards the
+    // rate limit.
     assert_eq!(buyers, [201, 409, 429, 429, 429, 201, 201, 429], "the operator's limit holds");
 }
 

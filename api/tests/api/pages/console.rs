@@ -85,7 +85,7 @@ async fn staff_can_create_a_product_and_a_sale_and_fulfill_an_order_in_the_conso
     let order = format!("/console/orders/{order}");
     browser.open(&order).await;
     browser.submit(&format!("{order}/settlements"), &[]).await;
-    // The product needs no parcel.
+    // The product is not shipped, so the page has no shipment form.
     browser.lacks(&format!("{order}/shipments"));
     browser.submit(&format!("{order}/deliveries/handover"), &[]).await;
     browser.lacks("Mark as handed over");

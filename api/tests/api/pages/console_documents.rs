@@ -17,7 +17,8 @@ async fn a_receipt_still_shows_the_amounts_originally_paid_after_a_refund() {
     for refund in [json!({ "amount": 100 }), json!({})] {
         step(&site, &order, "refunds", refund).await;
         buyer.open(&path(&order, "/orders", "/receipt")).await;
-        // The items, shipping, the total, the waived rest, what was paid, and the tax in that.
+        // In order: items, shipping, total, the waived shortfall, the amount paid, and the tax it
+        // includes.
         for amount in ["€25.80", "€4.90", "€30.70", "€0.70", "€30.00", "€6.00"] {
             buyer.shows(amount);
         }

@@ -64,7 +64,7 @@ async fn an_uploaded_product_file_is_previewed_first_and_imported_only_after_con
     assert!(page.contains("<dt>Imported</dt><dd>2</dd>"), "{page}");
     assert_eq!(count().await, 2);
 
-    // A file that is not UTF-8 survives the confirmation, as does the choice for known names.
+    // The confirmation form carries over a file that is not UTF-8, and the `same_name` option.
     let mended = "name,price,stock,<i>\r\nLamp,13EUR,9,\r\n";
     let wide: String = mended.chars().flat_map(|c| [c, '\0']).collect();
     assert_eq!(upload(Role::Operator, &multipart(&[("file", &wide)])).await.0, 422);

@@ -1,4 +1,5 @@
-//! The pages about short holds and packing, and the console's questions before it records something odd.
+//! Tests the pages for packed orders and unpaid reservations, and the confirmations that buyers and
+//! staff must give for unusual input.
 
 use super::catalogue::*;
 use super::orders::edit;

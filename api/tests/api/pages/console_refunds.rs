@@ -1,4 +1,5 @@
-//! Exchanges, cancellations, refunds and returns in the console: it shows what the rules then do.
+//! Tests exchanges, cancellations, refunds and returns in the console, and that its pages describe
+//! their effects correctly.
 
 use firstcome_domain::Role;
 use serde_json::json;

@@ -65,7 +65,8 @@ async fn every_field_of_a_console_form_is_known_to_the_api() {
             has_property(&document, &body["content"]["application/json"]["schema"], name)
         };
         for name in fields {
-            // The editor also reads the current value by this name. It computes `blocked`.
+            // An edit form is prefilled from the response field of the same name, so that field
+            // must exist too. The exception is `blocked`, which the console computes.
             let is_read = method == "patch" && name != "blocked";
             let is_readable = !is_read || has(&operation["responses"]["200"], name);
             if !has(&operation["requestBody"], name) || !is_readable {
@@ -80,7 +81,7 @@ async fn every_field_of_a_console_form_is_known_to_the_api() {
 async fn every_status_role_and_form_field_has_a_label() {
     let document = openapi().await;
     let fields = forms(&document).into_iter().flat_map(|(_, _, fields)| fields);
-    // `outcome` is a hidden input.
+    // `outcome` is a hidden input, so it needs no label.
     let mut names: Vec<_> = fields.filter(|it| *it != "outcome").map(str::to_owned).collect();
     for (schema, prefix) in SHOWN {
         let values = document["components"]["schemas"][schema]["enum"].as_array();

@@ -132,12 +132,13 @@ async fn at_feature_level_1_the_address_is_required_before_ordering() {
     let order = browser.path.clone();
     browser.pay().await;
 
-    // Level 1 does not record that its timer shipped the order.
+    // Feature level 1 does not record that a timer, and not staff, marked the order as shipped.
     staff(&site, "/test-clock/advances", json!({ "seconds": DAY + 1 })).await;
     Browser::of_customer(&site, 1).open_until(&order, "<h1>Probably on its way</h1>").await;
 }
 
-/// Story: a page at 15,000 made an order of 150,000.
+/// Regression test: a page that showed a price of 15,000 placed an order at the new price of
+/// 150,000.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_price_change_after_the_page_was_loaded_must_be_confirmed_before_ordering() {
     let site = shop().await;

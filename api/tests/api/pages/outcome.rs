@@ -1,4 +1,5 @@
-//! The outcome of a draw without script: staff are warned, go ahead, and buyers read what they did.
+//! Tests staff actions that affect a draw's outcome, using the pages without JavaScript. The
+//! console warns staff first, and the public draw report shows what they did.
 
 use firstcome_api::{ApiOptions, RateLimits};
 use firstcome_domain::Role;
@@ -84,7 +85,8 @@ impl<'s> Draw<'s> {
         self.staff.submit(page, &[]).await;
     }
 
-    /// Reads the warning, and goes ahead with the same key and version.
+    /// Asserts that the console warns about `cause`, then confirms by resubmitting the form with
+    /// the same idempotency key and version.
     async fn go_ahead(&mut self, cause: &str) {
         assert_eq!(self.staff.status, 409, "{}", self.staff.page);
         for text in ["Buyers will see this", cause, "/draw\""] {

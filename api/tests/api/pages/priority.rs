@@ -1,4 +1,5 @@
-//! Who is served by a node that sheds load: winners and staff, then buyers, then watchers.
+//! Tests load shedding priorities: winners and staff come first, then buyers, then visitors who
+//! only watch a sale.
 
 use std::num::NonZeroU32;
 use std::sync::Arc;
@@ -15,7 +16,8 @@ use crate::images::png;
 use crate::provider::Provider;
 use crate::site::{Reply, Site, path};
 
-/// A watcher gets one request in twenty through, so this many do not all pass by chance.
+/// Under overload, one in twenty lowest-priority requests is still served. With this many tries, a
+/// request that can be shed will not pass every time by chance.
 const TRIES: usize = 20;
 
 async fn shop_with(options: ApiOptions) -> (Site, Arc<LoadShedder>) {
@@ -97,7 +99,8 @@ async fn load_shedding_never_refuses_a_page_of_a_winners_checkout() {
         ann.open(path).await;
         ann.page_is_always_served().await;
     }
-    // The link in a mail is opened when the access token has long expired, or in another browser.
+    // A link in a mail may be opened after the access token has expired, or in another browser.
+    // Neither request may be shed.
     for _ in 0..3 {
         ann.cookies.remove("__Host-fc_at");
         ann.open(&order).await;

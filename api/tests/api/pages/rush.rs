@@ -22,7 +22,8 @@ async fn shop(limits: RateLimits) -> (Site, Arc<PasswordPool>) {
     (Site::start_with(options).await, passwords)
 }
 
-/// Limits that apply to these tests, and do not fill up again while they run.
+/// Returns limits that allow `requests` authentication requests a day, also from loopback, so that
+/// they do not refill during a test.
 fn allowing(requests: u32) -> RateLimits {
     let requests = NonZeroU32::new(requests).unwrap();
     let rate = Some(Rate { requests, per: Duration::from_hours(24) });
@@ -42,8 +43,8 @@ impl Browser<'_> {
 /// Story: five tries at a busy node locked the buyer out for a minute.
 #[tokio::test]
 async fn logins_refused_by_a_busy_node_count_towards_neither_the_rate_limit_nor_the_lockout() {
-    // Signing up takes three requests. The other eight exceed the six wrong passwords allowed
-    // before the lockout.
+    // The limit covers three requests to sign up and eight logins. Eight is more than the six wrong
+    // passwords that trigger the lockout.
     let (site, passwords) = shop(allowing(11)).await;
     signed_up(&site, EMAIL).await;
     let busy = passwords.occupy().await;
@@ -92,7 +93,8 @@ async fn a_rate_limited_login_keeps_the_password_encrypted_in_the_form_for_the_r
 
 #[tokio::test]
 async fn a_sign_up_refused_by_a_busy_node_can_be_retried_with_the_same_verification_code() {
-    // Enough for the code, its confirmation and the sign-up. The login has to wait.
+    // The limit covers requesting the code, confirming it and signing up. The login that follows is
+    // rate-limited.
     let (site, passwords) = shop(allowing(3)).await;
     let mut browser = Browser::new(&site);
     browser.open("/sign-up").await;

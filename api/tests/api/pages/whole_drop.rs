@@ -89,7 +89,8 @@ async fn the_sale_page_cart_order_page_and_mail_show_the_picture_of_the_chosen_c
     let mut admin = staff(&site, Role::Admin);
     admin.open("/console/shop").await;
     admin.submit("/console/shop", &[("url", "https://shop.example")]).await;
-    // "Fit" sorts before "Tone", and the pictures still make the tone the first choice.
+    // "Fit" sorts before "Tone", but the buyer still chooses the tone first, because it determines
+    // the picture.
     let (sale, [green, black]) =
         hoodie(&mut admin, &[("option", "Fit"), ("colour_option", "Tone")]).await;
     let expected = json!([

@@ -9,7 +9,8 @@ use crate::support::shop::{Buyer, Shop, eventually};
 const HOLD: u32 = 900;
 const GRACE: u32 = 120;
 
-/// Returns a buyer who was sent to their bank, once the deadline has passed and the shop has looked.
+/// Returns a buyer whom Stripe has redirected to their bank. First lets the payment deadline pass,
+/// and waits until the shop has looked up the payment at Stripe.
 async fn at_the_bank(shop: &Shop) -> Buyer<'_> {
     let mut buyer = shop.buyer().await;
     buyer.choose("stripe").await.is(201);
@@ -76,7 +77,7 @@ async fn an_authorised_order_does_not_expire_while_stripe_rate_limits_the_lookup
     let looks = shop.stripe.seen(Operation::Look).len();
     shop.stripe.always_fails(Fault::TooMany);
     advance(&shop.site, HOLD).await;
-    // The second lookup shows that the failure of the first has been recorded.
+    // Wait for a second lookup, which proves that the shop has recorded the failure of the first.
     eventually(async || {
         let is_repeated = shop.stripe.seen(Operation::Look).len() > looks + 1;
         is_repeated.then_some(()).ok_or_else(String::new)

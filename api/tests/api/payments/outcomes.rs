@@ -1,4 +1,4 @@
-//! A buyer is never told of a decline that the provider did not give.
+//! Tests that a buyer is told that a payment was declined only if the provider declined it.
 
 use std::time::Duration;
 
@@ -26,8 +26,8 @@ async fn stays_confirming(shop: &Shop, buyer: &Buyer<'_>, minutes: u32) {
     }
 }
 
-/// Advances the clock until `count` has grown by `more`. Adds at most 200 s, which is much less
-/// than a confirmation may take.
+/// Advances the clock until `count` has grown by `more`. Advances it by at most 200 s, which stays
+/// well within the time allowed for a confirmation.
 async fn retried(shop: &Shop, more: usize, count: impl Fn() -> usize) {
     let wanted = count() + more;
     for _ in 0..20 {

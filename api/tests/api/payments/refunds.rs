@@ -1,5 +1,5 @@
-//! Refunds and disputes are facts of the provider, which reach the order by webhook and by
-//! reconciliation.
+//! Tests refunds and disputes. The provider is the source of truth for both, and the shop learns of
+//! them through webhooks or reconciliation.
 
 use std::time::Duration;
 
@@ -171,8 +171,8 @@ async fn a_dispute_holds_back_shipping_until_staff_decide() {
         is_held_until_reviewed(&shop, &buyer).await;
         channel.reports(&shop, "stripe", || dispute(end)).await;
         if matches!(channel, Channel::Reconciliation) {
-            // A day's list leaves out disputes opened earlier, so an open dispute is polled every
-            // hour.
+            // Stripe's list for a day omits disputes opened on earlier days, so the shop polls each
+            // open dispute hourly.
             eventually(async || {
                 advance(&shop.site, 3_600).await;
                 let dispute = buyer.details().await["dispute"].take();
@@ -233,7 +233,7 @@ async fn the_refund_of_a_disputed_charge_fails_and_is_not_repeated() {
     shop.idle().await;
     assert_eq!(shop.stripe.seen(Operation::Refund).len(), 1);
 
-    // The bank has given the money back, so the shop owes none.
+    // Losing the dispute returns the money to the buyer, so the shop no longer owes the refund.
     shop.stripe.books(|books| books.dispute(&buyer.reference, "lost"));
     shop.deliver().await;
     buyer.becomes(&json!({ "dispute": { "status": "lost" }, "owed": won(0) })).await;

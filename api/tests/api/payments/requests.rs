@@ -205,7 +205,8 @@ async fn a_toss_virtual_account_payment_is_declined_and_canceled() {
         assert_eq!(problem["decline_code"], "deposit_not_supported");
         shop.idle().await;
         assert_eq!(shop.toss.books(|books| books.payment(&buyer.reference).status), "CANCELED");
-        // Toss lists the closed account like a refund, but no money ever moved.
+        // Toss lists the canceled virtual account as a refund, although no money moved.
+        // Reconciliation must not report it.
         shop.deliver().await;
         assert_eq!(shop.reconcile("toss", shop.day).await["findings"], json!([]));
         shop.idle().await;

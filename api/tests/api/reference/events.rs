@@ -27,7 +27,7 @@ const NOW: Millis = Millis::new(1_803_895_200_000);
 const STAMP: Stamp = Stamp { revision: Revision::new(918_273), now: NOW };
 const POOL: PoolId = PoolId::Sale(SALE);
 const PRICE: i64 = 2490;
-/// The bits of the ids that the samples lack, such as that of a second order.
+/// The value for any id that the sample data does not provide, such as the id of a second order.
 const OTHER_ID: u128 = 0x0192_f0d7_6543_7cba_9fed_3210_7654_ba98;
 
 fn order_events(currency: Currency) -> Vec<Event> {

@@ -179,7 +179,8 @@ impl Fixture {
         match operation {
             "upload_image" => return png(1, 100),
             "import_products" => body = "name,price,stock\nVase,15000KRW,100\n".into(),
-            // A longer step would make timers due, whose events come at any time after the response.
+            // Advance by one second only. More would fire timers, whose events could arrive at any
+            // time after the response and look like an effect of the retry.
             "advance_test_clock" => body["seconds"] = 1.into(),
             "replay_webhook" => body["after"] = "1".into(),
             "create_sale" => body["product_id"] = shop.lamp(json!({})).await["id"].take(),

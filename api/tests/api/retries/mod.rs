@@ -19,8 +19,8 @@ use crate::site::written;
 const WITHOUT_KEY: &str = "log_in refresh_session request_sign_in_code receive_webhook prove_node \
     check_setup_token reveal_order reveal_orders reveal_user search_orders import_statement";
 
-/// These need a payment, a mail or a withdrawal that has gone wrong. The rules refuse them here, and the
-/// retry must get that outcome from the receipt, as it would get a success.
+/// Operations that succeed only on a payment, mail or withdrawal that has gone wrong. The fixture
+/// has none, so they are refused. The retry must replay the stored refusal, as it would a success.
 const REFUSED_BY_RULES: &str =
     "resend_mail stop_message decide_withdrawal retry_refund resolve_payment review_payment";
 
@@ -88,7 +88,8 @@ async fn send_twice(method: &'static str, template: &str, operation: &Value) -> 
         let reply =
             content.iter().fold(ask, |ask, (media, _)| ask.raw(media, body.clone())).send().await;
         fixture.shop.idle().await;
-        // A replay delivers the shop's one matching event in the background, after the response.
+        // `replay_webhook` redelivers one event in the background after it responds, so wait for
+        // it.
         let delivered = fixture.receiver.got(usize::from(name == "replay_webhook")).await.len();
         (reply, (effects(site), site.mails().len(), delivered))
     };

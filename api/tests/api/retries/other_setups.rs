@@ -1,4 +1,4 @@
-//! Retries of the routes that the fixture's shop cannot serve.
+//! Tests idempotent retries of the routes that need a different setup from the one in `fixture.rs`.
 
 use firstcome_api::setup_token;
 use firstcome_services::payment::Providers;

@@ -1,4 +1,5 @@
-//! One person with several accounts, and a buyer who wants both the parcel and the money.
+//! Tests defences against abuse by buyers: using several accounts, repeatedly leaving waitlist
+//! offers unpaid, and canceling an order that is already packed.
 
 use crate::files::export;
 use crate::scenario::*;

@@ -1,4 +1,4 @@
-//! A shop at feature level 2 keeps its rules for changing a sale.
+//! Tests that a shop at feature level 2 refuses the sale features of level 3.
 
 use crate::scenario::*;
 

@@ -1,4 +1,4 @@
-//! A product's next sale: its own first day of shipping, new units, drafts and warnings.
+//! Tests repeat sales of a product: per-sale shipping dates, adding units, drafts and warnings.
 
 use crate::scenario::*;
 
@@ -46,7 +46,7 @@ async fn two_sales_of_a_pre_order_keep_their_own_shipping_dates_in_orders_mails_
     }
     shop.forget_mails().await;
 
-    // The first round is closed, but its orders can still be postponed.
+    // The first sale is closed, but staff can still postpone the shipping date of its orders.
     shop.act(SALES, &first, "/closures", json!({})).await.is(201);
     shop.patch(SALES, &first, json!({ "title": "Late" })).await.is_problem(409, "sale_closed");
     shop.patch(SALES, &first, json!({ "ships_from": later })).await.is(200);
@@ -88,7 +88,8 @@ async fn postponing_the_shipping_date_is_listed_as_an_item_change_in_the_draw_re
     let sale = shop.draw(&lamp, 1).await;
     ann.join(&sale, 1).await;
     shop.patch(SALES, &sale, json!({ "ships_from": "2099-05-01" })).await.is(200);
-    // The sale has its own day, so the product's no longer matters to the entrants.
+    // The sale now has its own shipping date, so changing the product's date does not affect
+    // entrants.
     shop.patch(PRODUCTS, &lamp, json!({ "ships_from": "2099-12-01" })).await.is(200);
     shop.patch(SALES, &sale, json!({ "ships_from": "2099-07-01" })).await.is(200);
     advance(&shop.site, 3_601).await;

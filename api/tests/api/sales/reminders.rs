@@ -51,7 +51,8 @@ async fn a_sale_reminder_is_mailed_an_hour_before_the_opening_even_after_a_postp
     bob.reminder("DELETE", &sale).await.is_problem(404, "not_found");
     has(&ann.send("GET", "/v1/me/export", json!({})).await.is(200)["reminders"], &json!([booked]));
 
-    // A sale that opens an hour sooner shows that the leader has looked at the clock.
+    // Bob's reminder is due an hour before Ann's. Its arrival proves that the leader has checked
+    // for due reminders, and has not sent Ann's early.
     let sooner = sale_in(&shop, 10 * DAY_MS - HOUR_MS, json!({})).await;
     bob.reminder("PUT", &sooner).await.is(200);
     advance(&shop.site, 10 * DAY - 90 * 60).await;

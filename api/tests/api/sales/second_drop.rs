@@ -1,17 +1,18 @@
-//! What a product's second drop keeps of the first: its audience, its orders' promises, and its spare units.
+//! Tests a product that has more than one sale: subscriptions to its next sale, the terms that
+//! earlier orders keep, and late payments and exchanges that take stock from another sale.
 
 use crate::scenario::*;
 
 const DAY_MS: i64 = 24 * HOUR_MS;
 
 impl Person<'_> {
-    /// Sends a request with the HTTP `method` to this buyer's request for the next drop of `product`.
+    /// Sends a `method` request to this buyer's subscription to the next sale of `product`.
     async fn next_drop(&self, method: &'static str, product: &Value) -> Reply {
         let ask = self.shop.site.ask(method, &path(product, "/v1/products", "/next-drop-request"));
         ask.token(&self.shop.site.customer(self.id.get())).send().await
     }
 
-    /// Waits until the leader has processed and removed this buyer's request for the next drop.
+    /// Waits until the leader has processed and removed this buyer's subscription to the next sale.
     async fn is_served(&self, product: &Value) {
         eventually(async || {
             let status = self.next_drop("GET", product).await.status;
@@ -174,7 +175,7 @@ async fn an_order_paid_after_expiry_can_take_stock_from_another_sale_that_is_ope
     }
     let paused = drop_of(&shop, &parent, &sizes, 1, json!({})).await;
     shop.act(SALES, &paused, "/pauses", json!({})).await.is(201);
-    // One unit is free here, but the person in line waits for two.
+    // This sale has one unit left, but cannot give it up while Bob is on its waitlist for two.
     let awaited = drop_of(&shop, &parent, &sizes, 2, json!({ "per_customer_limit": 2 })).await;
     cat.order(&[line_of(&size(&awaited, 0), 1)]).await;
     bob.join(&size(&awaited, 0), 2).await;
@@ -222,7 +223,8 @@ async fn an_order_exchanged_for_a_size_from_the_next_drop_still_belongs_to_its_o
         let second = drop_of(&shop, &parent, &sizes[1..], 5, json!({})).await;
         let to = |at| json!({ "from": size(&first, 0)["id"], "to": size(&second, at)["id"], "quantity": 1, "from_other_sale": true });
         is_invalid(&shop.act(ORDERS, &order, "/exchanges", to(1)).await, "/to", "other_price");
-        // The next drop may be dearer as a whole.
+        // The exchange is allowed if the later sale has a higher price for all its sizes. The order
+        // keeps its original price.
         shop.act(SALES, &second, "/closures", json!({})).await.is(201);
         let body = to(0);
         let second =

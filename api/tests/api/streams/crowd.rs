@@ -12,7 +12,8 @@ use crate::buying::path;
 use crate::site::{Reply, Site, parse};
 
 const CONNECTIONS: usize = 20;
-/// Below the 30 s of two heartbeats and the 60 s of an idle connection, which would free slots too.
+/// How long to wait for the node to close a connection. It is shorter than two heartbeats (30 s)
+/// and the idle timeout (60 s), so that neither can be what closes it.
 const PATIENCE: Duration = Duration::from_secs(14);
 
 async fn small_site() -> Site {
@@ -81,7 +82,8 @@ async fn idle_connections_are_evicted_to_admit_a_buyer() {
         let site = small_site().await;
         let sale = site.sale(5, 1).await;
         let mut idle = Vec::new();
-        // More than fit: a connection that has just ended may still have its slot.
+        // Open more connections than the limit. A connection that has just ended may still hold a
+        // slot, so the exact number of free slots is unknown.
         for _ in 0..CONNECTIONS + 5 {
             idle.push(send(&site, head).await);
         }

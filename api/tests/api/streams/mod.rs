@@ -74,7 +74,8 @@ async fn the_brief_sale_stream_reports_changes_to_a_sale_without_revealing_its_e
     wrong.is_problem(422, "validation_failed");
 }
 
-/// A page's script cannot see a comment, and must notice a connection that has gone silent.
+/// Heartbeats are events because `EventSource` hides SSE comments from scripts, and a page must be
+/// able to detect a dead connection.
 #[tokio::test]
 async fn an_idle_sale_stream_sends_heartbeats_as_events() {
     let site = Site::start().await;
@@ -99,7 +100,7 @@ async fn the_staff_event_stream_resumes_after_last_event_id_without_duplicates()
     }
     site.order(1, "k", &sale, 1).send().await.is(201);
     let mut created = all.next().await;
-    // The sale may have opened, with its stock, in an entry of its own.
+    // Skip the events for the sale's opening and stock, which may come from a separate log entry.
     while created.name != "order.created" {
         created = all.next().await;
     }

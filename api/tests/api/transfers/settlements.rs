@@ -1,4 +1,5 @@
-//! Behaviour on which programs for release 0.4.0 rely, and which must also add up for those of 0.5.0.
+//! Tests that behaviour which clients of release 0.4.0 rely on still holds, and that the amounts
+//! also add up as documented for 0.5.0.
 
 use crate::files::{errors, import};
 use crate::imports::imported;
@@ -30,7 +31,8 @@ async fn money_events(shop: &Shop, order: &Value) -> Vec<(String, i64)> {
         .collect()
 }
 
-/// Checks an order's events. By the manual of 0.5.0, three of their kinds add up to the money received.
+/// Asserts that an order's money events are `expected`, and that its `paid`, `received` and
+/// `duplicate_capture` events add up to the amount received, as the 0.5.0 manual promises.
 async fn has_events(shop: &Shop, order: &Value, expected: &[(&str, i64)]) {
     let events = money_events(shop, order).await;
     assert_eq!(events.iter().map(|it| (it.0.as_str(), it.1)).collect::<Vec<_>>(), expected);
@@ -106,7 +108,7 @@ async fn only_the_first_refund_of_exactly_the_overpaid_amount_counts_as_returnin
         [610, 610, 1_120]
     );
 
-    // The surplus may be more than the rest of the order could refund.
+    // An overpayment can be refunded even if it exceeds the order's total.
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     settle(&shop, &order, 3 * TOTAL).await;
     assert_eq!(owed_after(&order, 2 * TOTAL).await, 2 * TOTAL);
@@ -170,7 +172,8 @@ async fn the_return_window_starts_at_the_reported_delivery_time() {
     assert_eq!(delivered["delivered_at"], first);
     assert_eq!(delivered["returnable_until"].as_str().unwrap()[..16], fifteenth[..16]);
 
-    // The timer assumed a later delivery date, and the buyer keeps the longer return period.
+    // A timer marks this order as delivered before staff report an earlier date. The buyer keeps
+    // the longer return period.
     advance(&shop.site, DAY).await;
     has_status(&shop, &orders[1], "delivered").await;
     let promised = shop.get(&path(&orders[1], ORDERS, "")).await["returnable_until"].take();

@@ -32,7 +32,7 @@ struct Week {
     /// Each buyer's first order.
     orders: Vec<Value>,
     bank: Vec<Credit>,
-    /// How many lines of each content an import has recorded.
+    /// How many times imports have recorded each distinct statement line.
     imported: BTreeMap<Credit, usize>,
     /// The outcomes and reasons that imports have reported.
     seen: BTreeSet<String>,
@@ -112,8 +112,9 @@ impl Week {
         assert!(self.shop.act(ORDERS, &order, step, body).await.status < 500);
     }
 
-    /// Chooses what the clerk does with one line. They know whose money it is, but ask whether it was
-    /// already recorded only if the check warns them.
+    /// Picks a random statement line, and returns the query parameter that assigns it to its
+    /// buyer's order. The simulated clerk checks whether the money is already recorded only if the
+    /// dry run warns of a transfer of the same amount.
     async fn assignment(&mut self, credits: &[Credit], file: &str) -> String {
         let at = self.random.random_range(0..credits.len());
         let Credit { buyer, amount, .. } = credits[at];

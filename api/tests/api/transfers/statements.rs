@@ -28,7 +28,7 @@ fn statement(shop: &Shop, lines: &[(&str, i64)]) -> String {
     file
 }
 
-/// Places an unpaid order of one lamp for each of the first customers.
+/// Places an unpaid order of one lamp for each of the customers 1 to `count`.
 pub(crate) async fn unpaid_orders(shop: &Shop, lamp: &Value, count: u128) -> Vec<Value> {
     let body = json!({ "lines": [line_of(lamp, 1)], "address": address() });
     let mut orders = Vec::new();
@@ -152,7 +152,8 @@ async fn staff_can_assign_bank_statement_lines_to_unpaid_or_canceled_orders_by_h
     assert_eq!(outcomes(&report), ["known", "recorded", "known", "known", "left_out"]);
     has_status(&shop, &orders[0], "paid").await;
 
-    // A reversal says that the line was not for this order, so the next file must not bring it back.
+    // Staff reverse a transfer as not meant for this order. Importing the file again must not
+    // record it for the order a second time.
     shop.act(ORDERS, &orders[0], "/transfer-reversals", json!({ "number": 2 })).await.is(201);
     let report = import(&shop, "", file).await.is(200);
     assert_eq!(outcomes(&report), ["known", "known", "known", "known", "recorded"]);

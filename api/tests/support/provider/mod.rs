@@ -44,12 +44,12 @@ pub(crate) enum Fault {
     TooMany,
     /// The reply is cut off.
     Malformed,
-    /// The provider takes one unit too much.
+    /// The provider captures one unit of currency more than requested.
     WrongAmount,
     /// The card is declined.
     Decline,
-    /// Nothing happens, and the reply has this status and error code. It is replayed, unless the
-    /// status is 409, 429 or 503, which come before a request is started.
+    /// Refuses the request with this status and error code, without executing it. A retry with the
+    /// same key gets the same response, except for 409, 429 and 503, which providers do not store.
     Refuse(u16, &'static str),
 }
 

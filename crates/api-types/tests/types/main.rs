@@ -11,6 +11,6 @@ mod tracking;
 mod waitlist;
 mod words;
 
-// The tests in this file check its private tables, so the file is compiled here once more.
+// The unit tests in `country.rs` check its private tables, so this target compiles that file too.
 #[path = "../../src/country.rs"]
 pub mod country;

@@ -33,7 +33,8 @@ fn new_password() -> Action {
     Action::PasswordChange(PasswordChange { password_version: 1, password, session: None })
 }
 
-/// Requests code `mac` for changing to address `number`. The mail's id is `mac`.
+/// Builds a request to change to e-mail address `number`. `mac` identifies both the confirmation
+/// code and the mail that carries it.
 fn request_address(number: u8, mac: u8) -> Action {
     Action::EmailChangeRequest(EmailChangeRequest {
         password_version: 1,

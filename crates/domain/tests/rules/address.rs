@@ -85,7 +85,7 @@ fn an_address_change_with_a_stale_version_is_refused() {
     };
     assert_eq!(shop.refused(customer(1), remove(1)), stale);
     assert_eq!(list(&shop, 1), [(1, 3, true), (2, 4, false)]);
-    // Losing the default is a change of the row, too.
+    // Making address 2 the default also increments the version of address 1, the previous default.
     shop.done(customer(1), change(2, 2, 4, true));
     let stale = Refusal::VersionMismatch { current: 2 };
     assert_eq!(shop.refused(customer(1), change(1, 1, 5, false)), stale);
@@ -114,7 +114,7 @@ fn a_retry_with_the_same_idempotency_key_saves_no_second_address() {
     let mut shop = Shop::empty();
     let first = shop.ask_with_key(customer(1), key(1, 1), save(1, 3));
     shop.done(customer(1), change(1, 1, 4, false));
-    // A retry through another node has another id and is sealed anew.
+    // A retry through another node carries a different address id and a different ciphertext.
     let again = shop.ask_with_key(customer(1), key(1, 1), save(2, 5));
     assert!(again.replayed && again.outcome == first.outcome && again.changes.is_empty());
     assert_eq!(list(&shop, 1), [(1, 4, true)]);
@@ -235,8 +235,8 @@ impl Model {
     }
 }
 
-/// Two customers race for defaults with the same ids, in every order the log may put it.
-/// `Shop::ask` checks after each entry that each of them has exactly one.
+/// Two customers save, change and remove addresses with the same ids, in random order. After each
+/// command, `Shop::ask` checks that a customer with addresses has exactly one default.
 #[test]
 fn a_customer_has_exactly_one_default_address_after_any_sequence_of_changes() {
     let config = Config { failure_persistence: None, ..Config::default() };

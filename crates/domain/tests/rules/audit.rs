@@ -61,8 +61,8 @@ fn users_cannot_log_automatic_cluster_changes_and_nodes_cannot_log_manual_ones()
     assert_eq!(log(&shop)[2..], [entry]);
 }
 
-/// Returns whether n3, which was member 3 before its repair, counts as removed by staff after these
-/// requests. Each is made at the given second.
+/// Applies each cluster request at its time in seconds. Returns whether the audit log then shows
+/// that staff, and not an automatic repair, removed node n3, whose original member id is 3.
 fn is_removed_after(requests: &[(i64, &ClusterRequest)]) -> bool {
     let mut memory = Shop::with_sale(1).memory;
     let start = memory.all::<AuditEntry>().last().unwrap().stamp.now;

@@ -33,7 +33,7 @@ enum Move {
     Settle(i64),
     MarkAsPaid,
     PayByCard,
-    /// The number of a transfer, and its right amount if it is only corrected.
+    /// Reverses the transfer with this number. With an amount, corrects it to that amount instead.
     Reverse(u32, Option<i64>),
     PlaceAgain,
     Waive,
@@ -266,7 +266,8 @@ impl BankModel {
 
             let own = || transactions().filter(|it| it.order == order.id);
             prop_assert_eq!(own().map(|it| it.amount).sum::<i64>(), stays, "{:#?}", order);
-            // After a move to another country, none of the order's money stays with the old one on any date.
+            // If the order's tax country has changed, its transactions under other countries must
+            // net to zero at every timestamp.
             let mut abroad = BTreeMap::<Millis, i64>::new();
             for it in own().filter(|it| it.tax_country != order.extra.tax_country) {
                 *abroad.entry(it.at).or_default() += it.amount;
@@ -306,7 +307,7 @@ impl BankModel {
             *sum = (sum.0 + gross, sum.1 + tax);
         }
         prop_assert!(countries.values().all(|it| *it == (0, 0)), "{countries:?}");
-        // Money without a tax rate is only what unpaid orders hold.
+        // The only money without a tax rate is the partial payments on unpaid orders.
         let unrated = lines()
             .filter(|it| it.group.rate.is_none())
             .fold((0, 0), |sum, it| (sum.0 + it.gross, sum.1 + it.tax));

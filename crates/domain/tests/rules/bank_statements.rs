@@ -66,7 +66,8 @@ fn a_bank_statement_line_is_recorded_only_if_the_chosen_action_fits_the_order_st
 fn a_statement_line_cannot_pay_an_overdue_order_even_behind_a_backlog_of_timers() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 100)));
-    // These orders expire first, and use up the quota of due timers that run before a command.
+    // Only `AHEAD_ROWS_MAX` due timers run before a command. These orders expire first and use up
+    // that quota, so the timer of order 1 has not run when the statement line arrives.
     for id in (2..).take(AHEAD_ROWS_MAX) {
         shop.order(id, P, 1);
     }

@@ -200,7 +200,8 @@ async fn the_first_event_stream_of_a_connection_does_not_use_up_a_request_slot()
     assert_eq!(statuses, [200, 200, 200, 503], "one more than the two slots");
 }
 
-/// A header in the dynamic table would be sent as one byte, and shrink the second response.
+/// If a header were added to the dynamic table, the second response would refer to it with one
+/// byte, and so be smaller than the first.
 #[tokio::test(start_paused = true)]
 async fn response_headers_are_not_added_to_the_hpack_dynamic_table() {
     let (_server, mut stream) = Server::start();

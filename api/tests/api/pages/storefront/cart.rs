@@ -1,4 +1,4 @@
-//! The cart, the rates that pages name, and paying without a provider.
+//! Tests the cart, the tax rates shown on pages, and paying in a shop with no payment provider.
 
 use firstcome_services::payment::PaymentOptions;
 use serde_json::json;

@@ -1,4 +1,4 @@
-//! A click of a buyer who is logged out waits for the login, and is then carried out once.
+//! Tests that a logged-out buyer's button press is saved, and carried out once after they log in.
 
 use serde_json::{Value, json};
 

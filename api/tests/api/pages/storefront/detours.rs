@@ -177,8 +177,8 @@ async fn a_login_without_cookies_says_why_it_cannot_work() {
 /// Places an order for a new buyer, and approves its payment at Toss without confirming it. Returns
 /// the order's path, the return URL, and the query that Toss appends to that URL.
 async fn approved(site: &Site, toss: &Provider<Toss>, number: u32) -> (String, String, String) {
-    // The buyer needs a real session, because the return URL's pass acts through it, and production
-    // refuses tokens of the master key.
+    // Sign up to get a real session. The pass in the return URL acts on behalf of a session, and
+    // production mode refuses tokens signed with the master key.
     let mut buyer = Browser::new(site);
     buyer.sign_up(&format!("buyer{number}@example.com")).await;
     let order = buyer.press_buy(&path(&site.sale(1, 1).await, "/sales", "")).await;

@@ -155,7 +155,8 @@ async fn a_beacon_draw_accepts_entries_from_the_set_time_but_sells_nothing_witho
     ann.open(&format!("{room}/check")).await;
     ann.shows(&format!("/public/{}\"", sale["opening"]["round"]));
     ann.shows("--receipt receipt.json");
-    // No unit is taken yet, but none can be ordered directly.
+    // All units are still in stock, but they go to the draw's entrants first, so the page offers
+    // only a place in line.
     ann.open_until(&page, "Join the back of the line").await;
     ann.lacks("Reserve now");
 }

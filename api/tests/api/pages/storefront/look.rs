@@ -31,7 +31,7 @@ async fn a_buyers_chosen_language_is_used_for_their_pages_and_mails() {
     browser.submit(&format!("{}/payments", browser.path), &[("token", "ok")]).await;
     site.mailed(|mail| mail.contains("Vielen Dank").then_some(())).await;
 
-    // No shared cache may keep what one browser's cookie chose.
+    // The response depends on a cookie, so shared caches must not store it.
     let home =
         |cookie| site.get("/").header("accept-language", "en").header("cookie", cookie).send();
     assert_eq!(home("__Host-fc_lg=de").await.header("cache-control"), Some("no-store"));

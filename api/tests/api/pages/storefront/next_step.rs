@@ -29,7 +29,7 @@ async fn an_implausible_address_gets_a_warning_and_is_accepted_when_resubmitted(
         assert_eq!(ann.status, 422);
         ann.shows("data-field=\"line1\">Is the house number missing?");
         ann.shows("data-field=\"postcode\">");
-        // Another address that is still implausible is a new question.
+        // The corrected address still looks wrong, so the buyer is asked to confirm again.
         ann.submit(&action, &odd("Hauptstraße 1")).await;
         ann.shows("press the button again");
         ann.lacks("house number missing");

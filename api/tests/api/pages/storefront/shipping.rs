@@ -29,8 +29,8 @@ async fn the_buy_form_is_refused_for_a_changed_price_but_not_for_an_unexpected_s
     browser.submit("/orders", &[]).await;
     assert_eq!(browser.amount_of("Total"), "€109.90");
 
-    // The form wrongly implies a shipping fee. It is accepted, and sending it twice makes one
-    // order.
+    // Clear `no_shipping`, so that the form wrongly says that the voucher is shipped. The order is
+    // still accepted, and submitting the form twice creates only one.
     browser.open(&path(&voucher, "/products", "")).await;
     let form = browser.form("/orders", &[("no_shipping", "")]);
     let mut orders = Vec::new();

@@ -7,7 +7,8 @@ use crate::accounts::{PASSWORD, signed_up};
 use crate::pages::Browser;
 use crate::site::{Site, path};
 
-/// A sale of all units. Returns it with the `sale_id` of each size.
+/// Creates a product in several sizes and a sale of its whole stock. Returns the sale and the
+/// `sale_id` of each size.
 async fn drop_of(site: &Site, title: &str, opens_at: &str) -> (Value, Vec<String>) {
     let (parent, sizes) = runner_in_sizes(site, json!({})).await;
     let units = |it: &Value| json!({ "product_id": it["id"], "units": it["stock"]["available"] });

@@ -222,8 +222,9 @@ async fn a_partial_refund_of_a_disputed_charge_is_owed_unless_the_dispute_is_los
     }
 }
 
-/// Story: units were refunded with money that a failed refund still needed, so its retry left an order
-/// that had no money and could still be shipped.
+/// Regression test: a refund of units used money that was still owed for an earlier, failed refund.
+/// Retrying the failed refund then left an order that was fully refunded but could still be
+/// shipped.
 #[tokio::test]
 async fn money_owed_for_a_failed_refund_cannot_be_used_to_refund_more_units() {
     let shop = Shop::start().await;

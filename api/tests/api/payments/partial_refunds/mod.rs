@@ -196,8 +196,9 @@ async fn a_refund_with_a_lost_response_is_not_repeated_after_the_providers_idemp
     }
 }
 
-/// After a 500 and a timeout, the third try went back to the first key and the fourth took a new one,
-/// while the second was still running.
+/// Regression test: the first refund call got a 500, and the second, with a new idempotency key,
+/// timed out. While it was still running, the third call reused the first key and the fourth used
+/// yet another.
 #[tokio::test]
 async fn a_slow_refund_retry_after_a_server_error_keeps_its_idempotency_key() {
     for provider in REAL {
