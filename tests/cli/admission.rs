@@ -5,7 +5,7 @@ use serde_json::{Value, json};
 use crate::orders::Shop;
 use crate::support::cluster::until;
 
-/// The start of a command that creates a sale of one unit.
+/// Creates a product, and returns a `sale create` command for one unit of it, to append flags to.
 fn create(shop: &Shop) -> String {
     let lamp = shop.field("product create --name Lamp --price 9EUR --stock 9 --no-shipping", "id");
     format!("sale create --product {lamp} --title Drop --units 1")

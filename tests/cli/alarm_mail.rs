@@ -1,5 +1,5 @@
-//! Alarms reach the admins by mail, and name what prevents an election.
-//! `tests/browser/unattended.js` has the same on real hosts, with the waits of two minutes.
+//! Tests that alarms are mailed to the admins, and that they say what prevents an election.
+//! `tests/browser/unattended.js` tests the same on real hosts, with real two-minute waits.
 
 use std::path::Path;
 
@@ -67,7 +67,8 @@ fn an_alarm_is_mailed_once_across_restarts_and_followed_by_an_all_clear() {
     cluster.signal("TERM", &[0, 1, 2]);
     cluster.reap(&[0, 1, 2]);
     cluster.restart(&[0, 1, 2]);
-    // This alarm comes later, so a repetition of the first would have been mailed before it.
+    // Raise a second alarm. If the restart had caused the first to be mailed again, that mail would
+    // arrive before this one.
     eventually(&cluster, "node drain n2 --yes");
     advance_until_mailed(&cluster, &relay, "31m", "drained, n2");
     assert!(relay.with("member_down").is_empty(), "a restart is not worth a mail");
@@ -93,7 +94,8 @@ fn admins_are_mailed_about_a_node_that_stays_down() {
     );
 }
 
-/// Story: `doctor` said "2 of 2 voters available" and "Start the missing nodes".
+/// Story: when clock skew prevented an election, `doctor` said "2 of 2 voters available" and "Start
+/// the missing nodes".
 #[test]
 fn doctor_reports_clock_skew_when_two_voters_disagree_about_the_time() {
     let mut cluster = Cluster::start(&[]);

@@ -1,4 +1,4 @@
-//! What the clients of a node that cannot serve are told.
+//! Tests what clients see when a node cannot serve them.
 
 use std::io::{BufRead as _, BufReader, Write as _};
 use std::net::TcpStream;
@@ -59,7 +59,7 @@ fn event_streams_stay_open_during_a_leader_election_and_close_when_the_quorum_is
     let [mut full, mut local, mut staff] = streams(&cluster, watched, &sale);
 
     cluster.kill(&[leader]);
-    // A stream that an election ended would be gone after five seconds.
+    // If the election closed the streams, it would do so within five seconds, so watch for seven.
     let killed_at = Instant::now();
     let mut sold = 0;
     while killed_at.elapsed() < Duration::from_secs(7) {

@@ -87,7 +87,7 @@ fn a_cluster_that_lost_all_its_disks_is_restored_from_a_backup() {
     let path = format!("/v1/admin/sales/{sale}/resumptions");
     let resumed = Request::post(&path, "{}");
     assert_eq!(resumed.by(&cluster.admin).send(cluster.api(2)).expect("an answer").status, 201);
-    // The refusal was remembered under its key.
+    // Use a new idempotency key, because the old one would replay the earlier refusal.
     let ask = Request::post("/v1/orders", &body).by(&buyers[4]).key("resumed");
     assert_eq!(ask.send(cluster.api(1)).expect("an answer").text("code"), "shop_closed");
     ok(&directory, &format!("alarm clear restored --yes --url {url} --key-file master.key"));
@@ -109,7 +109,7 @@ fn a_damaged_backup_is_refused_and_leaves_nothing_behind() {
 
     let (exit, shown) = backup(here.path(), &["restore", FILE, "--data-dir", "cut"]);
     assert_eq!(exit, 0, "{shown}");
-    // As if the power had gone before the end.
+    // Simulate a power loss before the restore finished.
     let node_json = here.path().join("cut/node.json");
     let whole = std::fs::read_to_string(&node_json).expect("its identity");
     std::fs::write(&node_json, whole.replace("active", "restoring")).expect("its identity");
@@ -162,7 +162,7 @@ fn followers_make_scheduled_backups_and_delete_those_beyond_the_retention_count(
     for at in 0..3 {
         assert!(of(cluster.name(at)) <= 3, "two, and one that is new: {:?}", names());
     }
-    // The newest may be removed before it is read.
+    // Retry, because the newest backup may be deleted before it is verified.
     until("a backup is sound", || {
         let newest = names().pop()?;
         (backup(&dir, &["verify", &newest]).0 == 0).then_some(())

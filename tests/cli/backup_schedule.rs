@@ -43,7 +43,8 @@ fn a_restored_cluster_backs_up_at_once_although_the_old_backups_are_fresh() {
     };
     let old = until("a follower has a backup", || backups(&saved, "n").pop());
     cluster.kill(&[0, 1, 2]);
-    // Any node may have been the leader, which makes none.
+    // The leader makes no backups, and any node may have been the leader. Copy this backup so that
+    // n1 and n2 both have one.
     let (_, rest) = old.split_once('.').expect("a node's name");
     for copy in ["n1", "n2"].map(|node| format!("{node}.{rest}")).iter().filter(|it| **it != old) {
         fs::copy(saved.join(&old), saved.join(copy)).expect("a copy");

@@ -144,7 +144,7 @@ fn the_token_command_still_signs_with_the_oldest_key_version_after_a_new_version
     let mode = std::fs::metadata(&file).expect("the key").permissions().mode();
     assert_eq!(mode & 0o777, 0o600);
 
-    // The headers name the version, base64 of {"typ":...,"kid":"m1"}.
+    // Returns a new token's header, which names the key version: base64 of {"typ":...,"kid":"m1"}.
     let kid = |more: &[&str]| {
         let mut arguments = vec!["token", "--role", "admin", "--key-file", "k"];
         arguments.extend(more);

@@ -7,7 +7,7 @@ use crate::support::cluster::{Cluster, free_ports, until};
 use crate::support::http::Request;
 use crate::support::process::{Running, code, firstcome, run, stderr};
 
-/// Returns three stopped containers that repair themselves.
+/// Returns a stopped three-node cluster that uses `--form-or-join` and automatic repair.
 fn containers() -> Cluster {
     let mut cluster = Cluster::repairing();
     for node in &mut cluster.nodes {
@@ -105,7 +105,8 @@ fn a_learner_that_lost_its_volume_rejoins_as_a_learner_unless_only_two_voters_re
     cluster.lose_volume(2);
     assert_eq!(cluster.repaired(2, 3), (5, "learner".to_owned()));
 
-    // With two voters left, a learner is taken for one whose repair was cut short.
+    // With only two voters left, the learner is assumed to be a voter whose repair was interrupted,
+    // so it comes back as a voter.
     cluster.insist("cluster remove n4 --yes");
     cluster.lose_volume(2);
     assert_eq!(cluster.repaired(2, 5), (6, "voter".to_owned()));

@@ -67,8 +67,8 @@ impl Shop {
         Self { cluster, sale, sold: Vec::new(), pages }
     }
 
-    /// Asserts that no node has exited, and that this one gives no wrong response. Returns whether
-    /// it gave all of them.
+    /// Asserts that no node has exited, and that node `at` serves no page with the wrong body.
+    /// Returns whether it served every page.
     fn check(&mut self, at: usize) -> bool {
         for node in 0..3 {
             assert_eq!(self.cluster.exit_code(node), None, "{}", self.cluster.log(node));

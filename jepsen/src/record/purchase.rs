@@ -1,4 +1,5 @@
-//! The purchases of the steady buyers, who measure availability beside any workload.
+//! Purchases by the steady buyers: background clients that keep buying during any workload, to
+//! measure availability.
 //!
 //! They buy a free product of their own, so their orders need no payment and touch no stock that
 //! another checker judges.

@@ -1,6 +1,5 @@
-//! What a restored cluster did up to its release and just after it. Part of `copies.json`.
-//!
-//! The release is the operator's clearing of the alarm `restored`.
+//! The record of what a restored cluster did before and just after its release, which is when the
+//! operator clears the alarm `restored`. Part of `copies.json`.
 
 use std::collections::BTreeMap;
 
@@ -9,7 +8,7 @@ use serde_json::Value;
 
 /// The event of a new order.
 pub const ORDERED: &str = "order.created";
-/// The event of a place in line that became an order.
+/// The event type of a waitlist entry that became an order.
 pub const PROMOTED: &str = "waitlist.promoted";
 /// The event of a hold that ran out.
 pub const EXPIRED: &str = "order.expired";
@@ -21,7 +20,8 @@ pub const CLOSED: &str = "sale.closed";
 /// The record of one restored cluster.
 #[derive(Clone, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub struct Reopening {
-    /// The only place in line of each sale or product that was set up to get units back.
+    /// The id of the single waitlist entry of each sale or product whose units the test will free,
+    /// keyed by that sale or product. Lists only entries still waiting after the restore.
     pub waiting: BTreeMap<String, String>,
     /// Every attempt to buy, in the order in which they were made.
     pub purchases: Vec<Purchase>,
@@ -44,7 +44,8 @@ impl Reopening {
 pub enum Stage {
     /// The cluster has started.
     Restored,
-    /// The time of holds and sales has run out, and staff have freed their units.
+    /// The clock has been advanced past the deadlines of holds and sales, and staff have freed
+    /// units.
     Expired,
     /// Staff have resumed every sale and offered every product.
     Resumed,
@@ -52,13 +53,13 @@ pub enum Stage {
     Released,
 }
 
-/// A way to get units.
+/// How a customer tries to get units.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
 pub enum Way {
     /// A customer orders.
     Order,
-    /// A customer takes a place in line.
+    /// A customer joins a waitlist.
     Join,
 }
 

@@ -33,10 +33,10 @@ pub struct RunMetadata {
     /// Faults that must take effect at least once: `kill/leader`.
     #[serde(default)]
     pub required: Vec<String>,
-    /// Faults of the nemesis that could not be carried out, and what they need.
+    /// Faults that the nemesis could not inject, each with its missing prerequisite.
     #[serde(default)]
     pub missing: Vec<String>,
-    /// Faults that chaos left out, and what they need.
+    /// Faults that the `chaos` nemesis skipped, each with its missing prerequisite.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub without: Vec<String>,
     /// How long no request was sent after the last fault.

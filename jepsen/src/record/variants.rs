@@ -1,5 +1,5 @@
-//! The requests of the workload `variants`, besides orders and waitlists, and the sales that they
-//! made.
+//! The requests of the `variants` workload, except orders and waitlist requests, and a lookup of
+//! the sales that those requests created.
 
 use std::collections::BTreeMap;
 
@@ -35,7 +35,7 @@ pub fn parent(staff: &str, key: &str) -> Invocation {
     Invocation { f: PARENT, pool: None, value: Value::Null, request }
 }
 
-/// Staff adds a size to it.
+/// Builds the staff request that adds a variant named `size` to the product `parent`.
 pub fn variant(staff: &str, key: &str, parent: &str, size: usize) -> Invocation {
     let body = json!({"parent_id": parent, "options": {"Size": size.to_string()}, "stock": STOCK});
     let request = Request::post("/v1/admin/products", staff, key, body);

@@ -1,4 +1,4 @@
-//! What a buyer of the workload `pages` saw. The history has an event for each, when they leave.
+//! What a buyer in the `pages` workload saw. The history gets one event per buyer, when they leave.
 
 use serde::{Deserialize, Serialize};
 
@@ -21,7 +21,7 @@ pub struct Visit {
     /// The error pages that they saw, and the pages that never came:
     /// `GET /orders/ord_1: 503 no_quorum`.
     pub errors: Vec<String>,
-    /// How often the shop's script sent their click again, which they do not see.
+    /// How often the storefront's script resent the buyer's request, without the buyer noticing.
     pub repeated_clicks: u64,
     /// Their longest wait for a page.
     pub wait_ms_max: u64,

@@ -95,8 +95,8 @@ pub(super) fn whole(evidence: &Evidence) -> Axis {
     Axis { from: 0, to: attempts.chain(faults).max().unwrap_or(1), width: WIDTH }
 }
 
-/// Bands of all faults, from start to end. A fault has a number and two phases; without a number
-/// the end belongs to the fault on the same node.
+/// Returns a band for each fault, from its start to its end. The start and end events are matched
+/// by the fault's number or, if they have none, by the target node.
 pub(super) fn bands(evidence: &Evidence) -> Vec<Band> {
     let faults = &evidence.history.faults;
     let healed = faults.iter().find(|fault| fault.f == "recovered").map(|fault| fault.t);

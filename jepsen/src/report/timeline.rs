@@ -10,7 +10,7 @@ use super::text::{escape, seconds};
 
 /// More bars would not be readable.
 const OPERATIONS_MAX: usize = 10_000;
-/// How many bars have a tooltip, those nearest to the point of interest.
+/// The maximum number of bars with a tooltip. Those nearest to the chart's focus get one.
 const TITLES_MAX: usize = 3_000;
 const ROW: f64 = 11.0;
 const TOP: f64 = 18.0;

@@ -1,7 +1,8 @@
-//! Recorded histories: valid ones stay valid, invalid ones stay caught.
+//! Regression tests that run the checkers on recorded histories.
 //!
-//! `regressions/valid/<name>` may not be called false by any checker, and the witness calls it
-//! true. `regressions/invalid/<checker>/<name>` is false by that checker (`coverage`: unknown).
+//! For `regressions/valid/<name>`, no checker may return false, and `witness` must return true. For
+//! `regressions/invalid/<checker>/<name>`, that checker must return false (`coverage` must return
+//! unknown).
 
 use std::fs;
 use std::path::{Path, PathBuf};
@@ -74,7 +75,7 @@ fn the_exit_code_of_jepsen_check_reflects_the_verdict() {
     };
     let wrong = places("invalid/witness").remove(0);
     assert_eq!(code(&wrong), Some(1));
-    // Too small to have exercised anything: neither false nor true.
+    // This valid run is too short to reach the coverage minimums, so its verdict is unknown.
     assert_eq!(code(&places("valid").remove(0)), Some(2));
     assert_eq!(code(Path::new("no-such-run")), Some(3));
     let usage = std::process::Command::new(env!("CARGO_BIN_EXE_jepsen")).arg("judge").output();

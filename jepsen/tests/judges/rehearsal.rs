@@ -1,5 +1,6 @@
-//! Every workload against a shop that cannot fail, with lost responses. The recorded history is
-//! judged true, and false as soon as one answer or row is falsified.
+//! Runs every workload against an in-memory model of a correct shop, with some responses lost. The
+//! checkers must accept the recorded history, and reject it once a single response or row is
+//! falsified.
 //!
 //! Time is virtual: clients, responses and delayed requests are events of one seeded schedule.
 
@@ -363,7 +364,8 @@ fn the_same_seed_produces_the_same_history() {
     }
 }
 
-/// Which checker must notice, in which workload, and what is falsified.
+/// The checker that must detect a falsification, the workload to run, and the function that
+/// falsifies the run.
 type Canary = (&'static str, Kind, fn(&mut Run));
 
 /// Returns `line` if it is a successful response to the operation `f`.

@@ -1,5 +1,6 @@
-//! The search, compared with brute force over all permutations and with two other implementations.
-//! The object is a register of small numbers, so that both outcomes are common.
+//! Compares the linearizability search with brute force over all permutations, and with two other
+//! implementations. The model is a register of small numbers, so that both linearizable and
+//! non-linearizable histories are common.
 
 use std::cell::Cell;
 
@@ -70,7 +71,8 @@ fn is_linearizable(spans: &[Invocation]) -> bool {
     }
 }
 
-/// Whether this order of all answered and some lost operations is a linearization.
+/// Returns whether `order` is a valid linearization. It must include every operation that got a
+/// response, and may include those whose response was lost.
 fn holds(spans: &[Invocation], order: &[usize]) -> bool {
     let missing = (0..spans.len()).any(|at| spans[at].returned.is_some() && !order.contains(&at));
     let backwards = order.iter().enumerate().any(|(place, at)| {
@@ -253,7 +255,7 @@ fn a_failed_search_reports_the_longest_valid_prefix_and_the_operations_that_cann
     assert_eq!(searched.steps, 6, "what was taken back is not tried again");
     assert_eq!(stuck.prefix, [0, 1, 3, 2]);
     assert_eq!(stuck.window, [4]);
-    // Of two prefixes of the same length, the first one.
+    // If two linearizable prefixes are equally long, the search reports the first one.
     let spans = [write(1, 0, 9), write(2, 0, 9), read(3, 10, 11)];
     let Outcome::Stuck(stuck) = search(&Cell8, &spans, STEPS_MAX).outcome else {
         panic!("nobody wrote 3");

@@ -1,4 +1,5 @@
-//! A shop that cannot fail: it answers like a node, from the models themselves.
+//! An in-memory shop that is always correct: it responds like a node, but computes its responses
+//! with the checkers' own models.
 //!
 //! Every request is served in one step, and the final dump shows what a node would show. The shop
 //! never disagrees with the models, so a checker that finds an error is wrong.
@@ -19,7 +20,7 @@ use crate::people::AccountService;
 /// How long every hold lasts.
 const PAY_WITHIN_MS: u64 = 60_000;
 
-/// What was requested with a key, and the answer.
+/// The request that was sent with an idempotency key, and its response.
 type Receipt = (Value, Response);
 
 /// The shop.
@@ -226,7 +227,8 @@ impl Shop {
         });
     }
 
-    /// Adds the rows of a decision.
+    /// Records the products, sales, orders and other dump rows that result from a call and its
+    /// reply.
     fn note(&mut self, pool: &str, call: &Call, reply: &Answer, now_ms: u64, was: Option<&str>) {
         match (call, reply) {
             (Call::Product { .. }, Answer::Product { product }) => {
@@ -277,7 +279,8 @@ impl Shop {
         pools.iter().map(|id| (id.clone(), self.stock.balances(id).unwrap())).collect()
     }
 
-    /// Adds the movements that explain the change.
+    /// Adds ledger movements for the difference between `before` and the current balances of
+    /// `pools`.
     fn moved(
         &mut self,
         pools: &[String],

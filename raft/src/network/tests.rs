@@ -1,4 +1,4 @@
-//! Links under load, links that are given up, and peers of other releases.
+//! Tests of peer connections: under load, after they are abandoned, and with other releases.
 
 use std::sync::Arc;
 use std::sync::Weak;
@@ -130,9 +130,9 @@ async fn a_peer_connection_still_works_after_the_tokio_runtime_that_opened_it_is
     peer.abort();
 }
 
-/// Story: openraft waits for a dead peer inside its stream of requests, and the dial came before
-/// the first of them: a leader dialled a dead peer some hundred times a second, and logged each
-/// (found by runs under SIGKILL).
+/// Story: openraft backs off from a dead peer by delaying the first request of a stream, but the
+/// connection was dialled before that request. A leader therefore dialled a dead peer hundreds of
+/// times a second, and logged each attempt (found by SIGKILL test runs).
 #[tokio::test]
 async fn a_peer_is_not_dialled_before_there_is_a_request() {
     let listener = socket::TcpListener::bind("127.0.0.1:0").await.unwrap();
@@ -425,8 +425,8 @@ async fn a_flood_of_idle_connections_from_one_ip_address_does_not_block_other_ad
     assert!(listening.await.is_ok());
 }
 
-/// A snapshot from the build that stands in for a later release, at a level that this one does not
-/// know.
+/// A snapshot written by the `next` build, which simulates a later release, at a feature level that
+/// this release does not know.
 const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/level-8.hex");
 
 /// The node can never follow this leader, so it must not keep asking for the same snapshot.

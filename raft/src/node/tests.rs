@@ -214,7 +214,8 @@ async fn a_leader_whose_disk_is_almost_full_starts_a_leadership_transfer() {
     idle.abort();
 }
 
-/// Answers early with "sold out" once its flag is set, and takes this long for each answer.
+/// An application that answers early with "sold out" once the flag is set. Each call of
+/// `answer_early` blocks for the given duration.
 struct SoldOut(Arc<AtomicBool>, Duration);
 
 const SOLD_OUT: Outcome = Outcome::Refused(Refusal::SaleClosed { closes_at: None });
@@ -292,7 +293,8 @@ async fn a_retry_is_not_refused_as_sold_out_from_local_state_while_the_first_att
     node.shutdown().await;
 }
 
-/// No writes are taken during a transfer, so one whose target accepts and does nothing has to end.
+/// The leader accepts no writes during a leadership transfer, so it must abort a transfer whose
+/// target accepts the request but never takes over.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn writes_resume_after_a_leadership_transfer_that_the_target_ignores() {
     let (_folder, node, idle) = with_idle_voter(Arc::default()).await;
@@ -315,7 +317,7 @@ async fn writes_resume_after_a_leadership_transfer_that_the_target_ignores() {
 async fn a_membership_change_does_not_busy_loop_while_the_leaders_address_is_unknown() {
     let folder = tempfile::tempdir().unwrap();
     let mut options = Options::new("n1", folder.path().join("n1"));
-    // It was made a member, and has no log yet.
+    // Create the directory of a node that has been added as a member, but has no log yet.
     drop(DataDir::create(&options.data_dir, &stub::identity()).unwrap());
     options.peers = vec![peer("n1", "127.0.0.1:7000")];
     let node = Node::start(options, Idle).await.unwrap();
@@ -476,7 +478,7 @@ async fn a_read_is_not_confirmed_by_responses_to_appends_sent_before_it() {
     let first = tokio::time::timeout(DEADLINE, taken.recv()).await.unwrap();
     let (first, (mut reader, mut writer)) = first.unwrap();
     let two = propose(node.clone());
-    // The commit index of earlier entries may come first.
+    // Empty appends that only carry the commit index may arrive before the second entry.
     let mut earlier = vec![first];
     let second = loop {
         let append: AppendRequest = reader.expect(DEADLINE).await.unwrap();

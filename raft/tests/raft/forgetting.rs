@@ -1,4 +1,4 @@
-//! Nodes that return with less than they had, or with damage in old log entries.
+//! Tests of nodes that restart after losing data, or with damage in old log entries.
 
 #![expect(clippy::unwrap_used, reason = "a failed step fails the test")]
 
@@ -75,7 +75,7 @@ async fn a_node_whose_disk_was_rolled_back_does_not_vote() {
     cluster.take_disk_snapshot(b).await;
     sell(&cluster.node(a), 0..1).await;
     cluster.assert_equal_hashes().await;
-    // A new connection tells the third node of this checkpoint.
+    // Restart `b` so that it saves a checkpoint, then `c` so that it reconnects and learns of it.
     cluster.stop(b).await;
     cluster.restart(b).await;
     cluster.stop(c).await;
@@ -120,8 +120,8 @@ async fn a_follower_that_lost_acknowledged_entries_stops() {
     sell(&cluster.node(a), 5..6).await;
 }
 
-/// The third node is off before the snapshot of the disk is taken, so nobody can notice the
-/// rollback.
+/// The third node is stopped before the disk snapshot is taken, so it cannot notice when the second
+/// node is rolled back to that snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_node_with_committed_entries_that_the_others_lost_keeps_its_data_and_does_not_rejoin() {
     let (mut cluster, [a, b, c]) =
@@ -285,7 +285,7 @@ async fn a_leader_sends_a_snapshot_in_place_of_damaged_old_entries() {
     })
     .await;
 
-    // The other node finds its damage at a start.
+    // Restart `b`, so that it too detects the damage in its log.
     cluster.stop(b).await;
     cluster.restart(b).await;
     eventually("the damaged files are gone", || async {

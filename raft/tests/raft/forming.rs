@@ -1,4 +1,5 @@
-//! Empty nodes that ask the founders what to do never start a second shop.
+//! Tests that nodes with empty data directories, which ask the founding nodes whether to form or
+//! join a cluster, never form a second cluster.
 
 use std::time::Duration;
 
@@ -12,7 +13,8 @@ use crate::shop::Shop;
 /// Twice as long as empty founders take to form a shop.
 const WATCH_TIME: Duration = Duration::from_secs(10);
 
-/// Returns the options of node `i` as a container has them. The first three nodes are the founders.
+/// Returns the options that node `i` would have in a container (`--form-or-join`). The first three
+/// nodes are the founders.
 fn container(cluster: &Cluster, i: usize) -> Options {
     let mut options = cluster.options(i);
     options.peers.truncate(3);
@@ -52,7 +54,7 @@ async fn empty_founding_nodes_do_not_form_a_new_cluster_while_another_founder_is
     let mut starting = lose_volumes(&mut cluster, &[0, 1]).await;
     assert_they_wait(&starting).await;
 
-    // Once the survivor is empty too, there is nothing left to protect.
+    // Once the last node has lost its data too, the nodes may form a new cluster.
     std::fs::remove_dir_all(cluster.data_dir(2)).expect("the directory");
     starting.push(tokio::spawn(Node::start(container(&cluster, 2), Shop)));
     for (i, node) in starting.into_iter().enumerate() {

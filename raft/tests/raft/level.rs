@@ -1,4 +1,5 @@
-//! The feature level: where a new cluster begins, and what must not get into the log.
+//! Tests of the feature level: the level that a new cluster starts at, and the commands that must
+//! be kept out of the log.
 
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
@@ -39,7 +40,8 @@ async fn a_new_cluster_raises_its_feature_level_to_the_highest_before_accepting_
     cluster.assert_equal_hashes().await;
 }
 
-/// Stops a cluster that has a log and no command in it, and sets what each `node.json` says.
+/// Returns a stopped cluster that has formed but is still at level 1, with `first_level` written to
+/// each `node.json`. This simulates a bootstrap that was interrupted before raising the level.
 async fn stopped_before_the_raise(first_level: Option<Level>) -> Cluster {
     let mut cluster = Cluster::start(3, |options| options.first_level = Level::FIRST).await;
     for i in 0..3 {
@@ -85,7 +87,7 @@ async fn an_empty_cluster_created_by_an_older_release_keeps_its_feature_level() 
     assert_eq!(level(&cluster.node(0)).await, Level::FIRST);
 }
 
-/// Has an admin do something, once.
+/// Runs `action` as an admin, with an idempotency key derived from `n`, and asserts success.
 async fn by_admin(node: &Node, n: u128, action: Action) {
     let admin = Actor::User { id: UserId::new(1), role: Role::Admin };
     let mut command = command(admin, action);

@@ -1,5 +1,5 @@
-//! Faults of the network that heartbeats survive: the cluster keeps selling, or says that it
-//! cannot.
+//! Tests of partial network faults, which still let some heartbeats through. The cluster must keep
+//! selling, or report that it cannot.
 
 use std::time::Duration;
 
@@ -60,8 +60,8 @@ async fn a_leader_that_followers_cannot_connect_to_is_replaced() {
     cluster.assert_equal_hashes().await;
 }
 
-/// The others' vitals are always older than the last commit of a busy leader. That must not rule
-/// them out as its successors.
+/// The followers' health reports always lag behind a busy leader's last commit. That must not
+/// disqualify the followers as its successors.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_busy_leader_that_followers_cannot_connect_to_is_replaced() {
     let (cluster, leader, others) = selling().await;
@@ -86,7 +86,7 @@ async fn a_busy_leader_that_followers_cannot_connect_to_is_replaced() {
     assert!(is_order(&other.propose(order(1)).await));
 }
 
-/// Story: every purchase got 504, and all three were ready.
+/// Story: every purchase failed with 504, while all three nodes reported ready.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn a_leader_whose_large_packets_are_dropped_is_replaced_despite_its_longer_log() {
     let (cluster, leader, others) = selling().await;
@@ -148,8 +148,8 @@ async fn a_node_that_is_still_catching_up_is_not_ready_and_does_not_count_as_an_
     assert!(revision(&back) >= missed);
 }
 
-/// The leader has a majority with the third node, so nothing makes it give way, and the stranded
-/// node cannot win an election.
+/// A normal election cannot fix this: the leader still has a majority with the third node, so it
+/// does not step down, and the follower that is cut off cannot win a vote.
 #[tokio::test(flavor = "multi_thread", worker_threads = 4)]
 async fn if_the_leader_is_cut_off_from_one_follower_leadership_moves_to_the_node_that_reaches_both()
 {

@@ -44,7 +44,8 @@ async fn a_retry_with_the_same_key_on_another_node_returns_the_first_outcome() {
     assert_eq!(balances(&cluster.node(2)).held, 1);
 }
 
-/// Rule D5 in docs/internals/rules.md.
+/// Tests rule D5 in docs/internals/rules.md: an order is confirmed only after a majority has it and
+/// it is applied.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_confirmed_order_survives_the_loss_of_any_minority() {
     let mut cluster = Cluster::start(3, |_| ()).await;
@@ -64,7 +65,8 @@ async fn a_confirmed_order_survives_the_loss_of_any_minority() {
     cluster.assert_equal_hashes().await;
 }
 
-/// Rule D15 in docs/internals/rules.md.
+/// Tests rule D15 in docs/internals/rules.md: without a majority, writes are refused quickly and
+/// local reads continue.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_leader_without_a_majority_quickly_refuses_writes_and_linearizable_reads() {
     let mut cluster = Cluster::start(3, |_| ()).await;
@@ -125,7 +127,7 @@ async fn on_every_node_a_sold_out_refusal_from_local_state_reflects_all_earlier_
     }
 }
 
-/// Story: a backup soon after a start had nothing that was sold since the node had stopped.
+/// Story: a backup taken soon after a restart lacked the orders placed while the node was down.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_backup_taken_right_after_a_restart_includes_the_writes_made_while_the_node_was_down() {
     let mut cluster =

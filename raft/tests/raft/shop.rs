@@ -1,5 +1,5 @@
-//! The rules of the shop for these tests: what `firstcome_services::application::Shop` does, less
-//! housekeeping.
+//! The `Application` for these tests. It behaves like `firstcome_services::application::Shop`, but
+//! does no housekeeping.
 
 use firstcome_domain::command::{
     AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, Tick,

@@ -98,7 +98,8 @@ fn sound(home: &Home) {
     assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);
 }
 
-/// The new indexes hold each order once, and once for each of its products.
+/// Asserts that `OrdersByTotal` lists each order once, and that `OrdersByProduct` lists it once for
+/// each of its products.
 #[track_caller]
 fn indexed(node: &Node) {
     let read = |view: &ReadView| {
@@ -141,7 +142,7 @@ fn goes_on_alike(node: &Node) {
 #[test]
 fn the_next_release_behaves_like_the_current_one_after_reindexing_an_old_data_directory() {
     let home = Home::copy_of("v1/node");
-    // A file is not damaged because nobody has made its new indexes yet.
+    // The new indexes have not been built yet. The integrity check must not report that as damage.
     sound(&home);
     let node = home.open().unwrap();
     let hash = std::fs::read_to_string(golden("v1/node.hash")).unwrap();
@@ -202,7 +203,7 @@ fn a_new_command_is_refused_below_its_feature_level_and_changes_nothing() {
 #[test]
 fn at_its_new_feature_level_the_next_release_writes_new_row_formats_and_still_reads_old_ones() {
     let (home, node) = at_level_1();
-    // Customers and keys that the history does not have.
+    // Use customers and idempotency keys that do not occur in the shared history.
     let keyed = buy(900_001, 77, PoolId::Product(product(1)), 1, Some(1));
     let first = ask(&node, keyed.clone());
     let bought = order_in(first.outcome().unwrap());
@@ -268,7 +269,7 @@ fn at_its_new_feature_level_the_next_release_writes_new_row_formats_and_still_re
     sound(&other_home);
 }
 
-/// An entry of the log; `unlogged` reads it.
+/// Encodes a committed command as a log entry. `unlogged` is the inverse.
 fn logged(entry: &Committed, level: Level) -> Entry {
     let mut bytes = BytesMut::new();
     bytes.put_i64_le(entry.stamp.now.get());
@@ -326,7 +327,7 @@ fn replaying_the_log_of_the_level_1_fixture_raises_the_node_to_feature_level_8()
     node.account_of(&old[..10]);
     record(&home, node, "level-1");
 
-    // The log leads to level 8.
+    // Check that replaying the fixture's log reaches level 8.
     let node = Home::copy_of("next/level-1");
     let node = node.open().unwrap();
     let logged = node.log.read(node.applied() + 1..u64::MAX, usize::MAX).unwrap();

@@ -183,7 +183,7 @@ fn replaying_the_log_after_a_restart_gives_the_same_state_hash_as_before_the_res
     firstcome_fault::install_for_prove();
     let mut stream = Stream::new(5);
     let mut all: Vec<_> = (0..200).map(|_| stream.entry()).collect();
-    // Ten holds end in one log entry, which must handle them in the same order again.
+    // Ten holds expire in one log entry. A replay must expire them in the same order.
     let last = all.last().unwrap().stamp;
     let holds = (0..10).map(|n| buy(900 + n, 900 + n, PoolId::Product(product(9)), 1, None));
     let commands = std::iter::once(create_product(9, 10)).chain(holds);

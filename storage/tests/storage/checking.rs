@@ -58,7 +58,7 @@ fn damage_is_detected_at_startup_if_verification_is_on_and_otherwise_at_the_firs
     for is_closed in [true, false] {
         let disk = damaged(is_closed);
         assert!(is_damage(&open(&disk, true)));
-        // Every start notices it: nothing was written over it.
+        // Every start detects the damage again, because the failed checkpoint overwrote nothing.
         for _ in 0..3 {
             let state = start(&open(&disk, false).unwrap());
             assert!(is_damage(&state.checkpoint()), "it is noticed");

@@ -1,5 +1,5 @@
-//! Everything that a view shows: every row of every kind and every index row, so that two stores
-//! can be compared whichever kinds the registry has.
+//! Collects every row and index row of a view, for all registered row types, so that tests can
+//! compare two stores.
 
 use firstcome_domain::ImageId;
 use firstcome_domain::View as _;
@@ -79,7 +79,7 @@ impl Contents {
         Self { rows, indexes: index_rows(view) }
     }
 
-    /// What the rules' own rows in memory hold.
+    /// Returns the contents of a `Memory`, the domain's in-memory store.
     pub(crate) fn of_memory(memory: &Memory) -> Self {
         let mut rows = Vec::new();
         for table in TABLES {
@@ -125,7 +125,7 @@ impl KindVisitor for EachOf<'_> {
     }
 }
 
-/// Collects the rows of one kind from a memory.
+/// Collects the rows of one kind from a `Memory`.
 struct AllOf<'a> {
     memory: &'a Memory,
     rows: &'a mut Vec<(TableId, Key, AnyRow)>,

@@ -1,8 +1,9 @@
-//! Crashes: after every single call to the disk, under every way to lose unsynced writes.
+//! Crash tests: simulates a power loss after every disk call, with every policy for losing unsynced
+//! writes.
 //!
 //! A fixed script of appends, votes, truncations, purges, applies, checkpoints and a snapshot
-//! install runs once and writes down what was acknowledged, and when. Then each prefix of its
-//! disk calls is opened again, as if the power had gone there.
+//! install runs once, and records what was acknowledged and when. Then the store is reopened from
+//! each prefix of the script's disk calls.
 
 use std::sync::Arc;
 
@@ -24,7 +25,7 @@ const LOG: LogOptions = LogOptions { cache_bytes: 1024, segment_bytes: 1024 };
 /// are the committed ones.
 const ENTRIES: u64 = 60;
 
-/// Something the caller was told, and how many disk calls had happened by then.
+/// A write that storage acknowledged. `Run` keeps each with the number of disk calls made by then.
 #[derive(Clone, Debug)]
 enum Fact {
     /// The log holds exactly these entries.
@@ -35,15 +36,15 @@ enum Fact {
     Checkpoint(u64),
 }
 
-/// One run of the script, and what it was told.
+/// One run of the script, and the acknowledgements that it received.
 struct Run {
     disk: SimDisk,
     facts: Arc<Mutex<Vec<(usize, Fact)>>>,
     /// Whether the log reported a failed write.
     failed: Arc<Mutex<bool>>,
-    /// How many disk calls had happened before the snapshot took the state's place.
+    /// The number of disk calls made before the snapshot replaced the state.
     replacing: Mutex<u64>,
-    /// Whether the live indexes had a file then.
+    /// Whether the in-memory indexes had been saved to a file at that point.
     had_indexes: Mutex<bool>,
     /// The hash after each revision.
     hashes: Vec<StateHash>,
@@ -52,7 +53,7 @@ struct Run {
     snapshot: (Vec<Bytes>, u64, StateHash),
 }
 
-/// What a script works with; every step may fail when the disk does.
+/// The log and state that the script operates on. Any step may fail with a disk error.
 struct Actor<'a> {
     run: &'a Run,
     log: Log,
@@ -134,7 +135,8 @@ impl Actor<'_> {
         self.log.work();
         self.apply(1, 8)?;
         self.checkpoint(8)?;
-        // An old leader's tail, cut off again, in one commit with what replaces it.
+        // Append a deposed leader's entries. They are then truncated in the same commit that
+        // appends their replacements.
         self.append(11..=30, 0);
         self.log.work();
         self.vote(2);
@@ -173,7 +175,8 @@ impl Actor<'_> {
         self.state.close()
     }
 
-    /// An index starts at 1 here: entry 0 is written with the first append.
+    /// Appends the entries in `range`. Callers start at index 1, so the first call also adds entry
+    /// 0.
     fn append(&mut self, range: std::ops::RangeInclusive<u64>, term: u64) {
         let mut new: Vec<_> = range.map(|index| entry(index, term)).collect();
         if self.entries.is_empty() {
@@ -252,7 +255,7 @@ fn expected(run: &Run, calls: usize) -> Expected {
     expected
 }
 
-/// Opens what a crash left behind and checks every promise.
+/// Opens the disk as a crash left it, and checks that nothing acknowledged was lost.
 fn check(run: &Run, disk: &SimDisk, calls: usize, told: &str) {
     let expected = expected(run, calls);
     // Every other start checks all pages first, and rebuilds the live indexes.
@@ -278,7 +281,7 @@ fn check(run: &Run, disk: &SimDisk, calls: usize, told: &str) {
         known.len() >= found.len() && known.iter().zip(&found).all(|(a, b)| **a == *b)
     });
     assert!(fits, "{told}: a log that never was: {found:?}");
-    // What was acknowledged is there, unless a later truncation was on its way.
+    // Every acknowledged entry must survive, unless a later truncation was already queued.
     let kept = expected.log.iter().filter(|entry| entry.index > purged).count();
     assert!(
         found.len() >= kept || expected.later.iter().any(|later| later.len() < expected.log.len()),
@@ -327,8 +330,8 @@ fn a_crash_at_any_point_recovers_to_a_consistent_state_with_all_acknowledged_wri
     assert!(points > 150, "{points} points");
 }
 
-/// Events are part of the entry that caused them: after a crash, and what the log still has, the
-/// feed is what it would have been.
+/// Events are stored atomically with the entry that caused them. After a crash and a replay of the
+/// remaining log, the event feed must be the same as without the crash.
 #[test]
 fn the_event_feed_is_unchanged_after_a_crash_at_any_point_and_a_replay() {
     let run = Run::new();
@@ -396,8 +399,9 @@ fn a_second_crash_during_crash_recovery_leaves_a_consistent_state() {
     assert!(repairs > 50, "{repairs} second crashes");
 }
 
-/// Every call fails once, as a bad or a full disk does: an error, never an acknowledgement, the log
-/// takes nothing more, and whatever was acknowledged before is there.
+/// Fails each disk call in turn, as a faulty or full disk would. The write must return an error and
+/// never be acknowledged, the log must refuse further writes, and all earlier acknowledged writes
+/// must survive.
 #[test]
 fn a_disk_error_at_any_io_call_never_loses_an_acknowledged_write() {
     firstcome_fault::install_for_prove();

@@ -258,7 +258,8 @@ fn startup_tolerates_a_damaged_log_entry_only_if_the_checkpoint_already_covers_i
             assert_damage(Store::open(home.path()));
             continue;
         }
-        // The first start ends before it has purged anything.
+        // Open the store twice, as if the first start had crashed before purging the damaged
+        // entries.
         for _ in 0..2 {
             let Store { log, .. } = Store::open(home.path()).unwrap();
             assert!(log.has_skipped_damage());
@@ -276,7 +277,8 @@ fn startup_tolerates_a_damaged_log_entry_only_if_the_checkpoint_already_covers_i
     }
 }
 
-/// A higher incarnation would make all healthy peers exit, as if they had been left behind.
+/// If a bit flip raised the incarnation number, all healthy peers would consider their own data
+/// outdated and exit.
 #[test]
 fn a_bit_flip_in_node_json_is_either_rejected_or_leaves_the_node_identity_unchanged() {
     let home = tempfile::tempdir().unwrap();

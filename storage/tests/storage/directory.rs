@@ -1,4 +1,4 @@
-//! Directories: what is refused, and with which error.
+//! Tests which data directories are refused, and with which error.
 
 use std::sync::Arc;
 
@@ -49,7 +49,7 @@ fn an_empty_or_missing_directory_cannot_be_opened_but_a_node_can_be_created_in_i
     drop(DataDir::create(home.path(), &identity()).unwrap());
     assert!(!DataDir::is_vacant(home.path()).unwrap());
     refused(DataDir::create(home.path(), &identity()), "Foreign");
-    // A fresh volume is not used yet.
+    // A new volume that contains only `lost+found` counts as vacant.
     let volume = home.path().join("volume");
     std::fs::create_dir_all(volume.join("lost+found")).unwrap();
     assert!(DataDir::is_vacant(&volume).unwrap());
@@ -80,7 +80,7 @@ fn a_data_directory_cannot_be_opened_while_it_is_in_use() {
     let path = home.path().join("n7");
     let dir = DataDir::create(&path, &identity()).unwrap();
     refused(DataDir::open(&path), "InUse");
-    // The files keep the lock, not only the handle of the directory.
+    // An open log keeps the directory locked, even after the `DataDir` is dropped.
     let log = Log::open(&dir, LOG).unwrap();
     drop(dir);
     refused(DataDir::open(&path), "InUse");
@@ -249,7 +249,7 @@ fn a_data_file_from_another_cluster_or_a_log_from_another_node_is_refused() {
         (&node, "log.00000001", "log.00000001", Some("Foreign")),
         (&ours, "log.00000001", "state.redb", Some("Corrupt")),
         (&ours, "state.redb", "log.00000001", Some("Corrupt")),
-        // A state may come from another node of the cluster: snapshots do.
+        // A state file from another node of the same cluster is accepted, as snapshots are.
         (&node, "state.redb", "state.redb", None),
     ] {
         let disk = stopped();

@@ -195,9 +195,11 @@ fn inconsistent_pages_found_during_a_write_are_reported_as_damage_not_as_a_bug()
         .unwrap();
         match go_on(&dir, &mut stream) {
             Ok(()) => kept += 1,
-            // Rows that decode, and are not the rows that were written, may break a rule first.
+            // A damaged row that still decodes may violate an invariant before the damage is
+            // detected.
             Err(Error::Corrupt { .. } | Error::Invariant(_)) => refused += 1,
-            // A version byte was hit: only the checksum of its page could tell.
+            // A flipped version byte looks like data from another release. Only the page checksum
+            // could show that it is damage.
             Err(Error::Foreign { detail, .. }) if detail.contains(", version ") => refused += 1,
             Err(other) => panic!("seed {seed}: {other:?}"),
         }

@@ -1,4 +1,4 @@
-//! Looking into a stopped directory: it finds what is wrong, and changes nothing.
+//! Tests that inspecting a stopped node's data directory finds damage and changes nothing.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -125,7 +125,7 @@ fn inspection_detects_rows_missing_from_a_table_or_index() {
     let lose_all: fn(&mut Rows) = Vec::clear;
     let lose_half: fn(&mut Rows) = |rows| rows.truncate(rows.len() / 2);
     let lose_first: fn(&mut Rows) = |rows| drop(rows.remove(0));
-    // The last key of a packed row with several.
+    // Drops the last key from a packed row that holds several keys.
     let lose_packed: fn(&mut Rows) = |rows| {
         let (_, others) = rows.iter_mut().find(|(_, others)| !others.is_empty()).unwrap();
         others.truncate(others.len() - 24);

@@ -28,7 +28,7 @@ use crate::inspect::meddle;
 use crate::shop::{LOG, STATE, Stream, buy, identity, meta, refused, tick};
 use crate::snapshot::chunks;
 
-/// The row of `applied`, as this release writes it.
+/// A copy of the metadata row `applied`, in this release's format.
 #[derive(Clone, PartialEq, Debug, Serialize, Deserialize)]
 struct Meta {
     release: String,
@@ -108,7 +108,8 @@ fn tables_of(path: &Path) -> Vec<String> {
     txn.list_tables().unwrap().map(|table| redb::TableHandle::name(&table).to_owned()).collect()
 }
 
-/// Asserts that an error is `Foreign` and names this release and the other words.
+/// Asserts that `result` is a `Foreign` error whose message contains this release's version and all
+/// of `words`.
 #[track_caller]
 fn foreign<T>(result: Result<T, Error>, words: &[&str]) {
     let Err(error) = result else { panic!("it was not refused") };
@@ -273,7 +274,7 @@ fn an_unknown_command_tag_or_version_is_incompatible_and_a_malformed_command_is_
         refused(as_error(codec::decode_command(&bytes[..len])), "Corrupt");
     }
     refused(as_error(codec::decode_command(&[&bytes[..], &[0]].concat())), "Corrupt");
-    // Another command has other fields.
+    // The fields of one command under the tag of another must be refused as corrupt.
     let ticked = codec::encode_command(&tick(), Level::FIRST);
     let retagged = [&ticked[..2], &bytes[2..]].concat();
     refused(as_error(codec::decode_command(&retagged)), "Corrupt");
@@ -405,12 +406,12 @@ fn a_snapshot_of_a_later_release_is_refused_as_incompatible_and_changes_nothing(
     }
 }
 
-/// Story: only rows with indexes in memory were decoded before an install, and a snapshot with
-/// other rows that nobody can read replaced a state that worked.
+/// Story: before a snapshot install, only the rows with in-memory indexes were decoded. A snapshot
+/// with undecodable rows in other tables therefore replaced a working state.
 #[test]
 fn a_snapshot_with_a_row_that_cannot_be_read_is_refused_and_changes_nothing() {
     const POOLS: u16 = 4;
-    // Changes key and value of a pool, and the state hash with it.
+    // Applies `change` to the key and value of a pool row, and updates the state hash to match.
     let changed = |change: fn(&mut [u8], &mut [u8])| {
         let (_, chunk) = sent(|parts| {
             let mut rest = parts.rows.as_mut_slice();

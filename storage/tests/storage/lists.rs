@@ -1,4 +1,4 @@
-//! Lists: pages join without a gap or a repeat, wherever the rows are.
+//! Tests of pagination: pages have no gaps or duplicates, whether rows are in memory or on disk.
 
 use std::sync::Arc;
 
@@ -196,8 +196,8 @@ fn filtered_catalogue_pages_scan_a_bounded_number_of_rows_and_together_return_ev
     }
 }
 
-/// Story: newest first, `placed_before` walked from the newest order down to the window, a thousand
-/// rows a page; oldest first, `placed_after` did the same from below.
+/// Story: with newest first, `placed_before` scanned from the newest order back to the time range,
+/// a thousand rows per page. With oldest first, `placed_after` did the same from the oldest order.
 #[test]
 fn a_time_filter_seeks_to_its_first_order_without_scanning() {
     let store = Store::new();
@@ -353,7 +353,7 @@ fn listing_the_open_sales_of_a_product_excludes_closed_sales() {
     }
 }
 
-/// Story: a call decoded up to ten thousand rows of the journal.
+/// Story: a request for one page of events decoded up to ten thousand journal rows.
 #[test]
 fn an_event_page_stops_at_its_scan_limit_when_most_journal_rows_have_no_events() {
     let store = Store::new();

@@ -130,10 +130,10 @@ fn a_purge_keeps_later_entries_and_accepts_an_index_beyond_the_end_of_the_log() 
     log.purge(mark(54), done().0);
     assert_eq!(log.purged(), Some(mark(54)));
     assert_eq!(log.read(0..57, usize::MAX).unwrap(), entries(55..57, 1));
-    // An older mark changes nothing.
+    // Purging up to an earlier index changes nothing.
     log.purge(mark(20), done().0);
     assert_eq!(log.purged(), Some(mark(54)));
-    // A snapshot that is ahead of the log.
+    // Purge beyond the end of the log, as after installing a snapshot that is ahead of it.
     log.purge(mark(200), done().0);
     assert_eq!(log.last_index(), Some(200));
     assert_eq!(log.read(0..300, usize::MAX).unwrap(), vec![]);
@@ -279,7 +279,7 @@ fn entries_that_are_readable_after_a_restart_survive_a_power_loss() {
             let log = Log::open_inline(&dir, SMALL).unwrap();
             log.append(entries(0..20, 1), done().0);
             disk.fail_call(disk.calls() + call, 5);
-            // Goes to a new file, so the old one gets its seal.
+            // This append starts a new file, which seals the old one.
             log.append(entries(20..50, 1), done().0);
             if !disk.has_failed() {
                 assert_eq!(files(&disk).len(), 2);
@@ -402,7 +402,7 @@ fn opening_a_partly_purged_log_fails_if_its_first_file_is_missing_and_still_need
         }
         refused(open(&disk), "it is missing");
     }
-    // Without these entries nobody needs that file.
+    // Once these entries are truncated, the log no longer needs their file.
     log.truncate_after(Some(0), done().0);
     log.append(entries(1..2, 2), done().0);
     drop((log, dir));
@@ -492,7 +492,7 @@ fn the_log_opens_after_a_torn_last_write_at_any_offset_within_a_sector() {
         log.append(vec![Entry { index: 0, bytes: vec![7; len].into() }], done().0);
         log.append(vec![Entry { index: 1, bytes: vec![7; 1500].into() }], done().0);
         let mut point = disk.crash_points();
-        // All but the last sync.
+        // Advance the crash point to just before the last sync.
         while point.at() + 1 < disk.journal_len() {
             point.step();
         }
@@ -505,7 +505,8 @@ fn the_log_opens_after_a_torn_last_write_at_any_offset_within_a_sector() {
     }
 }
 
-/// A file that was being created at a power loss has no entries, unlike the files before it.
+/// A log file that was being created during a power loss holds no entries, so it can safely be
+/// discarded. That is not true of the files before it.
 #[test]
 fn a_partly_created_log_file_is_recreated() {
     let disk = several_files();

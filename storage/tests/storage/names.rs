@@ -69,7 +69,7 @@ fn filled() -> Store {
         let name = if n == 700 { "the one saucer".to_owned() } else { format!("saucers {n}") };
         apply(named(100 + n, &name));
     }
-    // It had another name once.
+    // Create a product and rename it. A search must not find it by its old name.
     apply(named(5000, "kettle"));
     apply(by_staff(Action::ProductUpdate(ProductUpdate {
         id: id(5000),
@@ -85,7 +85,7 @@ fn filled() -> Store {
     store
 }
 
-/// All products by ticket.
+/// Returns all products in the order of creation.
 fn all(state: &State) -> Vec<Product> {
     let mut all = Vec::new();
     state.view().unwrap().each::<Product>(|row| {
@@ -135,13 +135,13 @@ fn a_search_by_name_substring_returns_the_same_products_as_a_full_scan() {
         ("lid, w", 1),
         // Words that are there, but not next to each other.
         ("cup blue", 0),
-        // Korean: no spaces, one letter is a part.
+        // Korean is matched within words, and a single character is a valid query.
         ("\u{cc3b}", 2),
         ("\u{c8fc}\u{c804}", 1),
         ("\u{ad6d} \u{cc3b}", 1),
         ("\u{e9} AU", 1),
         ("\u{3bf}\u{3b4}\u{3bf}", 1),
-        // Longer than the index keeps of a word.
+        // Words longer than the index stores in full.
         ("califragilisticexpialidocious", 1),
         ("supercalifragilisticexpialidociousness", 0),
         ("califragilisticexpialidociouz", 0),
@@ -156,7 +156,7 @@ fn a_search_by_name_substring_returns_the_same_products_as_a_full_scan() {
         // No matches: an unknown word, and a product's former name.
         ("zzzz", 0),
         ("kettle", 0),
-        // Too many for the index.
+        // A word with too many matches for the index to be used.
         ("saucer", 1100),
         ("saucers 10", 111),
         ("one saucer", 1),

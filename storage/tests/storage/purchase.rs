@@ -18,7 +18,8 @@ use redb::{ReadableTable, TableDefinition, TableError};
 use crate::shop::{LOG, STATE, committed, create_product, create_sale, identity, meta, sale};
 
 const PURCHASES: u64 = 1000;
-/// Purchases before each checkpoint: fewer than under load, so more rows for each.
+/// The number of purchases between checkpoints. A loaded node has more, so this test overestimates
+/// the rows written per purchase.
 const GROUP: u64 = 100;
 
 /// Every row of the file, by table.
@@ -47,8 +48,8 @@ fn rows_of(path: &Path) -> File {
     file
 }
 
-/// The purchase of a buyer who never bought before. Ids of orders come in the order of time, as
-/// those of one node do; buyers and keys do not.
+/// Returns a purchase by a first-time buyer. Order ids ascend with time, as they do on one node,
+/// while buyer ids and idempotency keys are scattered.
 fn purchase(revision: u64) -> Command {
     let spread = u128::from(revision).wrapping_mul(0x9e37_79b9_7f4a_7c15_f39c_c060_5ced_c835);
     let mut scope = [0; 32];

@@ -1,4 +1,5 @@
-//! The disk of a long run: it forgets what became durable, and loses power in the middle.
+//! Tests the mode of `SimDisk` for long runs, which drops durable writes from its journal and can
+//! lose power while it is in use.
 
 use std::path::Path;
 

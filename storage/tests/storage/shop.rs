@@ -380,8 +380,9 @@ impl Stream {
         }
     }
 
-    /// A command about two customers who sign up and log in, each now and then what the other just
-    /// did, or about the first admin. Most come in an order in which they succeed.
+    /// Returns an account command, such as a sign-up or a login, for one of two customers or for
+    /// the first admin. The customers sometimes repeat each other's requests. Most commands follow
+    /// a sequence in which they succeed, and the rest are picked at random.
     fn about_people(&mut self, revision: u64) -> Command {
         const STEPS: u64 = 14;
         let turn = revision / 4;
@@ -520,7 +521,7 @@ impl Stream {
     }
 }
 
-/// Raft's meta for a state at a revision, as far as tests care.
+/// Returns placeholder Raft metadata for a state at `revision`.
 pub(crate) fn meta(revision: u64) -> Bytes {
     Bytes::from(format!("applied {revision}"))
 }

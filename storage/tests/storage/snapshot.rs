@@ -1,4 +1,4 @@
-//! Snapshots: what arrives is what was sent, or nothing.
+//! Tests of snapshot transfer: the receiver installs exactly what was sent, or nothing.
 
 use firstcome_storage::snapshot::{SnapshotReader, SnapshotWriter};
 use firstcome_storage::{DataDir, Log, State};
@@ -183,8 +183,8 @@ fn a_half_received_snapshot_is_deleted_at_start() {
     assert_eq!(receiver.state.applied(), applied);
 }
 
-/// Two leaders sent at once: the stream that was given up must not touch the installed file. On
-/// real files, where making a file again empties the one that is there.
+/// Two leaders send snapshots at once, and dropping the abandoned transfer must not touch the
+/// installed file. Uses the real disk, where creating a file again truncates the existing one.
 #[test]
 fn an_abandoned_snapshot_transfer_does_not_affect_the_installed_state() {
     let first = filled(3, 100);

@@ -1,4 +1,5 @@
-//! Views: rows, indexes and lists as one entry left them, whatever happens to the state meanwhile.
+//! Tests that a read view shows the rows, indexes and lists of one revision, whatever happens to
+//! the state while it is open.
 
 use std::fmt::Write as _;
 use std::sync::mpsc;
@@ -86,8 +87,8 @@ struct Open {
 }
 
 /// Random interleavings of apply, view, checkpoint, snapshot install and restart. A second store is
-/// ahead of the first one now and then, and sends it a snapshot. What a new view shows are the rows
-/// that the rules have in memory; what an open view shows never changes.
+/// sometimes ahead of the first, and sends it a snapshot. A new view must match the in-memory
+/// reference store, and an open view must never change.
 #[test]
 fn an_open_view_is_unaffected_by_later_applies_checkpoints_and_snapshot_installs() {
     let mut checked = 0;
@@ -276,8 +277,8 @@ fn a_directory_stays_locked_while_a_view_is_open() {
     open().unwrap();
 }
 
-/// Rows of a random stream, wherever they are: on disk, in memory, after a restart, after a
-/// snapshot. Every index, the ones in memory too, is what the rows say.
+/// Applies random commands, and checks that every index, including the in-memory ones, matches the
+/// rows: on disk, in memory, after a restart, and after a snapshot install.
 #[test]
 fn every_index_matches_its_rows_after_a_restart_and_a_snapshot() {
     for seed in 40..44 {
@@ -295,7 +296,8 @@ fn every_index_matches_its_rows_after_a_restart_and_a_snapshot() {
         }
         let before = contents(&store.state);
         assert!(before.count::<Order>() > 50);
-        // The stream has no transfers, and no sale large enough for the test below.
+        // These two tables stay empty, because the stream has no bank transfers and no sale that is
+        // large enough.
         let absent = ["reminders", "extension_walks"];
         for table in
             TABLES.iter().filter(|it| it.live != LiveRows::None && !absent.contains(&it.name))

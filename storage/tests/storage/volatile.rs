@@ -1,4 +1,5 @@
-//! The disk of a fault build: what it shows, what it leaves behind, and a node on top of it.
+//! Tests of `VolatileDisk`, which the fault build uses to lose unsynced writes when the process
+//! ends: what reads return, what reaches the real disk, and whether a node recovers from it.
 
 use std::collections::BTreeMap;
 use std::path::Path;
@@ -147,7 +148,7 @@ fn creates_renames_and_removals_are_durable_only_after_a_directory_sync() {
     assert_eq!(seen(&disk), pairs(&[("a", "new"), ("c", "made")]));
     assert!(disk.open(&at("b")).is_err() && disk.open(&at("a.new")).is_err());
     assert_eq!(all(&*open), b"old", "who has it open keeps the replaced file");
-    // The power goes here: as if nothing had been renamed, removed or made.
+    // A power loss here would undo the rename, the removal and the creation.
     assert_eq!(seen(&RealDisk), pairs(&[("a", "old"), ("b", "stays")]));
 
     disk.sync_dir(home.path()).unwrap();

@@ -1,4 +1,5 @@
-//! Clones of the only host, and copies for staging. `jepsen bucket` lets them race.
+//! Tests of cloning a single-host shop, by accident or as a staging copy. `jepsen bucket` tests
+//! clones that race with the original.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -20,7 +21,8 @@ fn if_a_node_and_its_clone_share_a_bucket_the_second_to_upload_stops_before_char
     assert_eq!(terminate(original.node.take().expect("a node").process), 0);
     let before = writes(&bucket);
     let mut clone = world.start_clone(&original, "");
-    // Once the clone has recorded its own address, only the bucket can tell it of the original.
+    // Wait until the clone has replaced the original's address with its own. From then on, it can
+    // only learn of the original through the bucket.
     clone.until_prints("cluster status --json", &format!("{}:7410", clone.name));
     original.start();
     assert_eq!(terminate(original.node.take().expect("a node").process), 0);
@@ -66,8 +68,8 @@ fn viewing_customers_or_saving_a_backup_on_a_clone_does_not_close_the_original_s
     buyers[1].buy(&original, &sale);
 }
 
-/// Story: the clone uploaded the entries of its own starts together with the order, so the
-/// original's log no longer matched the bucket.
+/// Story: along with the order, the clone uploaded the log entries that it had written itself at
+/// startup, so the original's log no longer matched the bucket.
 #[test]
 fn a_clone_that_uploads_an_order_from_before_the_copy_does_not_close_the_original_shop() {
     let (world, bucket, mut original) = shop();
@@ -81,7 +83,8 @@ fn a_clone_that_uploads_an_order_from_before_the_copy_does_not_close_the_origina
 
     let mut clone = world.start_clone(&original, "");
     clone.until_prints("cluster status --json", &format!("{}:7410", clone.name));
-    // After a second start, some of the entries from before the start are the clone's own.
+    // Restart the clone. The log that it starts with now also has the entries from its first start.
+    // It must not mistake those for the original's entries and upload them.
     clone.start();
     bucket.state().lasting_fault = |_| None;
     until("the order is uploaded", || (bucket.state().keys(".log").len() > files).then_some(()));

@@ -1,5 +1,5 @@
-//! A shop whose history is in a bucket, against the stand-in for S3. `tests/tools/bucket.rs` loses
-//! many more hosts, against a real server.
+//! Tests of a shop that uploads its backups and log to a bucket, using a mock S3 server.
+//! `tests/tools/bucket.rs` tests many more host losses, against a real server.
 
 mod clones;
 mod old_host;

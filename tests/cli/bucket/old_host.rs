@@ -44,7 +44,8 @@ fn a_restored_shop_aborts_its_reopening_if_the_old_host_takes_a_payment_during_i
     until_uploaded(&bucket, &old);
     let mut new = world.restore_with(|line| line + " --force");
 
-    // The reopening has found nothing, and is uploading its backup.
+    // Stall `reopen` in its backup upload, after its checks have found no problem. The old host
+    // takes a payment in the meantime.
     bucket.state().faults.push_back((Operation::Complete, Fault::Held));
     std::thread::scope(|scope| {
         scope.spawn(|| new.refuses("reopen --yes", "of orders or money"));

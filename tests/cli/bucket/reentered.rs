@@ -53,7 +53,8 @@ impl Loss {
         number
     }
 
-    /// Returns the obstacles about orders that disagree with their payments, one on each line.
+    /// Returns the lines of `reopen --dry-run` that report an order that does not match its
+    /// payment.
     fn mismatches(&self) -> String {
         let shown = self.host.ok("reopen --dry-run");
         shown

@@ -12,7 +12,8 @@ use crate::support::http::Request;
 use crate::support::process::ok;
 use crate::support::transcript::own_host;
 
-/// Story: without the manual's stock repair, 6 buyers paid for 3 units.
+/// Story: when the operator skipped the stock correction that the manual describes, 6 buyers paid
+/// for 3 units.
 #[test]
 fn a_payment_without_an_order_keeps_the_shop_closed_until_it_is_refunded() {
     let world = World::new("none");
@@ -255,7 +256,7 @@ fn a_staging_copy_refuses_to_refund_the_payments_of_the_production_shop() {
     assert!(world.stripe.account().books().refunds.is_empty());
 }
 
-/// Story: the advice was to wait for a host that was gone.
+/// Story: the error message advised waiting for a host that no longer existed.
 #[test]
 fn a_restore_to_a_target_time_within_a_past_outage_fails_and_suggests_a_revision_instead() {
     let (world, bucket, mut old) = shop();

@@ -76,7 +76,7 @@ fn an_order_placed_just_before_a_clean_shutdown_is_restored_without_reading_old_
     let (world, bucket, mut first) = shop();
     until_uploaded(&bucket, &first);
     first.kill();
-    // After a restore, revisions are high enough to have many files before them.
+    // Restore once first. That raises the revision enough for many older log files to fit below it.
     let mut host = world.restore();
     host.ok("reopen --yes");
     until_uploaded(&bucket, &host);
@@ -196,8 +196,8 @@ fn a_restore_from_the_bucket_has_the_orders_from_before_and_after_an_upgrade() {
     host.ok("upgrade finalize --yes");
     let after = buyers[1].order(&host.api, &sale).expect("an order");
     until_uploaded(&bucket, &host);
-    // A round that began before the upgrade may have uploaded the order, so the claim can come
-    // later.
+    // An upload that began before the upgrade may have included the order, so the writer claim can
+    // appear after the order does.
     until("the leader claims to be the writer", || bucket.state().keys(".writer").pop());
     host.kill();
 
@@ -207,7 +207,7 @@ fn a_restore_from_the_bucket_has_the_orders_from_before_and_after_an_upgrade() {
     assert!(restored.ok("reopen --yes").contains("The shop is open"));
 }
 
-/// This is how a shop gets from its bucket into containers.
+/// Operators use this sequence to move a shop from its bucket into containers.
 #[test]
 fn a_backup_of_a_restored_shop_that_has_not_yet_reopened_can_itself_be_restored_and_reopened() {
     let (world, bucket, mut old) = shop();

@@ -1,4 +1,4 @@
-//! A bucket that fails stops no sale, and closes no healthy shop.
+//! Tests that a failing bucket neither stops sales nor closes a healthy shop.
 
 use std::time::Duration;
 

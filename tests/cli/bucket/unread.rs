@@ -1,4 +1,4 @@
-//! A request to the bucket that has failed is never taken for an answer.
+//! Tests that a failed bucket request is never treated as a valid result, such as an empty bucket.
 
 use std::sync::Arc;
 
@@ -65,7 +65,7 @@ fn an_unreadable_log_file_in_the_bucket_fails_a_restore_and_is_flagged_by_a_reop
     world.restore_with(|line| format!("{line} --force --to-revision {revision}"));
 }
 
-/// Story: one archived backup made the restore blame the key.
+/// Story: when a single backup was archived and unreadable, the restore blamed the key.
 #[test]
 fn a_restore_warns_about_an_unreadable_backup_in_the_bucket_and_uses_another_one() {
     let bucket = S3::start().expect("a port");

@@ -1,4 +1,4 @@
-//! Accounts: accesses with their times, and the verdict that must follow.
+//! Tests of the account checkers. Each case is a list of timed requests and the expected verdict.
 
 use firstcome_jepsen::judge::check::{self, Evidence, Finding, RunMetadata};
 use firstcome_jepsen::record::history;
@@ -346,8 +346,8 @@ fn ask_code(told: Response) -> Access {
     ("ask_code", json!({"email": "a@x"}), told, (1, 2))
 }
 
-/// Returns a race followed by `more`: one sign-in code used with two idempotency keys, a retry, and
-/// a sign-up that came too late.
+/// Returns a valid history followed by `more`. In it, two requests with different idempotency keys
+/// race for one sign-in code, the winner is retried, and a concurrent sign-up is refused.
 fn signed_in(more: &[Access]) -> Vec<Access> {
     let race = [
         ask_code(done()),

@@ -103,7 +103,8 @@ const AVAILABILITY: &[Case] = &[
     // Nothing is promised at a node that is not ready, or after the clients are done.
     (|run| request(run, "order", "n1", (19_000, 22_000), "info"), True, &["0 of 4"]),
     (|run| request(run, "order", "n2", (29_000, 29_100), "fail"), True, &["0 of 3"]),
-    // A purchase in flight follows the new leader, except at the faulty node.
+    // A purchase in flight during the failover must be passed on to the new leader, unless it was
+    // sent to the faulty node.
     (|run| request(run, "order", "n2", (10_000, 13_000), "info"), True, &["1 of 4"]),
     (|run| request(run, "order", "n2", (11_000, 14_000), "info"), False, &["new leader", "n2"]),
     (|run| request(run, "order", "n1", (11_000, 14_000), "info"), True, &["1 of them"]),

@@ -1,6 +1,6 @@
-//! The checker `call_off`, on `regressions/valid/call_off`. `sal_1` is called off: it has the
-//! orders of `usr_paid` and `usr_unpaid`, and the places of `usr_waiting` and `usr_paid`. `sal_0`
-//! goes on.
+//! Tests of the checker `call_off`, on the recorded run `regressions/valid/call_off`. In that run,
+//! the sale `sal_1` is called off. It has orders of `usr_paid` and `usr_unpaid`, and waitlist
+//! entries of `usr_waiting` and `usr_paid`. The sale `sal_0` continues.
 
 use std::path::Path;
 
@@ -132,7 +132,7 @@ fn the_coverage_check_requires_a_large_canceled_sale_and_a_leader_killed_while_m
             let left = Progress { orders_left: 0, entries_left: 0, queued, is_sending: true };
             let value = json!({"took_effect": true, "seen": {"left_to_do": left}});
             run.history.faults.push(Event { f: "kill".into(), value, ..Event::default() });
-            // A length of 0 keeps the run from missing most other coverage minimums.
+            // Set the run's duration to 0 s, so that it meets most of the other coverage minimums.
             (run.metadata.nemesis, run.metadata.seconds) = ("kill".into(), 0);
         });
         finding.notes.iter().any(|note| note.starts_with(floor))

@@ -1,4 +1,5 @@
-//! What a restored shop may do before its release, and must do after it.
+//! Tests the checks on a restored shop: what it may do while it is closed, and what it must do once
+//! the operator has reopened it.
 
 use firstcome_jepsen::record::copy::DataCopy;
 use firstcome_jepsen::record::reopening::{

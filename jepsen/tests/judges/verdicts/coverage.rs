@@ -31,7 +31,7 @@ const FLOORS: &[FloorCase] = &[
         "decided operations",
         Some((12, 600)),
     ),
-    // The runs that gate a change.
+    // The minimums for the 30-second runs that every change must pass.
     (|run| lasts(run, "flash_sale", "none", 30), "decided operations", Some((12, 4000))),
     (|run| lasts(run, "flash_sale", "none", 30), "sales sold out", Some((0, 25))),
     (|run| lasts(run, "flash_sale", "disk", 30), "decided operations", Some((12, 1200))),
@@ -119,7 +119,7 @@ const FLOORS: &[FloorCase] = &[
         "answers before the first fault",
         None,
     ),
-    // The clients began after 3 s.
+    // Shift the history so that the clients start 3 s into the run.
     (
         |run| {
             killed_at(run, 2_000);

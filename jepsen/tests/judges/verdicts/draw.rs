@@ -1,7 +1,7 @@
-//! The checker `draw`, on `regressions/valid/draw`: two units, and four entries that are named
-//! after their places. `wle_0` wins, `wle_1` has left, `wle_2` wants two units and is passed, and
-//! `wle_3` wins. Of the units that come back, the first goes to `wle_late` and the second to a
-//! direct order.
+//! Tests of the checker `draw`, on the recorded run `regressions/valid/draw`. The sale has two
+//! units and four entries, each named after its rank in the draw. `wle_0` wins, `wle_1` has left,
+//! `wle_2` wants two units and is skipped, and `wle_3` wins. Of the units that are freed later, the
+//! first goes to `wle_late` and the second to a direct order.
 
 use std::path::Path;
 
@@ -129,7 +129,8 @@ pub(super) fn happens(run: &mut Evidence, f: &str, at_ms: u64, value: Value) {
     run.history.faults.push(event);
 }
 
-/// The run goes from level 2 to level 3 at this time. The last read before the draw is at 21 ms.
+/// Adds an upgrade from feature level 2 to 3 at `at_ms`. For comparison, the last read before the
+/// draw is at 21 ms.
 fn finalize(run: &mut Evidence, at_ms: u64) {
     run.metadata.feature_level = 2;
     attempt(run, "sale", 10).asked["pay_within_seconds"] = json!(60);

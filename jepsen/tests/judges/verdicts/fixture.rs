@@ -1,4 +1,4 @@
-//! A small correct run, and ways to change one thing in it.
+//! A small valid run for the checker tests, and helpers that each change one thing in it.
 
 use firstcome_jepsen::judge::check::{CHECKERS, Evidence, Finding, RunMetadata};
 use firstcome_jepsen::record::copy::DataCopy;
@@ -110,7 +110,7 @@ impl Run {
         (self.lines.len() as u64 + 1) * MS
     }
 
-    /// One request with its answer, while no other request is open.
+    /// Appends a request and its response to the history, overlapping no other request.
     pub(super) fn keyed(
         &mut self,
         p: u64,
@@ -241,7 +241,7 @@ pub(super) fn ledger_row(revision: u64, from: &str, to: &str, order: Option<&str
     serde_json::from_value(moved(revision, from, to, 1, order)).unwrap()
 }
 
-/// An order that nobody requested.
+/// Adds an order that no client requested.
 pub(super) fn add_unrequested_order(run: &mut Run) {
     run.each_dump(|dump| {
         let row = order_row("ord_x", "usr_x", "canceled", 30);
@@ -249,7 +249,7 @@ pub(super) fn add_unrequested_order(run: &mut Run) {
     });
 }
 
-/// A cancellation that nobody requested.
+/// Adds a cancellation that no client requested.
 pub(super) fn add_unrequested_event(run: &mut Run) {
     run.each_dump(|dump| {
         let row: EventRow = serde_json::from_value(event(30, "order.canceled", "ord_a")).unwrap();
@@ -269,7 +269,7 @@ pub(super) fn sold_out_at(run: &mut Run, revision: u64, quantity: u64) {
     run.keyed(20, "order", "k-20", asked, json!({"refused": "sold_out"}), revision);
 }
 
-/// This many requests at once, each called before any of them returns.
+/// Adds `count` concurrent requests, all invoked before any of them returns.
 pub(super) fn open_at_once(run: &mut Run, count: u64) {
     let at = run.lines.len();
     for p in 0..count {
@@ -302,7 +302,7 @@ pub(super) fn priced(run: &mut Run, price: u64) {
     }
 }
 
-/// A product has a version that no request explains.
+/// Adds a product version that no request explains.
 pub(super) fn add_unexplained_version(run: &mut Run) {
     product(run);
     run.each_dump(|dump| {
@@ -311,8 +311,8 @@ pub(super) fn add_unexplained_version(run: &mut Run) {
     });
 }
 
-/// The response to a change of this product, from this version to this price, is lost; the nodes
-/// show `prd_1` in version 2 at price 2.
+/// Adds a request that sets the price of `product` at `version` to `price`, and whose response is
+/// lost. Whatever the arguments, the dumps show `prd_1` at version 2 with price 2.
 pub(super) fn changed(run: &mut Run, product: &str, version: u64, price: u64) {
     add_unexplained_version(run);
     let asked = json!({"version": version, "price": price});

@@ -33,7 +33,7 @@ fn probe(run: &mut Run, second: u64, node: &str, voters: &[&str]) {
     event_at(run, second * 1000, PROBE, json!(probe));
 }
 
-/// Removes the purchases at these nodes between two seconds, but not those at either end.
+/// Removes the purchases at `nodes` strictly between second `from` and second `to`.
 fn stall(run: &mut Run, nodes: &[&str], from: u64, to: u64) {
     run.lines.retain(|line| {
         let second = line["t"].as_u64().unwrap() / MS / 1000;
@@ -49,14 +49,15 @@ fn fault(run: &mut Run, kind: &str, nodes: &[&str], from: u64, to: u64) {
     }
 }
 
-/// Adds a fault of n3 that begins at 10 s, and stops all sales from then `until` that second.
+/// Adds a fault of n3 from 10 s to second `lasts_until`. No node sells between 10 s and second
+/// `until`.
 fn stalls_after(run: &mut Run, kind: &str, lasts_until: u64, until: u64) {
     fault(run, kind, &["n3"], 10, lasts_until);
     stall(run, &NODES, 10, until);
 }
 
-/// Kills n3 for good, and n2 from 10 s to 14 s. n2 has opened its data at `opens`, and sales resume
-/// at `sells`.
+/// Stops n3 for almost the whole run, and kills n2 from 10 s to 14 s. n2 has reopened its data
+/// directory at second `opens`, and sales resume at second `sells`.
 fn restart_beside_a_dead_node(run: &mut Run, opens: u64, sells: u64) {
     fault(run, "stop", &["n3"], 2, 39);
     stall(run, &["n3"], 2, 40);

@@ -1,7 +1,7 @@
-//! The checkers, one change at a time: a correct run, one thing changed in it, the verdict that
-//! must follow, and the facts that one of its notes must name.
+//! Table-driven tests of the checkers. Each case changes one thing in a valid run, and gives the
+//! expected verdict and the facts that one of the checker's notes must mention.
 //!
-//! Facts are ids, nodes, revisions and counts. The wording of a note is free.
+//! Facts are ids, nodes, revisions and counts. The wording of a note is not tested.
 
 mod accounts;
 mod availability;
@@ -127,7 +127,7 @@ fn each_workload_selects_exactly_the_expected_checkers() {
     let test =
         RunMetadata { workload: "clicks".into(), network: "wan".into(), ..RunMetadata::default() };
     assert!(CHECKERS.iter().any(|c| c.name == "availability" && (c.applies)(&test)));
-    // Their holds expire, so they cannot be searched.
+    // Holds expire in these workloads, so the linearizability search cannot check them.
     for workload in ["conservation", "deadline"] {
         assert!(!asked(workload).contains(&"wgl"), "{workload}");
     }
@@ -136,7 +136,7 @@ fn each_workload_selects_exactly_the_expected_checkers() {
 #[test]
 fn a_checker_failure_is_timestamped_with_the_offending_write_not_with_an_earlier_read() {
     let mut run = Run::correct();
-    // A read at the same revision, before it, is not the decision.
+    // Put a read of the same revision before the write. The checker must not blame the read.
     run.lines[2]["f"] = json!("stock");
     run.lines[3]["f"] = json!("stock");
     run.lines[3]["value"] = balances(2, [2, 0, 0, 0]);

@@ -1,4 +1,4 @@
-//! What the nodes hold, log and answer, and whether the cluster recovers.
+//! Tests of the checkers for the nodes' data, logs and responses, and for cluster recovery.
 
 use firstcome_jepsen::record::node_log::Line;
 use firstcome_jepsen::record::run_event::{
@@ -129,7 +129,8 @@ const LOG_SCAN: &[Case] = &[
         False,
         &["n1", "7", "a Panic"],
     ),
-    // One line that is exactly 5 s older than the event of its fault, and one that is older still.
+    // An injected fault excuses the log lines that it causes. Damage may be logged from 5 s before
+    // the fault until 5 s after it, but no earlier or later.
     (|run| panics(run, "bug: failpoint log.append"), True, &["1"]),
     (|run| panics(run, "bug: index out of bounds"), False, &["bug: index out of bounds"]),
     (|run| damaged_before(run, 5_000), True, &["1"]),
@@ -144,13 +145,13 @@ fn alarm(node: &str, text: &str, at_ms: Option<u64>) -> Line {
     Line { node: node.into(), number: 7, at_ms, text: text.into() }
 }
 
-/// A node logs this while a failpoint makes it panic.
+/// Adds a failpoint fault that makes n1 panic, and the line `said` to the log of n1.
 fn panics(run: &mut Run, said: &str) {
     run.record_event("failpoint", json!({"mode": "panic", "node": "n1"}));
     run.logs.alarms.push(alarm("n1", said, None));
 }
 
-/// A bit is flipped 10 s into the run, on a node that logged damage this much earlier.
+/// Adds a bit-flip fault at 10 s, on a node that logged damage `ms` milliseconds before that.
 fn damaged_before(run: &mut Run, ms: u64) {
     run.record_event("disk", json!({"mode": "flip", "node": "n1"}));
     run.last()["t"] = json!(10_000 * MS);

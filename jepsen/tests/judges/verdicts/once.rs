@@ -1,4 +1,5 @@
-//! One key has one effect and one answer, and nothing happens that nobody requested.
+//! Tests the exactly-once checks: each idempotency key has one effect and one response, and every
+//! effect was requested by a client.
 
 use serde_json::{Value, json};
 
@@ -54,7 +55,7 @@ const ONCE: &[Case] = &[
         True,
         &[],
     ),
-    // The response to the other body was lost.
+    // The key was first used with a different body, in a request whose response was lost.
     (
         |run| {
             run.keyed(20, "order", "k-9", buys("usr_c"), Value::Null, 0);
@@ -92,7 +93,7 @@ const ONCE: &[Case] = &[
         False,
         &["k-9"],
     ),
-    // The first copy was answered at 4 ms.
+    // The original request was answered at 4 ms. An early refusal may use rows up to 200 ms old.
     (|run| refused_early(run, 204 * MS), True, &[]),
     (|run| refused_early(run, 204 * MS + 1), False, &["k-1"]),
     (|run| run.each_dump(|dump| drop(dump.orders.remove(0))), False, &["k-1", "ord_a"]),
@@ -151,7 +152,7 @@ const ONCE: &[Case] = &[
         False,
         &["2", "prd_1"],
     ),
-    // A product whose creation nobody saw is not judged.
+    // A product is not checked if the history does not include its creation.
     (
         |run| {
             add_unexplained_version(run);

@@ -1,7 +1,8 @@
-//! Outcomes in the checker `draw`, on `regressions/valid/draw_outcome`: two units, and four entries
-//! that are named after their places. Staff remove `wle_1` at revision 15, and cancel the winner
-//! `wle_0` at 24. The order of `wle_3` expires at 25, and `wle_2` gets both units and pays at 26.
-//! Outcomes are read at 22, 23 and 24, and after the sell-out at 30.
+//! Tests how the checker `draw` verifies published draw outcomes, on the recorded run
+//! `regressions/valid/draw_outcome`. The sale has two units and four entries, each named after its
+//! rank in the draw. Staff remove `wle_1` at revision 15, and cancel the winner `wle_0` at 24. The
+//! order of `wle_3` expires at 25, and `wle_2` gets both units and pays at 26. Outcomes are read at
+//! 22, 23 and 24, and after the sell-out at 30.
 
 use std::path::Path;
 

@@ -1,4 +1,4 @@
-//! What a restored cluster must hold.
+//! Tests the check that a restored cluster has the data that it should.
 
 use firstcome_jepsen::record::copy::{DataCopy, Restored};
 
@@ -27,7 +27,8 @@ const CASES: &[Case] = &[
     (|run| _ = rows(run).orders.remove("ord_b"), False, &["lacks ord_b"]),
     (|run| _ = rows(run).orders.insert("ord_c".into(), 14), False, &["has ord_c"]),
     (|run| _ = rows(run).ledger.pop(), False, &["ledger", "13"]),
-    // Revision 13 was confirmed only afterwards, so a survivor may have another entry there.
+    // The copy was made before revision 13 was confirmed, so the surviving node may have a
+    // different entry at that revision.
     (
         |run| {
             rows(run).ledger.pop();

@@ -1,4 +1,5 @@
-//! What one process sees of its own writes, and what lists show of acknowledged orders.
+//! Tests the checks that a client reads its own writes, and that lists include every acknowledged
+//! order.
 
 use serde_json::{Value, json};
 
@@ -13,9 +14,9 @@ const SESSION: &[Case] = &[
         False,
         &["19", "20"],
     ),
-    // Another process is another session.
+    // Each process is a separate session, so another process may read an older revision.
     (|run| run.keyed(5, "stock", "", Value::Null, stock(2, [0, 0, 1, 1]), 19), True, &[]),
-    // A local read may show less.
+    // A local read may return an older revision.
     (
         |run| run.keyed(4, "stock", "", json!({"local": true}), stock(2, [0, 0, 1, 1]), 19),
         True,
@@ -87,7 +88,7 @@ const SET_FULL: &[Case] = &[
         &["lost", "ord_b", "sal_1"],
     ),
     (|run| list(run, &["ord_a", "ord_b", "ord_x"]), False, &["ord_x", "sal_1"]),
-    // Requested before the order was acknowledged.
+    // A list may omit an order if it was requested before that order was acknowledged.
     (
         |run| {
             list(run, &["ord_a"]);

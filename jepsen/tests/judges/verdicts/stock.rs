@@ -1,4 +1,4 @@
-//! Units are counted: never too many sold, never too few, none made or lost.
+//! Tests the stock checks: no overselling, no underselling, and no units created or lost.
 
 use firstcome_jepsen::record::run_event::SOLD_OUT_PHASE;
 use serde_json::json;
@@ -15,7 +15,7 @@ const OVERSELL: &[Case] = &[
     (|run| run.told("stock")["value"] = stock(9, [3, 1, 4, 1]), True, &[]),
     (|run| run.dumps[1].pools.get_mut("sal_1").unwrap().available += 1, False, &["n2", "sal_1"]),
     (|run| run.each_dump(|dump| dump.orders[0].quantity = 2), False, &["usr_a", "2", "sal_1"]),
-    // One unit was scrapped.
+    // One of the two units was scrapped, so a second paid order oversells the sale.
     (
         |run| {
             run.each_dump(|dump| {
@@ -27,7 +27,7 @@ const OVERSELL: &[Case] = &[
         &["sal_1", "2 of 1", "21"],
     ),
     (|run| half_bought(run, "payment_pending", "held"), True, &[]),
-    // Released units do not count.
+    // Units that were released do not count towards the customer's limit.
     (
         |run| {
             run.each_dump(|dump| dump.orders[1].customer = "usr_a".into());
@@ -110,7 +110,8 @@ const CONSERVATION: &[Case] = &[
         False,
         &["available", "sal_1", "0", "1"],
     ),
-    // What a closed sale hands back no longer belongs to the order.
+    // When a closed sale returns a unit to general stock, that movement does not count towards the
+    // order that it names.
     (
         |run| {
             let ledger = run.dumps[0].ledger.as_mut().unwrap();

@@ -10,7 +10,7 @@ const WGL: &[Case] = &[
     (|run| open_at_once(run, 13), True, &["1", "12"]),
     (|run| reads(run, 400 - 12), True, &[]),
     (|run| reads(run, 401 - 12), Unknown, &["1", "400"]),
-    // What a customer does elsewhere does not matter to this sale.
+    // This refusal depends on the customer's orders in other sales, so the search ignores it.
     (
         |run| {
             let told = json!({"refused": "too_many_pending_orders"});

@@ -1,4 +1,5 @@
-//! The order of the revisions is replayed through the model and compared with the dumps.
+//! Tests of the checker `witness`, which replays the requests through the model in revision order
+//! and compares the result with the nodes' dumps.
 
 use serde_json::{Value, json};
 
@@ -118,8 +119,8 @@ fn bought_after(run: &mut Run, ended: &str) {
     }
 }
 
-/// A sale of one unit is sold out at this log time, while an order of it is unpaid and due within
-/// the hour. The order is paid later.
+/// Replaces the run with a sale of one unit. The first order holds it, with payment due at 01:00. A
+/// second order is refused as sold out at log time `at`, and then the first order is paid.
 fn refused_at(run: &mut Run, at: &str) {
     *run = Run { lines: Vec::new(), ..Run::correct() };
     run.keyed(1, "sale", "k-0", json!({"units": 1, "limit": 1}), json!({"sale": "sal_2"}), 10);
@@ -152,7 +153,7 @@ fn adjusted(run: &mut Run, ended: &str) {
     run.last()["type"] = json!(ended);
 }
 
-/// The first order was paid at this time; it was due within the hour.
+/// Sets the time at which the first order was paid. Its payment was due within an hour.
 fn paid_at(run: &mut Run, at: &str) {
     run.each_dump(|dump| {
         let events = dump.events.as_mut().unwrap();

@@ -1,4 +1,4 @@
-//! Callers with all kinds of certificates, at the peer port of a real node.
+//! Connects to the peer port of a real node with valid and invalid client certificates.
 
 use rcgen::{
     BasicConstraints, CertificateParams, CertifiedIssuer, DnType, IsCa, KeyPair, date_time_ymd,
@@ -56,7 +56,7 @@ fn only(certificate: impl Into<Arc<NodeCertificate>>) -> PeerKeys {
     PeerKeys::default().with_certificate(Some(certificate.into()))
 }
 
-/// Node 1.
+/// The running node under test, which has the id 1.
 struct Server {
     node: Node,
     address: String,

@@ -95,8 +95,9 @@ fn purged(node: &Node) -> u64 {
     node.core.log.purged().map_or(0, |mark| mark.index)
 }
 
-/// Story: while a new member installed a snapshot the leader purged the log after it, sent it the
-/// next snapshot, and so on: it was never in sync (found by a soak).
+/// Story: while a new member was installing a snapshot, the leader purged the log entries that
+/// followed it, and so had to send another snapshot. This repeated, and the member never caught up
+/// (found by a soak test).
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_log_after_a_snapshot_is_not_purged_until_the_receiver_has_caught_up() {
     tokio::time::timeout(DEADLINE, receive()).await.expect("in time");

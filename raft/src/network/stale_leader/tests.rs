@@ -1,4 +1,5 @@
-//! What a stale replication task produces, given to the sending end and to the receiving end.
+//! Tests how the sender and the receiver handle messages from the replication task of a deposed
+//! leader.
 
 use std::future::pending;
 
@@ -98,7 +99,7 @@ async fn a_follower_survives_a_stale_leader_sending_a_snapshot_from_a_newer_term
         meta: stored::Meta::new(Some(&log_id(3, 2, 9)), &StoredMembership::default(), 0),
     };
     writer.write_within(&head, DEADLINE).await.unwrap();
-    // The end of the rows. The follower may have closed the connection already.
+    // An empty frame ends the snapshot. The follower may have closed the connection already.
     drop(writer.write_bytes(&[]).await);
     let reply = tokio::time::timeout(DEADLINE, reader.read_bytes()).await.expect("in time");
     assert!(!matches!(reply, Ok(Some(_))), "the connection is closed: {reply:?}");

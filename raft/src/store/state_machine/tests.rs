@@ -26,15 +26,15 @@ fn membership(index: u64, members: &[u64]) -> EntryResponder<TypeConfig> {
     entry(index, Payload::Membership(Membership::new(voters, nodes).unwrap()))
 }
 
-/// Story: only the last membership of a chunk was looked at, so the id of a member that came and
-/// went within one was handed out again.
+/// Story: only the last membership entry of a batch was read, so the id of a member that was added
+/// and removed within one batch was assigned again.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_id_of_a_member_added_and_removed_in_one_batch_of_log_entries_is_not_reused() {
     let (_dir, _log, mut machine) = OnDisk::real().build().await.unwrap();
     let chunk = [membership(1, &[1]), membership(2, &[1, 7]), membership(3, &[1])];
     machine.apply(futures_util::stream::iter(chunk.map(Ok))).await.unwrap();
     assert_eq!(machine.meta.node_id_max, 7);
-    // Also after a restart, and on a node that gets this state as a snapshot.
+    // The highest id is in the checkpoint too, so it survives a restart and a snapshot transfer.
     assert_eq!(meta_of(&machine.state.checkpoint().unwrap()).unwrap().node_id_max, 7);
     let nodes: Vec<u64> = machine.meta.stored_membership().nodes().map(|(id, _)| *id).collect();
     assert_eq!(nodes, [1]);

@@ -28,7 +28,7 @@ fn locked(disk: SimDisk) -> Arc<LockedDir> {
     crate::dir::lock(Arc::new(disk), Path::new("/data"), &identity()).unwrap()
 }
 
-/// Indexes that change, and their file.
+/// A test fixture: in-memory indexes, their unsaved changes, and the file that they are saved to.
 struct Node {
     disk: SimDisk,
     indexes: RwLock<LiveIndexes>,
@@ -114,7 +114,8 @@ fn after_a_power_loss_at_any_point_the_index_file_matches_the_last_durable_check
         let Some(last) = node.checkpoints.iter().rposition(|(_, calls)| *calls <= at) else {
             continue;
         };
-        // The commit comes after the batch, and before any later call.
+        // A checkpoint commits its rows after writing its index batch, and before any later disk
+        // call. After a crash right at that point, the previous checkpoint must be loadable too.
         let first = last.saturating_sub(usize::from(node.checkpoints[last].1 == at));
         for policy in [
             Policy::DropUnsynced,
@@ -124,7 +125,8 @@ fn after_a_power_loss_at_any_point_the_index_file_matches_the_last_durable_check
             Policy::KeepAll,
         ] {
             let dir = locked(point.crash(policy));
-            // The first file takes a few checkpoints.
+            // Skip the first three checkpoints, during which the first index file is still being
+            // written.
             for checkpoint in (first..=last).filter(|checkpoint| *checkpoint >= 3) {
                 let found = read(&dir, &meta(checkpoint)).map(|found| keys(&found));
                 let wanted = &node.checkpoints[checkpoint].0;
@@ -139,7 +141,7 @@ fn after_a_power_loss_at_any_point_the_index_file_matches_the_last_durable_check
 #[test]
 fn a_restart_discards_index_batches_written_after_its_checkpoint() {
     let mut node = Node::run(12);
-    // A batch whose rows were never committed.
+    // Write an index batch for a checkpoint whose rows are never committed.
     let slice = node.file.slice(&node.indexes);
     node.work();
     node.file.append(slice, Some(&node.changes.take()), &meta(99));

@@ -102,7 +102,7 @@ fn the_unsaved_byte_count_is_zero_after_a_checkpoint_or_after_taking_or_installi
     let mut reader = state.snapshot().unwrap();
     assert_eq!(counted(&state), 0, "after a snapshot went out");
 
-    // A snapshot of the same revision comes in over rows that were never saved.
+    // Install that snapshot on a state that is at the same revision and has unsaved rows.
     let other = directory();
     let log = Log::open_inline(&other, LogOptions::default()).unwrap();
     let behind = State::open_inline(&other, OPTIONS, log).unwrap();
@@ -154,7 +154,7 @@ fn apply_blocks_when_unsaved_bytes_exceed_the_limit_and_resumes_after_a_checkpoi
     let log = Log::open_inline(&dir, LogOptions::default()).unwrap();
     let options = StateOptions { checkpoint_bytes: 1, ..OPTIONS };
     let state = State::open(&dir, options, log).unwrap();
-    // A checkpoint begins with this lock.
+    // Every checkpoint takes this lock first, so holding it blocks them.
     let saving = state.shared().saved.lock();
     assert!(state.has_room());
     apply(&state, 1);
@@ -322,7 +322,8 @@ fn startup_does_not_decode_journal_rows_whose_idempotency_records_have_expired()
     assert!(matches!(open().map(drop), Err(Error::Corrupt { .. })), "it is not behind the mark");
 }
 
-/// An index with more keys than are held in memory is made in several passes, packed or not.
+/// An index with too many keys to hold in memory is built in several passes. Covers both packed
+/// indexes (many keys per row) and unpacked ones.
 #[test]
 fn an_index_built_in_several_passes_equals_one_built_in_a_single_pass() {
     let dir = directory();
@@ -396,7 +397,7 @@ fn a_start_after_a_crash_uses_the_saved_indexes_unless_it_is_told_to_verify() {
     assert_eq!(live_keys(&start(&disk, true)), keys);
 }
 
-/// Otherwise the next start would have to rebuild them again.
+/// If the rebuilt indexes were not saved, the next start would have to rebuild them again.
 #[test]
 fn a_clean_shutdown_saves_the_indexes_that_were_rebuilt_at_startup() {
     let disk = SimDisk::new();

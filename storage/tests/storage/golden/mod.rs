@@ -1,5 +1,5 @@
-//! The format: bytes that a release wrote must be read by every later one, and bytes that
-//! change need another format number.
+//! Golden tests of the storage format. Every later release must be able to read what a release
+//! wrote, and a change to the bytes needs a new format number.
 //!
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
@@ -85,7 +85,7 @@ fn values_at_feature_level_7_encode_to_the_bytes_in_the_golden_file() {
     compare("v7/values.hex", &level7::all());
 }
 
-/// A kind of row or a command without bytes on record could change unnoticed.
+/// Without a golden value, the encoding of a row type or a command could change unnoticed.
 #[test]
 fn every_table_and_every_command_has_golden_bytes() {
     let values = level7::all().encoded;
@@ -189,7 +189,7 @@ fn the_disk_format_documentation_lists_exactly_the_existing_tables_and_indexes()
 /// Entries of the recorded snapshot and directory.
 const ENTRIES: u64 = 280;
 
-/// The last index that level 1 had when it was recorded.
+/// The highest table id of any index that existed when the level 1 files were recorded.
 const INDEX_MAX: u16 = 1095;
 
 #[test]
