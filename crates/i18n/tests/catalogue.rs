@@ -68,7 +68,7 @@ fn every_language_translates_every_english_message() {
         for (id, variables) in &translated {
             let mut given =
                 english.get(id).unwrap_or_else(|| panic!("only {locale:?} has {id}")).clone();
-            // English has no use for the 24-hour clock.
+            // Translations may also use `hour24`, although the English text does not.
             given.extend((id == "format-date-time").then(|| "hour24".to_owned()));
             assert!(variables.is_subset(&given), "{id} in {locale:?} may use only {given:?}");
         }

@@ -96,11 +96,11 @@ fn a_photo_that_the_camera_stored_on_its_side_is_turned_upright() {
 fn colours_of_a_display_p3_photo_are_converted_to_srgb() {
     let profile = ColorProfile::new_display_p3().encode().unwrap();
     let file = jpeg(&halves(600, 400, RED, BLUE), |it| it.set_icc_profile(profile).unwrap());
-    // Worked out with the matrices of CSS Color 4.
+    // The expected colour was computed with the conversion matrices in CSS Color Level 4.
     assert_close(colour_at(&make_sizes(&file).unwrap()[0], 20, 50), [217, 42, 23, 255]);
 }
 
-/// Story: Chromium showed the original on its side, above its upright thumbnail.
+/// Regression test: Chromium displayed the original WebP sideways, while its thumbnail was upright.
 #[test]
 fn even_a_tiny_rotated_webp_gets_an_upright_copy_for_the_large_size() {
     let mut file = Vec::new();
@@ -248,7 +248,8 @@ fn a_png_is_refused_from_its_header_if_its_dimensions_or_memory_use_are_too_larg
     assert!(check_size(b"no picture").is_ok(), "other faults are not its concern");
 }
 
-/// Regression test: a picture above 32 megapixels was its own thumbnail.
+/// Regression test: a picture above 32 megapixels got no thumbnail, so the original was used
+/// instead.
 #[test]
 fn a_48_megapixel_photo_gets_a_thumbnail() {
     let mut file = Vec::new();

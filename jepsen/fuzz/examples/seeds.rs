@@ -490,7 +490,8 @@ fn snapshots() -> std::io::Result<()> {
     let wish = WishlistSet { target: shop::POOLS[0], quantity: 1 };
     let save = AddressAdd { id: AddressId::new(1), body: Sealed(vec![1; 150]), country: None };
     let mut later = vec![
-        // The first number is the day. The jump to day 8 lets a table become empty again.
+        // Each tuple starts with the day on which the command runs. Jumping to day 8 lets rows
+        // expire, so that the seed covers a table that becomes empty again.
         (0, shop::STAFF, more.clone()),
         (8, shop::STAFF, Action::SettingsUpdate(settings)),
         (8, Actor::Node, Action::Tick(Tick)),

@@ -1,5 +1,5 @@
 #![no_main]
-//! `cluster_toml` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::cluster_toml`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::cluster_toml(data);

@@ -1,5 +1,5 @@
 #![no_main]
-//! `decide_ops` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::decide_ops`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::decide_ops(data);

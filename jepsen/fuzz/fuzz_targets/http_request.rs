@@ -1,5 +1,5 @@
 #![no_main]
-//! `http_request` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::http_request`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::http_request(data);

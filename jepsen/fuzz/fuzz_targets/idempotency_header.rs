@@ -1,5 +1,5 @@
 #![no_main]
-//! `idempotency_header` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::idempotency_header`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::idempotency_header(data);

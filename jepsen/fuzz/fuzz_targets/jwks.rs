@@ -1,5 +1,5 @@
 #![no_main]
-//! `jwks` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::jwks`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::jwks(data);

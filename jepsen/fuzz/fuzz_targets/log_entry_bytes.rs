@@ -1,5 +1,5 @@
 #![no_main]
-//! `log_entry_bytes` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::log_entry_bytes`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::log_entry_bytes(data);

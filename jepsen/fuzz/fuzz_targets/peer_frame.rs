@@ -1,5 +1,5 @@
 #![no_main]
-//! `peer_frame` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::peer_frame`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::peer_frame(data);

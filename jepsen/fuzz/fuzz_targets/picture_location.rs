@@ -1,5 +1,5 @@
 #![no_main]
-//! `picture_location` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::picture_location`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::picture_location(data);

@@ -1,5 +1,5 @@
 #![no_main]
-//! `refresh_token` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::refresh_token`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::refresh_token(data);

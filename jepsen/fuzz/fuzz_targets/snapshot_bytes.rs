@@ -1,5 +1,5 @@
 #![no_main]
-//! `snapshot_bytes` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::snapshot_bytes`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::snapshot_bytes(data);

@@ -1,5 +1,5 @@
 #![no_main]
-//! `storage_ops` under libFuzzer.
+//! The libFuzzer entry point for `firstcome_fuzz::storage_ops`.
 
 libfuzzer_sys::fuzz_target!(|data: &[u8]| {
     firstcome_fuzz::storage_ops(data);

@@ -1,4 +1,4 @@
-//! API keys.
+//! The fuzz target for API key parsing.
 
 use firstcome_api::fuzz;
 

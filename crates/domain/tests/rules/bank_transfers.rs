@@ -22,7 +22,8 @@ pub(crate) fn unpaid() -> Shop {
     unpaid_at(Level::NEWEST)
 }
 
-/// Returns an upgraded shop whose order 1 was paid at level 4, which kept no list of transfers.
+/// Returns a shop whose order 1 was paid by bank transfer at feature level 4, when orders had no
+/// list of transfers yet. The shop has since been upgraded to level 7.
 pub(crate) fn paid_at_level_4(reference: &str) -> Shop {
     let mut shop = unpaid_at(Level::FOURTH);
     shop.done(ADMIN, Action::TransferRecord(settlement(PRICE, Some(reference))));
@@ -93,7 +94,8 @@ fn an_order_counts_as_paid_from_the_time_when_enough_money_had_arrived() {
     shop.now = 10 * MINUTE;
     add(&mut shop, arrived(100, minute(7)));
     add(&mut shop, arrived(600, minute(5)));
-    // The transfers of minutes 2 and 5 cover the total, whichever staff record first.
+    // The order is paid as of minute 5, when the transfers of 400 and 600 had both arrived. The
+    // order in which staff record the transfers does not matter.
     let order = add(&mut shop, arrived(400, minute(2)));
     assert_eq!(order.paid_at(), Some(minute(5)));
 }

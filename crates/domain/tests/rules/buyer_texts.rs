@@ -34,7 +34,7 @@ fn after(mut shop: Shop, steps: impl IntoIterator<Item = (Actor, Action)>) -> Or
     shop.row(1)
 }
 
-/// Returns an order for each place in which staff can write the buyer's name.
+/// Returns one order for each text field in which staff could write the buyer's name.
 fn orders_that_name_the_buyer() -> [(&'static str, Order); 7] {
     let id = oid(1);
     let buyer = customer(1);

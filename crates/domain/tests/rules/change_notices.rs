@@ -151,7 +151,8 @@ fn an_edit_of_the_purchase_limit_starts_no_mailing_if_nobody_waits_and_every_ord
     assert_eq!(shop.memory.all::<Mailing>().count(), 0);
 }
 
-/// A node of a release that knows only this level would not write the mailing.
+/// A node running a release that supports only level 2 would not create the mailing, so the
+/// replicas would diverge if newer nodes did.
 #[test]
 fn at_feature_level_2_closing_a_sale_starts_no_mailing_to_its_waitlist() {
     let mut shop = Shop::at(Level::SECOND).and_product();

@@ -127,7 +127,8 @@ pub(crate) fn shop(has_draw: bool) -> Shop {
     shop
 }
 
-/// The sale of a size, or the last one while that size is not in the sale.
+/// Returns the id of the variant sale for the product size at index `size`. If that size has not
+/// been added to the sale yet, returns the last variant sale.
 pub(crate) fn sale_of_size(memory: &Memory, size: usize) -> SaleId {
     let sizes = &memory.sale(SALE).unwrap().extra.variants;
     sizes[size.min(sizes.len() - 1)]
@@ -283,8 +284,9 @@ pub(crate) fn by_node(shop: &Shop, (_, _, _, quantity, operation): Step) -> Acti
     }
 }
 
-/// Checks that no waitlist entry ended without a good reason, that prices and shipping dates follow
-/// the product where they should, and that no order's total changed.
+/// Checks that waitlist entries end only for a valid reason (never a temporary one, such as too
+/// many unpaid orders), that sales follow the product's price and unshipped orders its shipping
+/// date, and that no order's total changed.
 fn require_kept_promises(before: &Memory, shop: &Shop) -> Verdict {
     let memory = &shop.memory;
     let sale = shop.sale();

@@ -1,4 +1,4 @@
-//! The list of commands: their tags, their versions, and that each survives being encoded.
+//! Tests the tags and versions of all commands, and that each survives an encoding round trip.
 
 use std::collections::BTreeSet;
 
@@ -60,7 +60,8 @@ fn is_of_level_2(action: &Action) -> bool {
     action.tag() >= 150 || action.name() == "MailResend"
 }
 
-/// At least one of each command up to level 2, with no value of level 2 in a command of level 1.
+/// Returns at least one sample of each command up to feature level 2. The samples of level 1
+/// commands use no field or value that was added in level 2.
 fn of_each_kind() -> Vec<Action> {
     let mut old = samples::actions();
     // These two clear a field with `Some(None)`, which JSON reads back as `None`.
@@ -71,7 +72,7 @@ fn of_each_kind() -> Vec<Action> {
     old.into_iter().chain(with_other_values_of_level_1()).chain(new).collect()
 }
 
-/// Fields and variants of level 1 that the samples leave out.
+/// Returns commands with the level 1 fields and enum variants that the shared samples do not cover.
 fn with_other_values_of_level_1() -> Vec<Action> {
     let note = Some("by hand".to_owned());
     vec![
@@ -262,7 +263,7 @@ fn every_command_round_trips_through_encoding_and_decoding() {
     }
 }
 
-/// Release 0.6.0 could not read them.
+/// Nodes still running release 0.6.0 could not decode level 7 commands.
 #[test]
 fn feature_level_6_refuses_the_commands_and_values_of_level_7() {
     for action in samples::level_7_actions() {
@@ -273,7 +274,7 @@ fn feature_level_6_refuses_the_commands_and_values_of_level_7() {
     }
 }
 
-/// Release 0.5.0 could not read them.
+/// Nodes still running release 0.5.0 could not decode level 6 commands.
 #[test]
 fn feature_level_5_refuses_the_commands_and_values_of_level_6() {
     for action in samples::level_6_actions() {
@@ -284,7 +285,7 @@ fn feature_level_5_refuses_the_commands_and_values_of_level_6() {
     }
 }
 
-/// Release 0.4.0 could not read them.
+/// Nodes still running release 0.4.0 could not decode level 5 commands.
 #[test]
 fn feature_level_4_refuses_the_commands_and_values_of_level_5() {
     for action in samples::level_5_actions() {
@@ -294,7 +295,7 @@ fn feature_level_4_refuses_the_commands_and_values_of_level_5() {
     }
 }
 
-/// Release 0.2.0 could not read them.
+/// Nodes still running release 0.2.0 could not decode level 3 commands.
 #[test]
 fn feature_level_2_refuses_the_commands_and_values_of_level_3() {
     let refusal = Refusal::FeatureUnavailable { level: 3 };
@@ -307,7 +308,8 @@ fn feature_level_2_refuses_the_commands_and_values_of_level_3() {
     }
 }
 
-/// Release 0.1.0 could not read them, or would decide them differently.
+/// Nodes still running release 0.1.0 could not decode level 2 commands, or would decide them
+/// differently.
 #[test]
 fn feature_level_1_refuses_the_commands_and_values_of_level_2() {
     let (new, old): (Vec<_>, Vec<_>) = of_each_kind().into_iter().partition(is_of_level_2);

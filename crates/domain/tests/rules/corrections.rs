@@ -1,4 +1,4 @@
-//! The operations of random histories that came with level 2.
+//! Generates the operations added in feature level 2, for the random histories of `history`.
 
 use firstcome_domain::command::*;
 use firstcome_domain::kernel::date::Date;
@@ -27,8 +27,8 @@ pub(crate) enum Correction {
     Track,
     /// Staff deliver an order that was not shipped.
     HandOver,
-    /// Each of `lines` is a position in the order and a quantity. A position beyond the order's
-    /// lines means the first product.
+    /// Refunds part or all of an order. Each item of `lines` is the index of an order line and a
+    /// quantity. An index past the last line selects the first product instead.
     Refund {
         by: Actor,
         amount: Option<i64>,
@@ -91,7 +91,8 @@ pub(crate) fn terms() -> impl Strategy<Value = Correction> {
 }
 
 impl Run {
-    /// Builds the command for a correction, usually for an order whose status lets it succeed.
+    /// Builds the command for a level 2 operation. It usually targets an order whose status allows
+    /// the operation, so that most commands succeed.
     pub(crate) fn correction(&mut self, correction: &Correction, step: &Step) -> (Actor, Action) {
         let suits = |order: &&Order| {
             step.order == 3

@@ -80,7 +80,8 @@ fn the_return_window_of_a_backdated_delivery_counts_from_the_arrival() {
 
 #[test]
 fn reporting_the_actual_delivery_time_can_extend_the_return_window_but_never_shortens_it() {
-    // The timer assumed an arrival after two days, so the buyer was promised three.
+    // The timer marks the order as delivered on day 2, so the return window was due to end on day
+    // 3. Each case is the reported delivery time and the expected end of the window.
     for (arrival, end) in [(2 * DAY - HOUR, 3 * DAY), (2 * DAY + HOUR, 3 * DAY + HOUR)] {
         let mut shop = left_to_timers(2);
         shop.now += 2 * HOUR;
@@ -172,7 +173,8 @@ fn an_order_delivered_before_the_shop_offered_withdrawals_stays_open_for_the_leg
     let profile = Profile { withdrawal: true, ..Profile::default() };
     let if_version = shop.memory.shop().row.version;
     shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version, profile }));
-    // The legal period lasts until the midnight that ends the last day of the return window.
+    // The statutory withdrawal period runs until midnight at the end of the return window's last
+    // day.
     for (now, status) in [(DAY, Status::Delivered), (2 * DAY, Status::Confirmed)] {
         shop.now = now;
         shop.tick();

@@ -88,7 +88,8 @@ fn a_dispute_inquiry_keeps_its_due_date_when_a_later_provider_report_omits_the_d
     assert_eq!(recorded(&shop), [inquiry()]);
 }
 
-/// An API key that may not read disputes reports one under the id of its charge.
+/// If the Stripe API key lacks permission to read disputes, a dispute is first reported as a
+/// placeholder that has the id of its charge.
 #[test]
 fn a_placeholder_dispute_is_replaced_once_the_real_dispute_is_reported() {
     let mut shop = paid_at(Level::NEWEST);

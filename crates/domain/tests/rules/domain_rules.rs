@@ -1,4 +1,4 @@
-//! D1 to D14 of docs/internals/rules.md, as far as products, stock, sales and orders go.
+//! Tests rules D1 to D14 of docs/internals/rules.md for products, stock, sales and orders.
 
 use std::collections::BTreeMap;
 
@@ -153,7 +153,8 @@ fn an_order_that_staff_place_for_a_customer_is_subject_to_that_customers_limits(
     assert_eq!(shop.code(SUPPORT, order_for(7, 2, &[(S, 1)])), "already_holding");
     assert_eq!(shop.code(customer(7), order_of(2, &[(S, 1)])), "already_holding");
     shop.now = PAY_WITHIN;
-    // The customer's hold is due to expire. The order must end it, although staff send the command.
+    // The customer's earlier order is overdue. The new order must expire it first, even though
+    // staff send the command and not the customer.
     shop.done(SUPPORT, order_for(7, 3, &[(S, 1)]));
     shop.pay(3);
     assert_eq!(shop.code(SUPPORT, order_for(7, 4, &[(S, 1)])), "limit_reached");
@@ -178,7 +179,8 @@ fn a_buyer_with_an_unpaid_order_in_a_sale_cannot_place_a_second_one_until_it_exp
     assert_eq!(shop.code(customer(1), order_of(5, &[(S, 1)])), "done");
 }
 
-/// A shop with 40 overdue orders on other products, ahead of one on the sale's only unit.
+/// Returns a shop in which an overdue order holds the sale's only unit, and 40 overdue orders for
+/// other products are due to expire before it.
 fn with_other_backlog() -> Shop {
     let mut shop = Shop::with_sale(1);
     for id in (100..140).map(ProductId::new) {
@@ -351,7 +353,8 @@ fn a_payment_has_the_same_effect_whether_staff_or_a_provider_report_it() {
     let by_staff = outside.row(1);
     let mut by_provider = provider.row(1);
     by_provider.payment.captures[0].provider = None;
-    // What staff record is also listed as a transfer, with its time.
+    // A payment recorded by staff also has a transfer entry and a payment time. Copy those over so
+    // that the rest of the two orders can be compared.
     by_provider.payment.extra.balance.clone_from(&by_staff.payment.extra.balance);
     by_provider.payment.extra.is_surplus_known = true;
     by_provider.extra.paid_at = by_provider.paid_at();
@@ -446,8 +449,8 @@ fn a_backlog_of_expiries_is_split_over_ticks_with_a_bounded_number_of_changes() 
 
 /// Rule D14.
 ///
-/// The largest steps of level 2: a return of 20 lines on closed sales, or of all but one, with a mail
-/// and a refund.
+/// The steps with the most row changes at feature level 2 complete a return of 19 or 20 lines from
+/// closed sales, and also queue a mail and a refund.
 #[test]
 fn completing_a_20_line_return_by_timer_stays_within_the_limit_on_row_changes_per_step() {
     for final_lines in [0, 1] {
@@ -469,10 +472,10 @@ fn completing_a_20_line_return_by_timer_stays_within_the_limit_on_row_changes_pe
         shop.done(customer(1), Action::OrderReturn(OrderReturn { id: oid(1) }));
         (1..=20).for_each(|id| drop(shop.done(STAFF, close(SaleId::new(id)))));
         shop.now = DAY;
-        // Not a tick, which also does housekeeping.
+        // Trigger the timer with an unrelated command, because a tick would also do housekeeping.
         let step = shop.ask(Actor::Node, captured(2, "cap", PRICE));
         assert!(shop.row(1).status.is_terminal());
-        // The entry of the journal is not counted.
+        // Count the stock movements, but not the journal entry that contains them.
         let changes = step.changes.len() - 1 + entry(&step.changes).unwrap().movements.len();
         assert_eq!(changes, STEP_CHANGES_MAX - 6 * usize::try_from(final_lines).unwrap());
     }
@@ -627,8 +630,8 @@ fn the_order_precheck_still_reports_sold_out_when_a_due_timer_cannot_free_any_st
     assert_eq!(early.map(|refusal| refusal.code()), Some("sold_out"));
 }
 
-/// A new log entry would have a later time than the stored rows, so the precheck also considers the
-/// wall clock. Only log time can close a sale, though.
+/// A new order would get a later timestamp than the last log entry, so the precheck also considers
+/// the wall clock. It reports a sale as closed only by log time, though.
 #[test]
 fn the_order_precheck_reports_sale_closed_by_log_time_but_never_by_the_wall_clock() {
     let mut shop = Shop::with_product();
@@ -710,14 +713,15 @@ fn the_actor_of_an_event_is_the_user_whose_command_succeeded_and_otherwise_the_n
     assert!(actors.ends_with(&[customer(1), customer(2), Actor::Node]), "{actors:?}");
 }
 
-/// Other customers' orders never count towards the limit either.
+/// The second case checks that other customers' orders do not count towards the limit either.
 #[test]
 fn an_order_expired_by_the_same_log_entry_does_not_count_towards_the_pending_order_limit() {
     for (earlier, outcome) in [(1, "too_many_pending_orders"), (2, "done")] {
         let mut shop = Shop::with_product();
         let settings = Settings { max_pending_orders: 1, ..Settings::default() };
         shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { settings, if_version: 0 }));
-        // This order expires in the log entry of the last command, just before that is decided.
+        // This order expires in the same log entry as the test's last command, just before that
+        // command is decided.
         shop.order(earlier, P, 1);
         shop.now = 1;
         if earlier == 1 {

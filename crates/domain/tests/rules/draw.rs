@@ -1,4 +1,5 @@
-//! Draws and pacing. `Shop` checks every invariant after each command.
+//! Tests draws, and the pacing that limits how fast waiting buyers are served. `Shop` checks every
+//! invariant after each command.
 
 use firstcome_domain::command::*;
 use firstcome_domain::draw::shuffle::Shuffle;
@@ -52,7 +53,7 @@ fn open_and_throw(shop: &mut Shop) {
     shop.done(Actor::Node, Action::DrawThrow(fixture::throw(SALE)));
 }
 
-/// The definition of RFC 9162, section 2.1.1.
+/// Computes the Merkle tree root directly from its definition in RFC 9162, section 2.1.1.
 fn root_by_definition(leaves: &[Hash]) -> Hash {
     if let [leaf] = leaves {
         return tree::leaf_hash(leaf);
@@ -61,7 +62,7 @@ fn root_by_definition(leaves: &[Hash]) -> Hash {
     tree::node_hash(&root_by_definition(left), &root_by_definition(right))
 }
 
-/// The check of section 2.1.3.2.
+/// Computes the Merkle tree root from an inclusion proof, as in RFC 9162, section 2.1.3.2.
 fn root_by_proof(leaf: &Hash, mut index: u32, entries: u32, path: &[Hash]) -> Hash {
     let mut hash = tree::leaf_hash(leaf);
     let mut last = entries - 1;
@@ -257,7 +258,7 @@ fn a_draw_serves_its_winners_no_faster_than_the_sales_rate_limit() {
     while let (_, Some(due)) = shop.tick()
         && shop.units(S)[1] < 30
     {
-        // The leader's timer is late by up to one period.
+        // Simulate a leader whose timer fires slightly late.
         shop.now = due.get() + shop.now % 20;
     }
     let mut turns: Vec<_> = shop.memory.orders().map(|order| order.ticket.now.get()).collect();
@@ -320,7 +321,7 @@ fn skipping_many_withdrawn_draw_entries_is_spread_over_several_log_entries() {
     assert_eq!(row(&shop, last).status, EntryStatus::Promoted);
 }
 
-/// Rule W2.
+/// Rule W2 of docs/internals/rules.md.
 #[test]
 fn the_invariant_check_detects_a_draw_whose_counts_do_not_match_its_entries() {
     let mut shop = shop_with(1, fixture::local_draw());
@@ -335,8 +336,9 @@ fn the_invariant_check_detects_a_draw_whose_counts_do_not_match_its_entries() {
     }
 }
 
-/// The model is a list in the drawn order, from which the first entry that fits is taken.
-/// From level 3 on, units wait for a larger entry instead; `kept_places` checks that.
+/// The model lists the entries in the drawn order, and always serves the first one for which enough
+/// units are available. From feature level 3 on, units are instead held for an earlier entrant who
+/// wants more than is available; `kept_places` tests that.
 #[test]
 fn random_draws_serve_entrants_in_the_same_order_as_a_simple_list_model() {
     let entrants = prop::collection::vec((1..=3_u32, prop::bool::weighted(0.2)), 1..14);

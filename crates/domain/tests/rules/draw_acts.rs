@@ -93,14 +93,15 @@ fn shipping(drop: &Drop, country: &str, fee: Money) -> Action {
     Action::ShopUpdate(ShopUpdate { if_version: drop.shop.memory.shop().row.version, profile })
 }
 
-/// Notes which commands were tried.
+/// The names of the commands that have been tested so far.
 #[derive(Default)]
 struct Tried(BTreeSet<&'static str>);
 
 impl Tried {
-    /// Runs a staff command, and asserts its effect on the draw. `expected` lists the kinds of its
-    /// acts, is `shown` for another intervention, or is empty. Staff must be warned of any
-    /// intervention.
+    /// Runs a staff command, and asserts its effect on the draw. `expected` lists the kinds that
+    /// the command adds to `acts`, followed by `shown` if staff are warned of any other
+    /// intervention. It is empty for a harmless command. Also checks that staff are warned before
+    /// an act is added.
     #[track_caller]
     fn is(&mut self, drop: &mut Drop, action: Action, expected: &str) {
         let acts = |drop: &Drop| {

@@ -24,7 +24,8 @@ use firstcome_testing::memory::Memory;
 use crate::mailings::quickly;
 use crate::shop::*;
 
-/// A draw whose entrants each want one unit, and the customers in the order of their places.
+/// A shop with a draw whose entrants each want one unit. `order` lists the entrants' customer ids
+/// in the drawn order.
 pub(crate) struct Drop {
     pub(crate) shop: Shop,
     pub(crate) order: Vec<u128>,
@@ -261,7 +262,8 @@ fn calling_off_a_large_draw_also_warns_of_the_sizes_whose_orders_are_canceled_in
     let allotment = Allotment::UpFromNew;
     let units = SaleAllot { id: small, allotment, quantity: STEP_MAX.into(), note: None };
     shop.done(STAFF, Action::SaleAllot(units));
-    // The winners of the small size fill the first batch.
+    // These winners' orders fill the first batch of cancellations, so the order for the large size
+    // is left to a later batch.
     for id in 1..=u128::from(STEP_MAX) {
         quickly(&mut shop, customer(id), enter(id, PoolId::Sale(small), 1, Pass::default()));
     }
@@ -418,7 +420,7 @@ fn a_draw_entrant_is_reported_as_removed_if_staff_order_another_product_size_for
     }
 }
 
-/// Rule W3.
+/// Rule W3 of docs/internals/rules.md.
 #[test]
 fn a_draw_report_whose_totals_do_not_add_up_is_detected() {
     let mut drop = Drop::drawn(1, 1);

@@ -32,7 +32,7 @@ fn request(shop: &mut Shop, mac: u8) {
 fn requests_for_a_code_while_its_mail_is_queued_send_nothing_and_are_not_counted() {
     let mut shop = Shop::empty();
     request(&mut shop, 1);
-    // More than the five that an hour allows.
+    // Six more requests would exceed the limit of five per hour if they were counted.
     for mac in 2..=7 {
         shop.now += MINUTE;
         request(&mut shop, mac);

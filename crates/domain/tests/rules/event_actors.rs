@@ -1,4 +1,4 @@
-//! Who is named as the cause of an event when a timer fires during a command.
+//! Tests which actor an event is attributed to when a timer fires during a command.
 
 use firstcome_domain::command::*;
 use firstcome_domain::event::Event;

@@ -1,5 +1,5 @@
-//! From level 5 on, the events of a decision explain what it did to each order. The tests' `Shop`
-//! checks this after each of its commands.
+//! Checks that, from feature level 5 on, a command's events describe every change that it made to
+//! an order. The `Shop` fixture runs this check after each command.
 
 use std::collections::BTreeMap;
 
@@ -14,7 +14,7 @@ use firstcome_domain::registry::Declared as _;
 use firstcome_domain::stock::PoolId;
 use firstcome_testing::memory::{Memory, Step};
 
-/// What a reader of events knows about one order.
+/// The state of one order, as a consumer can reconstruct it from events.
 #[derive(Default, PartialEq, Debug)]
 struct Known {
     status: Option<Status>,
@@ -35,7 +35,8 @@ impl Known {
         }
     }
 
-    /// Drops what no longer counts: refunds of 0, empty lines, and the units of an order that has ended.
+    /// Normalizes the state for comparison: removes refunds of 0, empty lines, and the units of an
+    /// order that has ended.
     fn tidy(mut self) -> Self {
         let has_units = self.status.is_some_and(|it| it.is_sold() || !it.is_terminal());
         self.refunds.retain(|_, (amount, _)| *amount > 0);
@@ -93,7 +94,7 @@ impl Known {
     }
 }
 
-/// Panics unless the events of a step lead from each order as it was to the order as it is.
+/// Panics unless applying a step's events to each changed order's old state gives its new state.
 pub(crate) fn assert_explained(memory: &Memory, step: &Step) {
     if memory.level() < Level::FIFTH {
         return;

@@ -1,4 +1,4 @@
-//! More time to pay: by staff, and after an outage.
+//! Tests payment deadline extensions, both by staff and automatically after an outage.
 
 use std::collections::BTreeSet;
 

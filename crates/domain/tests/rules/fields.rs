@@ -1,4 +1,5 @@
-//! Field limits. Each is tested from both sides, because `decide` trusts no sender.
+//! Tests the limits on command fields, with values just inside and just outside each limit.
+//! `decide` must enforce them itself, because it trusts no sender.
 
 use firstcome_domain::BuyerText;
 use firstcome_domain::command::*;

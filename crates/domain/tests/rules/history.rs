@@ -27,7 +27,8 @@ pub(crate) const POOLS: [PoolId; 4] = [P, S, T, Q];
 /// The actor that raises the feature level of a new cluster.
 pub(crate) const CLUSTER: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 
-/// The next action in a history. Its numbers select among the rows that exist at that point.
+/// The next action in a history. Its numeric fields are resolved against the rows that exist when
+/// it runs.
 #[derive(Clone, Debug)]
 pub(crate) enum Operation {
     Order {
@@ -126,7 +127,7 @@ pub(crate) enum Operation {
 pub(crate) struct Step {
     pub(crate) wait_ms: i64,
     pub(crate) customer: u128,
-    /// Which of the orders made so far, counted from the newest.
+    /// Selects one of the existing orders, counting back from the newest.
     pub(crate) order: u128,
     pub(crate) key: Option<(u8, u8)>,
     pub(crate) operation: Operation,

@@ -1,4 +1,5 @@
-//! Invitations, the certificate's schedule, and what a restore does to both and to connections.
+//! Tests invitations for new hosts to join the cluster, the TLS certificate's renewal schedule, and
+//! how a restore affects both of these and the connections to external services.
 
 use firstcome_domain::acme::{Acme, AcmeCertificate};
 use firstcome_domain::command::*;

@@ -1,4 +1,5 @@
-//! Tests the invariant checker: each test breaks one invariant directly, and expects a report.
+//! Tests the invariant checker: each test breaks one invariant directly, and expects a report. Rule
+//! numbers refer to docs/internals/rules.md.
 
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{Action, SaleCreate};

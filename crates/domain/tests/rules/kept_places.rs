@@ -1,4 +1,5 @@
-//! Who keeps a place and who is served, from level 3 on.
+//! Tests which waitlist and draw entries are served, and which keep their position while they
+//! cannot be served, from feature level 3 on.
 
 use firstcome_domain::command::*;
 use firstcome_domain::draw::Draw;
@@ -264,7 +265,7 @@ fn waiting_positions_after_a_draw_follow_the_drawn_order_with_latecomers_last() 
         ahead_in_draw(&shop.memory, &draw, &entry, place, 100)
     };
     let exactly = |at_most| Some(Ahead { at_most, is_exact: true });
-    // The winner has an order, and no longer waits.
+    // The entrant in first place already has an order, so they have no waiting position.
     let drawn = [0, 1, 2, 3].map(|place| ahead(shuffle.index_at(place) + 1, Some(place)));
     assert_eq!(drawn, [None, exactly(0), exactly(1), exactly(2)]);
     assert_eq!(ahead(5, None), exactly(3));

@@ -1,4 +1,4 @@
-//! The keyring: versions of the master key become known, active, known again, and retired.
+//! Tests the keyring: how master key versions are added, activated, replaced and retired.
 
 use firstcome_domain::command::*;
 use firstcome_domain::email_code::CodePurpose;
@@ -38,14 +38,15 @@ fn keyring_in(done: Done) -> Keyring {
     }
 }
 
-/// Number, state and nodes of each version.
+/// Returns the number and state of each master key version, and the nodes that have it.
 fn versions(shop: &Shop) -> Vec<(u32, MasterState, Vec<u64>)> {
     let keyring = shop.memory.all::<Keyring>().next().cloned().unwrap_or_default();
     let versions = keyring.versions.into_iter();
     versions.map(|version| (version.number, version.state, version.nodes)).collect()
 }
 
-/// Three nodes with version 1, and a new version on all of them.
+/// Returns a shop whose master key version 1 is active, and whose three nodes all have version 2
+/// too.
 fn with_two_versions() -> Shop {
     let mut shop = Shop::empty();
     shop.done(Actor::Node, first_keyring(1, &[1]));
@@ -133,7 +134,8 @@ fn a_different_key_with_an_existing_version_number_is_refused() {
     assert_eq!((pointer.as_str(), code.as_str()), ("/versions", "mismatch"));
 }
 
-/// The keyring keeps the ids of removed nodes until it lists too many nodes.
+/// The keyring lists at most 128 nodes per version, and keeps the ids of removed nodes until it
+/// reaches that limit.
 #[test]
 fn pruning_removed_nodes_from_the_keyring_keeps_current_members_with_low_ids() {
     let mut shop = with_two_versions();
@@ -270,7 +272,7 @@ fn creating_a_keyring_again_adds_its_missing_keys_and_keeps_the_existing_ones() 
     assert_eq!(step.changes.len(), 0, "nothing is lacking");
 }
 
-/// Number and state of each key of a purpose.
+/// Returns the number and state of each key for `purpose`.
 fn keys(shop: &Shop, purpose: Purpose) -> Vec<(u32, KeyState)> {
     let keyring = shop.memory.all::<Keyring>().next().expect("a keyring");
     keyring.keys_of(purpose).map(|kept| (kept.key.number, kept.state)).collect()
@@ -411,7 +413,7 @@ fn a_replaced_master_key_version_is_in_use_until_the_mail_encrypted_with_it_is_s
         email: email(1),
         mac: [5; 32],
         effect: id,
-        // The header names version 1.
+        // The ciphertext's header says that it was encrypted with key version 1.
         letter: Sealed(vec![1, 1, 0, 0, 0, 1, 9, 9]),
     };
     shop.done(Actor::Anyone, Action::EmailCodeRequest(request));

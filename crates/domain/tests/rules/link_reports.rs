@@ -1,4 +1,4 @@
-//! What becomes of an order when the other shop reports the state of its payment link.
+//! Tests how an order changes when the external shop reports the state of its payment link.
 
 use firstcome_domain::command::*;
 use firstcome_domain::order::{Concern, Order, Status};

@@ -1,4 +1,4 @@
-//! Orders that a restore has lost, and that an admin enters again.
+//! Tests how an admin reenters orders that were lost in a restore from backup.
 
 use std::collections::BTreeSet;
 
@@ -21,7 +21,8 @@ use crate::waitlist::sold_out;
 const RESTORE: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 const RELEASE: Action = Action::EffectsRelease(EffectsRelease { is_forced: true });
 
-/// Stops a shop as a restore does.
+/// Puts a shop on hold as a restore does: holds its outgoing effects, pauses its sale and
+/// discontinues its product.
 fn restore(shop: &mut Shop) {
     shop.done(RESTORE, Action::EffectsHold(EffectsHold { source: RestoreSource::Backup }));
     shop.done(Actor::Node, Action::RestorePointSet(RestorePointSet(RestorePoint::default())));
@@ -31,7 +32,8 @@ fn restore(shop: &mut Shop) {
     shop.done(RESTORE, Action::ProductSetStatus(withdraw));
 }
 
-/// A lost order for one unit with this number, whose buyer has the same id as the order.
+/// Builds the command that reenters a lost order for one unit under `number`. `id` is used for both
+/// the order and its buyer.
 fn numbered(id: u128, number: OrderNumber) -> Action {
     let Action::OrderReenter(lost) = lost_order(id, id, &[(S, 1)]) else { panic!("an order") };
     Action::OrderReenter(OrderReenter { number: Some(number), ..lost })

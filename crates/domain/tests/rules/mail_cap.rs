@@ -90,7 +90,8 @@ fn mails_about_payments_or_staff_actions_are_exempt_from_the_daily_mail_cap() {
     assert_eq!(buyer.mails() - before, 2, "the payment and its refund");
 }
 
-/// Story: every withdrawal from a new unpaid order was that order's first, so each one was mailed.
+/// Regression test: the first withdrawal from an order was always acknowledged by mail, so a buyer
+/// could trigger unlimited mails by placing unpaid orders and withdrawing from each.
 #[test]
 fn withdrawal_acknowledgements_may_exceed_the_daily_mail_cap_up_to_a_higher_limit() {
     let mut buyer = Buyer::at(Level::FIFTH);

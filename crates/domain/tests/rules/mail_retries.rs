@@ -9,7 +9,7 @@ use firstcome_domain::{EffectId, Millis, View as _};
 use crate::shop::*;
 
 const HOUR: i64 = 60 * MINUTE;
-/// An error code that concerns only one mail.
+/// An error code for a failure that affects only one mail, as opposed to a mail server outage.
 const MAILBOX_FULL: &str = "mailbox_full";
 
 /// Returns a shop, and the id of a payment confirmation that it has queued at time 0.
@@ -72,7 +72,8 @@ fn above_feature_level_1_a_mails_24_hour_retry_period_starts_at_its_first_attemp
 #[test]
 fn an_outage_of_the_mail_server_does_not_use_up_the_time_in_which_a_notice_is_retried() {
     let (mut shop, id) = shop_with_notice(Level::NEWEST);
-    // The day starts again with the first attempt after the outage.
+    // A notice is retried for one day. That period restarts with the first attempt after the
+    // outage, on day 4.
     for (day, code, has_failed) in [
         (0, MAILBOX_FULL, false),
         (2, "smtp_unreachable", false),

@@ -1,5 +1,5 @@
-//! The cursor of a mailing: bounded steps, one mail for each person, and notices that replace each
-//! other.
+//! Tests mailings to many recipients: they are queued in bounded steps, each person gets one mail,
+//! and a newer notice replaces an older one.
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
@@ -99,7 +99,7 @@ fn set_limit(shop: &mut Shop, limit: u32) {
 fn a_mailing_is_queued_in_bounded_steps_and_pauses_while_the_outbox_is_full() {
     let mut shop = crowd(100, 1_200);
     let id = MessageId::new(1);
-    // A buyer with two orders is one person.
+    // Customer 1 has two orders, but must get only one mail.
     quickly(&mut shop, customer(1), order_of(5_000, &[(P, 1)]));
     quickly(&mut shop, STAFF, message(1, P, Audience::All));
     assert_eq!(step(&mut shop, id, None).queued, u64::from(STEP_MAX));

@@ -1,4 +1,5 @@
-//! The operations of random histories that came with level 4: transfers, labels and withdrawals.
+//! Generates the operations added in feature level 4 (bank transfers, shipping labels and
+//! withdrawals), for the random histories of `history`.
 
 use firstcome_domain::command::*;
 use firstcome_domain::label::LabelScope;
@@ -63,7 +64,8 @@ pub(crate) fn mixed() -> impl Strategy<Value = Mixed> {
 }
 
 impl Run {
-    /// Builds the command for a level 4 operation, usually for an order for which it can succeed.
+    /// Builds the command for a level 4 operation. It usually targets an order whose state allows
+    /// the operation, so that most commands succeed.
     pub(crate) fn mixed(&self, mixed: &Mixed, step: &Step) -> (Actor, Action) {
         let suits = |order: &Order| match mixed {
             _ if step.order == 3 => true,

@@ -1,5 +1,5 @@
-//! The shop's domain names, the profile URL that follows them, and each name's schedule of
-//! certificate orders.
+//! Tests the shop's domain names, how the URL in its profile changes with them, and when a TLS
+//! certificate is requested for each name.
 
 use firstcome_domain::acme::{Acme, AcmeCertificate};
 use firstcome_domain::command::*;
@@ -49,7 +49,7 @@ fn certificate(name: &str) -> AcmeCertificate {
     AcmeCertificate { name, begins_at, expires_at, ..host_rows().2.certificate.unwrap() }
 }
 
-/// Records a failed order for the first name, and returns the wait until the next one.
+/// Records a failed certificate order for the first name, and returns the delay before the retry.
 fn fail(shop: &mut Shop, cause: FailureCause) -> i64 {
     let step = OrderStep::Failed { problem: "refused".into(), cause };
     report(shop, NameReport::Order { name: OLD.into(), step });

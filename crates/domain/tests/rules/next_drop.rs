@@ -1,4 +1,4 @@
-//! Requests to hear of a product's next sale: which sale serves them, and who gets a mail.
+//! Tests subscriptions to a product's next sale: which sale is announced, and who gets a mail.
 
 use firstcome_domain::command::*;
 use firstcome_domain::reminder::request::{NextDropList, NextDropRequest};
@@ -16,7 +16,7 @@ const fn ask(product: u128) -> Action {
     Action::NextDropAsk(NextDropAsk { product: ProductId::new(product) })
 }
 
-/// Returns the sales that the leader has yet to tell buyers of.
+/// Returns the sales whose announcement to subscribers is still pending.
 fn announced(shop: &Shop) -> Vec<SaleId> {
     let lists = NextDropList::announced(&shop.memory);
     lists.iter().flat_map(|list| &list.announced).map(|(sale, _)| *sale).collect()

@@ -1,5 +1,5 @@
-//! The order archive: what leaves, what stays, and when a file is refused. `Shop` checks every
-//! invariant after each command.
+//! Tests the order archive: which rows are archived, which stay, and when an archive file is
+//! refused. `Shop` checks every invariant after each command.
 
 use firstcome_domain::command::*;
 use firstcome_domain::invariant::{Rule, check};

@@ -97,7 +97,7 @@ fn action_of(
     })
 }
 
-/// Returns whether a step has moved units out of a sale for the sake of an order.
+/// Returns whether a step moved available units out of a sale to supply an order.
 fn takes_from_a_sale(step: &Step) -> bool {
     let mut movements = crate::shop::entry(&step.changes).into_iter().flat_map(|it| &it.movements);
     movements.any(|it| {
@@ -108,7 +108,7 @@ fn takes_from_a_sale(step: &Step) -> bool {
     })
 }
 
-/// What a history has shown so far.
+/// What has been observed in a history so far.
 #[derive(Default)]
 struct Seen {
     accepted: BTreeSet<&'static str>,
@@ -204,7 +204,8 @@ impl Seen {
         }
     }
 
-    /// Checks that the events give the stock that the API shows, which for a whole sale is a sum.
+    /// Checks that the stock computed from events matches the stock that the API shows. For a sale
+    /// with variants, that is the sum over all variants.
     fn assert_stock(&self, memory: &Memory, context: &str) {
         for pool in memory.all::<Pool>() {
             let sale = if let PoolId::Sale(id) = pool.id { memory.sale(id) } else { None };
@@ -240,7 +241,8 @@ fn assert_orders_keep_their_promises(step: &Step, context: &str) {
             "a request is left open {context}"
         );
         let Some(before) = change.before.as_ref().and_then(Order::from_any) else { continue };
-        // While an order waits for a provider before it ends, its deadline is only a timeout.
+        // While an order is only waiting for a provider's response before it ends, `pay_by` is the
+        // timeout for that response rather than a payment deadline, so it may move earlier.
         let has_timeout = |it: &Order| {
             it.payment.extra.external.as_ref().is_some_and(|it| it.ending.is_some())
                 || (it.pay_by.is_some() && it.extra.final_lookup_until == it.pay_by)
@@ -274,7 +276,8 @@ fn random_order_histories_keep_the_invariants_and_match_the_offered_actions_and_
     assert!(seen.has_borrowed, "no order took units from another sale");
 }
 
-/// The rules of level 5 record a transfer for a free reservation, and then a capture of 0.
+/// At feature level 5, recording a bank transfer for a free reservation also records a capture of
+/// 0, which violates invariant S13.
 #[test]
 fn random_histories_at_feature_level_5_reproduce_its_known_bug_of_a_zero_amount_payment() {
     let breaks_s13 = |seed| {

@@ -1,4 +1,4 @@
-//! A command that names the version of the order that its sender saw.
+//! Tests optimistic concurrency control for orders: a command with a stale `if_version` is refused.
 
 use firstcome_domain::command::*;
 use firstcome_domain::order::Status;

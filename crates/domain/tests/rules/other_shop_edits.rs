@@ -43,7 +43,8 @@ enum Move {
     Edit(i64, usize),
 }
 
-/// An order in the external shop. As with a real bridge, a flagged order is still reported as paid.
+/// An order in the external shop. As in the real integration, an order that is flagged there is
+/// still reported as paid.
 #[derive(Clone, Copy, Debug)]
 struct Theirs {
     state: LinkState,
@@ -211,8 +212,8 @@ impl Pair {
         (1..=self.orders).map(|id| self.shop.row(id)).find(has_link).unwrap()
     }
 
-    /// Resolves every payment review as its remedy says: staff refund in the external shop, and
-    /// cancel in ours.
+    /// Resolves every payment review in the recommended way: staff refund the order in the external
+    /// shop, and cancel it in ours.
     fn end_reviews(&mut self) {
         for _ in 0..3 {
             if (1..=self.orders).all(|id| self.shop.row(id).payment.extra.review.is_none()) {

@@ -16,8 +16,8 @@ fn shop_with(provider: Provider) -> Shop {
     shop_at(Level::NEWEST, provider)
 }
 
-/// Returns a shop at this level for tests of payments through `provider`. The tests of level 1 have
-/// their counterparts in `payment_facts`.
+/// Like `shop_with`, but at the given feature level. The tests here that use level 1 have
+/// counterparts for later levels in `payment_facts`.
 fn shop_at(level: Level, provider: Provider) -> Shop {
     let mut shop = Shop::at(level).and_sale(2);
     shop.order(1, S, 1);
@@ -248,7 +248,7 @@ fn a_payment_intent_is_voided_when_its_order_expires_or_is_canceled() {
     shop.done(Actor::Node, said(1, Settlement::Voided));
     assert_eq!(calls(&shop), []);
 
-    // The order may also end while the provider creates its object.
+    // The order may also be canceled while the provider is still creating the payment intent.
     let mut shop = shop_at(Level::FIRST, Provider::Stripe);
     shop.cancel(1);
     assert_eq!(calls(&shop), []);
@@ -283,8 +283,8 @@ fn repeated_provider_callbacks_queue_one_payment_lookup_and_leave_the_order_stat
     assert_eq!(calls(&shop), []);
 }
 
-/// Regression test: a lookup was repeated forever, because the provider's report that a canceled
-/// payment was canceled did not end it.
+/// Regression test: the lookup of a canceled payment was repeated forever, because the provider's
+/// response that the payment was canceled did not complete the lookup.
 #[test]
 fn a_lookup_of_a_canceled_payment_is_not_repeated_after_the_provider_reports_a_decline() {
     for is_final in [true, false] {

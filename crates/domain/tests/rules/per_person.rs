@@ -1,4 +1,4 @@
-//! Limits by identity, and access codes.
+//! Tests purchase limits that apply per person rather than per account, and access codes.
 
 use firstcome_domain::command::*;
 use firstcome_domain::draw::row::Entrant;
@@ -37,7 +37,8 @@ fn canceling_an_order_frees_the_purchase_limit_of_the_identity_that_it_was_place
     shop.done(customer(1), order_with(1, person(1)));
     let refusal = shop.refused(customer(2), order_with(2, person(1)));
     assert_eq!(refusal, Refusal::LimitReached { limit: 1, used: 0 });
-    // The first account gets another identity.
+    // Customer 1 now orders under another identity. Canceling order 1 must still free the limit of
+    // the identity that it was placed under.
     let Action::OrderCreate(order) = order_of(3, &[(P, 1)]) else { panic!("an order") };
     shop.done(customer(1), Action::OrderCreate(OrderCreate { pass: person(2), ..order }));
     shop.cancel(1);

@@ -1,4 +1,4 @@
-//! The attempts of the leader to make the sizes of a picture.
+//! Tests how the leader's attempts to resize a picture are recorded and retried.
 
 use firstcome_domain::command::*;
 use firstcome_domain::image::sizes::{ImageSizes, RETRY_AFTER_MS, Size, SizeFile};

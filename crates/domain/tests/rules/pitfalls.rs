@@ -668,7 +668,8 @@ fn saved_addresses_have_exactly_one_default() {
         let default = shop.memory.all::<Address>().filter(|address| address.is_default);
         default.map(|address| address.id.get()).collect()
     };
-    // The ids do not run in the order in which the addresses are saved.
+    // The ids are deliberately out of order, so that the first address saved is not the one with
+    // the lowest id.
     for id in [3, 1, 2] {
         shop.done(customer(1), save(id, 3));
         assert_eq!(defaults(&shop), [3], "the first one");

@@ -1,4 +1,5 @@
-//! The operations of random histories that came with level 3: staff change their plans.
+//! Generates the operations added in feature level 3, such as editing or calling off a sale, for
+//! the random histories of `history`.
 
 use firstcome_domain::command::*;
 use firstcome_domain::mailing::{Audience, Mailing, Stage};
@@ -18,7 +19,7 @@ use crate::shop::*;
 pub(crate) enum Plan {
     /// The feature level goes up to 3.
     Raise,
-    /// Times are minutes from now.
+    /// Staff edit a sale. `pay_within` is in minutes; `opens` and `closes` are minutes from now.
     Sale {
         sale: u128,
         price: Option<i64>,
@@ -94,7 +95,8 @@ pub(crate) fn plan() -> impl Strategy<Value = Plan> {
 }
 
 impl Run {
-    /// Builds the command for a change of plan, usually for a row for which it can succeed.
+    /// Builds the command for a level 3 operation. Operations on an existing row usually target one
+    /// whose state allows them, so that most commands succeed.
     pub(crate) fn plan(&self, plan: &Plan, step: &Step) -> (Actor, Action) {
         let after = |minutes| Millis::new(self.now + minutes * MINUTE);
         let is_due = |sale| {
@@ -102,7 +104,8 @@ impl Run {
         };
         match *plan {
             Plan::Raise => (ADMIN, raise_to(3)),
-            // The sale's due timer would change its version before the update, so only tick.
+            // The sale has a due timer, which would change its version and make the update fail.
+            // Send a tick instead.
             Plan::Sale { sale, .. } if is_due(sale) => (Actor::Node, Action::Tick(Tick)),
             Plan::Sale { sale, price, limit, pay_within, opens, closes } => {
                 let id = SaleId::new(sale);
@@ -133,8 +136,9 @@ impl Run {
                 let extra = SettingsExtra { line_mails, ..SettingsExtra::default() };
                 (ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }))
             }
-            // If timers are due, only tick. The model cancels all orders at once, but the rules
-            // leave orders created in the same log entry to a later step.
+            // If timers are due, send a tick instead. They could create orders in the call-off's
+            // own log entry, which the model would cancel at once but the rules cancel in a later
+            // step.
             Plan::CallOff { .. } if self.memory.next_due().is_some_and(|at| at <= after(0)) => {
                 (Actor::Node, Action::Tick(Tick))
             }

@@ -1,5 +1,6 @@
 //! Properties that hold for every history, tested on 256 random ones by default. Set
-//! `PROPTEST_CASES` to run more, and `PROPTEST_RNG_SEED` to run others.
+//! `PROPTEST_CASES` to run more, and `PROPTEST_RNG_SEED` to run others. Rule numbers refer to
+//! docs/internals/rules.md.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -112,7 +113,8 @@ fn a_command_repeated_with_the_same_idempotency_key_gets_the_first_outcome() {
     try_histories(|steps| {
         let mut run = Run::new();
         for (place, step) in steps.iter().enumerate() {
-            // Every request has its own idempotency key, so only its copy can match its receipt.
+            // Each command gets its own idempotency key, so only its duplicate can match its
+            // receipt.
             let mut command = run.command(step);
             run.now += step.wait_ms;
             let step_is_keyed = command.actor != Actor::Node;
@@ -121,12 +123,13 @@ fn a_command_repeated_with_the_same_idempotency_key_gets_the_first_outcome() {
             }
             let first = run.propose(command.clone()).clone();
             let copy = run.propose(command).clone();
-            // Every wrong code counts as an attempt, so a copy with a wrong code does change rows.
+            // Every wrong code counts as an attempt, so a duplicate with a wrong code does change
+            // rows.
             let is_wrong = copy.outcome == Outcome::Refused(Refusal::CodeInvalid);
             prop_assert!(copy.changes.is_empty() || is_wrong, "the copy of {:?} acted", step);
-            // The copy is replayed whatever the state is by now, unless the first command was
-            // refused before the rules ran, its refusal is not stored, or it locked out its own
-            // sender.
+            // The duplicate must get the stored outcome, whatever the current state. There are
+            // three exceptions: the first command was refused before the rules ran, its refusal is
+            // not stored, or it locked out its own sender.
             let is_denied = first.outcome == Outcome::Refused(Refusal::PermissionDenied)
                 && !matches!(run.entries.last().unwrap().command.action, Action::SessionIssue(_));
             let is_out = !is_kept_out(&first.outcome) && is_kept_out(&copy.outcome);
@@ -148,7 +151,8 @@ fn a_state_rebuilt_from_changes_at_any_point_makes_the_same_decisions() {
     let property = |(steps, cut): (Vec<Step>, prop::sample::Index)| {
         let whole = Run::of(&steps);
         let cut = cut.index(whole.entries.len());
-        // The state at the cut, rebuilt from changes alone, as another node receives it.
+        // Rebuild the state at index `cut` from the row changes alone, as another node would
+        // receive it.
         let mut restored = Memory::new();
         for (place, entry) in whole.entries.iter().enumerate() {
             if place < cut {
@@ -232,7 +236,8 @@ fn no_undersell(memory: &Memory, outcome: &Outcome, entry: &Entry) -> Verdict {
             prop_assert!(available < wanted || line.any(fits));
         }
         Outcome::Done(_) => {
-            // Others may have bought under a higher limit.
+            // Check only this buyer and this order's sales. Other purchases may have been made
+            // before the limit was lowered.
             let is_new = |it: &&Usage| {
                 Some(it.customer) == entry.command.actor.user()
                     && ask.lines.iter().any(|line| line.target == PoolId::Sale(it.sale))
@@ -295,8 +300,8 @@ fn summary(order: &Order) -> Result<Summary, TestCaseError> {
     Ok(Summary { status, due, sold: order.lines.iter().map(sold).collect(), kept })
 }
 
-/// Compares the rules with the model after every step. Returns how often it met each code, event,
-/// status and source.
+/// Compares the rules with the model after every step. Returns how often each outcome code, event,
+/// status and source occurred.
 fn compare_with_the_model(steps: impl Strategy<Value = Vec<Step>>) -> BTreeMap<&'static str, u32> {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();
     let count = |what: &'static str| *met.borrow_mut().entry(what).or_default() += 1;
@@ -453,7 +458,7 @@ fn a_buyer_is_notified_of_every_change_that_affects_them() {
 
 /// Rule P7.
 ///
-/// Encoding panics if a field of level 2 is set.
+/// The test relies on `encode` to panic if a level 2 field is set in a value encoded as version 1.
 #[test]
 fn a_cluster_at_feature_level_1_never_stores_a_field_of_level_2() {
     let encoded = RefCell::new(0);

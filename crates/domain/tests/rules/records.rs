@@ -1,4 +1,5 @@
-//! Properties of level 4: a call-off reaches every paid unit, and all records of money agree.
+//! Property tests for feature level 4: calling off a sale accounts for every paid unit, and all
+//! records of money agree with each other.
 
 use std::cell::RefCell;
 use std::collections::BTreeMap;
@@ -56,7 +57,8 @@ fn is_told(memory: &Memory, customer: UserId, sale: PoolId) -> bool {
     })
 }
 
-/// Rule N2. Each sale is called off in a copy, after every fifth step.
+/// Rule N2 of docs/internals/rules.md. After every fifth step, the test calls off each sale in a
+/// copy of the state.
 #[test]
 fn calling_off_a_sale_accounts_for_every_paid_order_and_notifies_its_buyer() {
     let met: RefCell<BTreeMap<&str, u32>> = RefCell::default();

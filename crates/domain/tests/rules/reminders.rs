@@ -56,7 +56,8 @@ fn move_opening(shop: &mut Shop, to: i64) {
     );
 }
 
-/// Takes steps until they change nothing, and empties the outbox. Returns the buyers who were mailed, sorted.
+/// Runs reminder steps until nothing changes, and empties the outbox. Returns the buyers who were
+/// mailed, sorted.
 fn work(shop: &mut Shop, per_day: Option<u32>) -> Vec<u128> {
     let mut mailed = Vec::new();
     loop {
@@ -164,7 +165,7 @@ fn booking_a_reminder_keeps_the_buyer_signed_in_for_the_sale_within_the_maximum_
         shop.done(Actor::Anyone, open_session(number, number, 1));
     }
     book(&mut shop, 1);
-    // Naming another user's session extends nothing.
+    // A booking with another user's session id does not extend that session.
     shop.done(customer(1), booking(Some(SessionId::new(2))));
     assert_eq!([1, 2].map(|it| session_end(&shop, it)), [OPENING + DAY, 7 * DAY]);
 
@@ -353,7 +354,8 @@ fn next_sale_alerts_are_mailed_in_order_up_to_the_daily_limit_and_discarded_at_s
     assert_eq!(serve_requests(&mut shop, Some(3)), [1, 2, 3]);
     assert_eq!(shop.memory.all::<NextDropRequest>().count(), 2);
 
-    // This buyer asks on the page of the sold-out drop, so the request is for the one after it.
+    // The new sale sells out, and then customer 2 subscribes again. That request must be kept for
+    // the following sale.
     quickly(&mut shop, customer(1), order_of(1, &[(PoolId::Sale(next), 1)]));
     quickly(&mut shop, customer(2), Action::NextDropAsk(NextDropAsk { product: PRODUCT }));
     assert_eq!(serve_requests(&mut shop, None), [1, 2, 3]);

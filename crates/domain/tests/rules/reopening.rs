@@ -1,4 +1,5 @@
-//! The progress of a reopening in the log, and the refunds that it records.
+//! Tests how the progress of reopening a restored shop is recorded, along with the refunds for
+//! orders that the restore lost.
 
 use firstcome_domain::command::ReopeningStep::{
     Abort, Begin, Compare, FindLostOrders, Finish, Renew,

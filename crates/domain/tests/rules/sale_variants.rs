@@ -12,7 +12,8 @@ use crate::shop::*;
 const SMALL: ProductId = ProductId::new(41);
 const LARGE: ProductId = ProductId::new(42);
 
-/// Returns a shop with 5 units of each of two sizes. Only the large one may have its own price.
+/// Returns a shop whose product has a small and a large variant, with 5 units each. `large_price`
+/// overrides the price of the large one.
 fn with_sizes(large_price: Option<i64>) -> Shop {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 0)));

@@ -1,4 +1,5 @@
-//! The units that a warehouse should find when it counts.
+//! Tests the count of units that are physically in the warehouse, including sold but unshipped
+//! ones.
 
 use firstcome_domain::stock::shelf::{on_hand, unshipped};
 

@@ -16,7 +16,8 @@ fn date(day: i64) -> Date {
     Date::of(Millis::new(day * DAY))
 }
 
-/// Changes the product's first day of shipping. Only the first `STEP_MAX` orders follow at once.
+/// Changes the product's first day of shipping. The command itself updates only the first
+/// `STEP_MAX` orders; later steps update the rest.
 fn set_day(shop: &mut Shop, day: i64) {
     let mut update = no_product_update(PRODUCT, shop.memory.product(PRODUCT).unwrap().row.version);
     update.extra.ships_from = Some(Some(date(day)));

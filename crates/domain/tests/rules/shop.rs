@@ -126,7 +126,8 @@ pub(crate) const fn leave(id: u128) -> Action {
     Action::WaitlistLeave(WaitlistLeave { id: WaitlistEntryId::new(id) })
 }
 
-/// Returns a master key version as a node's key file has it, with a check value made of `number`.
+/// Returns master key version `number` as a node reports it, with a fake check value derived from
+/// the number.
 pub(crate) const fn version(number: u32) -> MasterCheck {
     MasterCheck { number, check: [number.to_be_bytes()[3]; 32] }
 }
@@ -137,7 +138,7 @@ pub(crate) fn wrapped_by(master: u32) -> Vec<ClusterKey> {
     Purpose::ALL.map(key).to_vec()
 }
 
-/// The first keyring, as a node proposes it.
+/// Builds the command with which `node` creates the cluster's keyring.
 pub(crate) fn first_keyring(node: u64, versions: &[u32]) -> Action {
     let keys = wrapped_by(versions[0]);
     let versions = versions.iter().copied().map(version).collect();
@@ -173,7 +174,7 @@ pub(crate) fn order_wishes(id: u128) -> Action {
     })
 }
 
-/// Saves an address whose sealed body is this many bytes, all 7.
+/// Builds the command that saves an address whose fake ciphertext is `sevens` bytes of value 7.
 pub(crate) fn save(id: u128, sevens: usize) -> Action {
     Action::AddressAdd(AddressAdd {
         id: AddressId::new(id),
@@ -260,7 +261,8 @@ pub(crate) fn product_of(id: ProductId, stock: u64) -> ProductCreate {
     ProductCreate { price: won(PRICE), ..fixture::product(id, stock) }
 }
 
-/// A size of the product; its id is the size.
+/// Builds the command that creates a variant of the product. `size` is both its id and the value of
+/// its `Size` option.
 pub(crate) fn variant_of(size: u128, stock: u64) -> Action {
     let id = ProductId::new(size);
     let options = [("Size".to_owned(), size.to_string())].into();

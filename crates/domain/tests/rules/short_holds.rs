@@ -223,8 +223,8 @@ fn shop_with_waitlist() -> Shop {
     shop
 }
 
-/// Lets customer 1 get the sale's unit from its waitlist. `id` is used for their entry, and for the
-/// customer and the order that hold the unit until then.
+/// Gets customer 1 an order through the waitlist, and returns it: customer `id` orders the sale's
+/// only unit, customer 1 joins the waitlist as entry `id`, and the first order is canceled.
 fn take_turn(shop: &mut Shop, id: u128) -> Order {
     shop.order(id, S, 1);
     let Action::WaitlistJoin(entry) = enter(id, S, 1, Pass::default()) else { panic!("an entry") };

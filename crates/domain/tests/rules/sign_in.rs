@@ -24,7 +24,8 @@ fn with_code_login() -> Shop {
     shop
 }
 
-/// Requests code `mac` for address `number`, a spelling of mailbox 1. The mail's id is `mac`.
+/// Builds a request to mail sign-in code `mac` to address `number`. All addresses are aliases of
+/// mailbox 1. The mail's id is `mac`.
 fn request_code(number: u8, mac: u8, device: Device) -> Action {
     Action::SignInRequest(SignInRequest {
         email: email(number),
@@ -171,7 +172,8 @@ fn repeated_requests_for_a_queued_sign_in_code_do_not_use_up_the_limit_of_a_shar
     shop.done(Actor::Anyone, request_code(1, 7, Device::Unknown));
     shop.now += MINUTE;
     shop.done(Actor::Anyone, request_code(2, 8, Device::Unknown));
-    // More than the five that an hour allows. Only the first counts, as it follows another address.
+    // Six requests would exceed the limit of five per hour if they were all counted. Only the first
+    // counts, because the request before it was for a different address.
     for mac in 11..=16 {
         shop.now += MINUTE;
         let answer = shop.code(Actor::Anyone, request_code(1, mac, Device::Unknown));

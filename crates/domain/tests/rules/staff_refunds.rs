@@ -134,7 +134,8 @@ fn a_stripe_refund_in_dinars_must_be_a_multiple_of_ten_fils_or_the_whole_remaini
     assert_eq!(shop.code(ADMIN, refund_of(995)), "done");
 }
 
-/// At this level, refunding all the remaining money would cancel the whole order.
+/// The refund is refused because, at level 2, refunding all the remaining money would cancel the
+/// whole order.
 #[test]
 fn at_feature_level_2_refunding_all_remaining_money_is_refused_while_a_failed_refund_is_owed() {
     let mut shop = Shop::at(Level::SECOND).and_product();

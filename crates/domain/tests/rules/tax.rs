@@ -240,7 +240,7 @@ fn refunded_tax_never_exceeds_the_tax_charged_and_equals_it_after_a_full_refund(
 fn refunding_a_unit_uses_its_tax_rate_and_refunding_an_amount_splits_it_across_tax_rates() {
     let mut shop = ordered([(11_900, 1_900, 1), (10_700, 700, 1), (10_000, 0, 1)], 0);
     let order = shop.pay(1);
-    // The fee of 490 is 258 at 19 % and 232 at 7 %.
+    // The shipping fee of 490 is split into 258 taxed at 19% and 232 taxed at 7%.
     assert_eq!(order.tax(), 1_941 + 715);
     shop.done(ADMIN, action(&order, Act::RefundUnit(1)).unwrap());
     shop.done(

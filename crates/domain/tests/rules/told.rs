@@ -21,7 +21,7 @@ use proptest::prelude::*;
 
 use crate::properties::Verdict;
 
-/// A mail that somebody is owed.
+/// A notification that the rules must send to a buyer.
 #[derive(Clone, Debug)]
 struct Debt {
     user: UserId,
@@ -34,7 +34,7 @@ struct Debt {
 #[derive(Default)]
 pub(crate) struct Witness {
     debts: Vec<Debt>,
-    /// How often each kind of debt arose.
+    /// How often each kind of notification was required.
     pub(crate) met: BTreeMap<&'static str, u32>,
 }
 
@@ -120,7 +120,7 @@ fn terms(memory: &Memory, entry: &WaitlistEntry) -> String {
     let price = sale.as_ref().map_or(product.price, |it| it.price);
     let hold = sale.as_ref().and_then(|it| it.pay_within_ms);
     let hold = hold.unwrap_or_else(|| memory.settings().pay_within_ms);
-    // Histories have one rule for all countries, or none.
+    // The random histories have at most one shipping rule, which covers all countries.
     let fee = memory.shop().profile.shipping.first().map_or(0, |rule| rule.fee.amount);
     let fee = entry.country.filter(|_| !product.no_shipping).map(|_| fee);
     let extra = &product.extra;
@@ -151,7 +151,8 @@ fn of_order(after: &Memory, order: &Order) -> Option<&'static str> {
     Some("date")
 }
 
-/// Finishes all mailings in a copy of the state, and checks that each debt has its mail.
+/// Finishes all mailings in a copy of the state, and checks that every notification in `debts` has
+/// been queued.
 fn require_paid(memory: &Memory, debts: &[Debt]) -> Verdict {
     if debts.is_empty() {
         return Ok(());

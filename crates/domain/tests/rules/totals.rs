@@ -36,7 +36,8 @@ struct Item {
 #[derive(Clone, Copy, Debug)]
 struct Rule {
     fee: i64,
-    /// How far `free_from` is above the cart's subtotal, so that the boundary is met.
+    /// The free-shipping threshold `free_from`, as an offset from the cart's subtotal, so that
+    /// cases land on and around the threshold.
     free_gap: Option<i64>,
 }
 
@@ -82,7 +83,7 @@ fn product_id(at: usize) -> ProductId {
     ProductId::new(at as u128 + 1)
 }
 
-/// The tax in a gross amount: the quotient, and one more if the remainder is at least a half.
+/// Returns the tax included in a gross amount, rounded half up.
 fn tax_in(gross: i64, rate: u16) -> i64 {
     let scaled = gross * i64::from(rate);
     let divisor = 10_000 + i64::from(rate);
@@ -114,7 +115,8 @@ impl Case {
     }
 
     fn shop(&self) -> Shop {
-        // The fee has the shop's rate here. `tax` checks how level 3 divides it.
+        // At feature level 2, the shipping fee is taxed at the shop's rate. The `tax` module tests
+        // how level 3 splits it across the items' rates.
         let mut shop = Shop::at(Level::SECOND);
         let rules = self.rules.iter().enumerate().map(|(at, rule)| ShippingRule {
             countries: (0..=WORLD)

@@ -495,7 +495,7 @@ fn reusing_an_old_refresh_token_closes_the_session() {
         assert_eq!(sessions(&shop), []);
         let notice = Mail::Notice { user: uid(1), notice: Notice::SessionReuse };
         assert!(mails(&shop).contains(&notice));
-        // The newest token is of no use either.
+        // The session is closed, so even its newest refresh token is refused.
         assert_eq!(shop.refused(Actor::Anyone, rotate(1, 1)), Refusal::SessionClosed);
         let order = order_of(1, &[(P, 1)]);
         assert_eq!(shop.refused(in_session(1, 1), order), Refusal::SessionClosed);

@@ -1,5 +1,5 @@
-//! Random histories of one sale over three sizes. `Shop` checks every invariant after each command;
-//! the limit is counted here, from the lines of all orders.
+//! Random histories of one sale with three variants (product sizes). `Shop` checks every invariant
+//! after each command. The purchase limit is checked here, by recounting the lines of all orders.
 
 use std::cell::RefCell;
 use std::collections::{BTreeMap, BTreeSet};
@@ -228,8 +228,8 @@ impl Run {
         self.each_size_keeps_its_units()
     }
 
-    /// Checks that an order's outcome `code` has a cause. Pausing, closing and the purchase limit
-    /// apply to the whole sale; only the stock is per size.
+    /// Checks that the shop's state justifies an order's outcome `code`. Pausing, closing and the
+    /// purchase limit apply to the whole sale; only the stock is per variant.
     fn is_right_answer(&self, customer: UserId, lines: &[(usize, u32)], code: &str) -> Verdict {
         if code == "done" {
             prop_assert!(!self.is_closed && !self.is_paused);

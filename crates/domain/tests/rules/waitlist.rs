@@ -1,4 +1,4 @@
-//! Waitlists: who is served, when, and what it costs everybody else.
+//! Tests waitlists: who is served and when, and that they add no overhead to other purchases.
 
 use firstcome_domain::command::*;
 use firstcome_domain::effect::{Effect, Mail, Notice, Work};
@@ -142,7 +142,7 @@ fn freeing_a_unit_in_any_way_immediately_serves_the_next_buyer_on_the_waitlist()
             (0, 1),
             "{name}"
         );
-        // Leaving frees the place: the next one is first.
+        // Once the remaining buyer leaves, the waitlist is empty and a new unit stays available.
         shop.done(customer(11), leave(11));
         assert_eq!(shop.memory.pool(S).unwrap().waiting, 0, "{name}");
         add(&mut shop, S, 1);
@@ -199,7 +199,8 @@ fn a_buyers_waitlist_position_never_gets_worse() {
             *last = now.unwrap_or(0);
         }
     }
-    // With more than 2 entries ahead, a limit of 2 stops the count at 3.
+    // The last argument caps how many entries ahead are counted. With a cap of 2, any later
+    // position is reported as 3.
     assert_eq!(position(&shop.memory, &entry(&shop, 21), 2), Some(3));
 }
 
@@ -214,7 +215,8 @@ fn waiting_customers_are_served_before_a_new_buyer() {
     let waiting = |shop: &Shop| shop.memory.pool(S).unwrap().waiting;
     assert_eq!((waiting(&shop), shop.stock(S).available), (6, 16));
     assert_eq!(shop.sale().due_at, Some(Millis::new(shop.now)), "the rest is due");
-    // A new buyer comes after the six who still wait. They are served first, and enough is left.
+    // A new order first serves the six buyers who are still waiting, and then succeeds because
+    // units are left.
     let mut other = Shop { memory: shop.memory.clone(), now: shop.now };
     other.order(900, S, 1);
     assert_eq!((waiting(&other), other.stock(S).available), (0, 9));
@@ -378,7 +380,8 @@ fn the_sold_out_precheck_admits_a_new_buyer_if_units_will_remain_after_serving_t
     };
     let refused = Some(Refusal::SoldOut { pool: S, available: Some(0), waitlist: true });
     assert_eq!(early(&shop), refused);
-    // Six buyers are still to be served, and units will be left after that.
+    // One log entry cannot serve the whole waitlist, so six buyers are still waiting. There are
+    // more units than they need, so the precheck must not refuse a new order.
     add(&mut shop, S, 80);
     assert_eq!(early(&shop), None);
 }

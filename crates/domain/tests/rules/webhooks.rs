@@ -1,4 +1,4 @@
-//! Webhooks: what staff may do with them, and what becomes of the leader's reports.
+//! Tests how staff manage webhooks, and how the leader's delivery reports are recorded.
 
 use firstcome_domain::command::*;
 use firstcome_domain::event::EventPosition;
@@ -138,7 +138,8 @@ fn failed_deliveries_back_off_and_three_days_of_failures_disable_the_webhook() {
     shop.now = began + 5 * DAY;
     fail(&mut shop);
     assert_eq!(webhook(&shop).disabled, Some(DisabledBy::Failures));
-    // Staff enable it again: it is tried at once, and has three more days.
+    // When staff re-enable the webhook, delivery is retried at once, and it can fail for another
+    // three days before it is disabled again.
     let version = webhook(&shop).row.version;
     let enable = WebhookUpdate { enabled: Some(true), ..update(version) };
     shop.done(STAFF, Action::WebhookUpdate(enable));

@@ -177,7 +177,7 @@ fn one_sold_out_item_fails_the_order_and_leaves_stock_and_wishlist_unchanged() {
     assert_eq!(list(&shop, 1), [(P, 3), (S, 1)]);
 }
 
-/// The rules are those of an order that names the same lines.
+/// Ordering a wishlist follows the same rules as an order that lists the same lines.
 #[test]
 fn a_wishlist_order_is_refused_for_the_same_reasons_as_a_direct_order() {
     let mut shop = Shop::with_sale(3);
@@ -237,7 +237,8 @@ fn ordering_a_wishlist_gets_the_unit_of_an_overdue_order_even_when_expiry_timers
     shop.order(200, S, 1);
     shop.done(customer(1), wish(S, 1));
     shop.now = PAY_WITHIN;
-    // More orders are overdue than one command expires, and the one with the wished unit is last.
+    // More orders are overdue than one command can expire, and the order that holds the wanted unit
+    // is last in the queue. It must be expired anyway.
     shop.done(customer(1), order_wishes(1));
     assert_eq!(shop.row(200).status.as_str(), "expired");
     let held = shop.memory.orders().filter(|order| order.status.as_str() == "payment_pending");

@@ -91,7 +91,7 @@ fn an_encrypted_address_contains_none_of_its_fields_in_plain_text() {
     assert_eq!(alice().wrapped.0[..6], [1, 1, 0, 0, 0, 3]);
 }
 
-/// The longest body that can be sealed, and one byte more.
+/// Covers the boundary: the longest body that can be sealed, and one that is a byte longer.
 #[test]
 fn a_body_is_encrypted_up_to_the_size_limit_and_refused_beyond_it() {
     let with =

@@ -1,4 +1,5 @@
-//! What is accepted from an issuer, what is refused, and how its keys change.
+//! Tests which tokens from an external issuer are accepted or refused, and how its keys are
+//! refreshed.
 
 use std::os::unix::fs::PermissionsExt as _;
 use std::sync::atomic::{AtomicUsize, Ordering};
@@ -278,7 +279,8 @@ fn issuer_and_audience_must_be_the_configured_ones() {
     assert!(judge(&with(claims(), "aud", json!(["other", "firstcome"]))).is_ok());
 }
 
-/// Verifies claims of the shop if its tokens are recognised by `audience`.
+/// Signs `claims` with the shop's key, and verifies the token with the issuer's audience check set
+/// to `audience`.
 fn judge_for(audience: Audience, claims: &Value) -> Result<External, Refusal> {
     let mut issuer = of_shop(&all_keys());
     issuer.options.audience = audience;
@@ -449,7 +451,8 @@ fn an_issuer_without_keys_rejects_every_token() {
     refused(issuers.verify(&token, NOW), "not known");
 }
 
-/// RFC 9864 renames `EdDSA`, in tokens and in key sets.
+/// RFC 9864 introduces `Ed25519` as the new name for this use of `EdDSA`, in both tokens and key
+/// sets.
 #[test]
 fn ed25519_is_accepted_as_an_alias_of_eddsa_in_the_alg_field_of_tokens_and_keys() {
     let algorithm = IssuerAlgorithm::EdDsa;

@@ -61,7 +61,7 @@ async fn done(node: &Node, actor: Actor, action: Action) {
     assert!(matches!(reply.outcome, Outcome::Done(_)), "{:?}", reply.outcome);
 }
 
-/// Signs up as a customer does, with a hash instead of a password.
+/// Signs up a customer through the usual commands, but with a ready-made password hash.
 async fn sign_up(node: &Node, keys: &Keys, number: u8) {
     let email = EmailAddress::stored(format!("{number}@example.com"));
     let (_, index) = email_indexes(&keys.ring().unwrap().own, &email).next().unwrap();
@@ -138,15 +138,15 @@ fn re_encryption_with_a_new_master_key_resumes_after_the_leader_is_killed() {
     assert!(wrapped_by(&node, 1) > 0, "it was stopped in the middle");
     let rest = members.iter().map(|(_, node)| node);
     for node in rest.clone() {
-        // Wait for the new version's count, since a lagging follower has no accounts under the old
-        // version either.
+        // Wait until every account is under the new version. Waiting for none under the old version
+        // would not do, since that is also true of a lagging follower.
         until("the next leader has moved the others", || {
             wrapped_by(node, 2) == usize::from(ACCOUNTS)
         });
         assert_eq!(wrapped_by(node, 1), 0);
     }
 
-    // The first line of the key file is not needed any more.
+    // A key file without master key version 1 can now decrypt every account.
     let node = rest.clone().next().unwrap();
     let later = KeyLoader::new(node.clone(), &keys_of(&[TWO]));
     assert!(later.follow().unwrap());

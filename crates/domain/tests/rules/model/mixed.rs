@@ -1,4 +1,5 @@
-//! The model's transfers and withdrawals, and where the units of each line are.
+//! The reference model of bank transfers and withdrawals, including whether the shop still has the
+//! units of each order line.
 
 use firstcome_domain::command::*;
 use firstcome_domain::order::Status;
@@ -144,8 +145,8 @@ impl Model {
         }
     }
 
-    /// Models receiving a returned parcel with other contents than were announced. Histories name
-    /// one line.
+    /// Models receiving a returned parcel whose contents differ from the return request. The random
+    /// histories only ever report one received line.
     pub(super) fn receive_less(&mut self, actor: Actor, at: usize, came: ReceivedLine) -> Verdict {
         let before = self.orders[at].clone();
         let units = self.orders[at].named(&[came.units])?;

@@ -66,7 +66,7 @@ pub(crate) struct Model {
     offers_withdrawal: bool,
     /// When staff last exported the addresses of all parcels.
     exported_at: Option<i64>,
-    /// Units that came in and did not leave, per pool.
+    /// The units added to each pool, minus those removed from it.
     supply: BTreeMap<PoolId, u64>,
     scrapped: BTreeMap<PoolId, u64>,
     sales: BTreeMap<PoolId, Offer>,
@@ -482,7 +482,8 @@ impl Model {
             *self.supply.get_mut(source).unwrap() -= quantity;
             *self.supply.get_mut(pool).unwrap() += quantity;
         }
-        // An order of level 1 has prices, but no terms.
+        // An order placed at feature level 1 stored its prices but no other terms, so its
+        // reinstatement gets the current terms.
         let again = |line: &Item| {
             if old.has_terms {
                 *line

@@ -26,7 +26,7 @@ pub(super) struct Item {
     pub(super) cancel_until: Option<i64>,
     /// Units that the requested return leaves out.
     pub(super) keeps: u64,
-    /// Units whose withdrawal waits for staff.
+    /// Units in a withdrawal that staff have not decided yet.
     pub(super) withdrawn: u64,
     /// The requested return includes this line, even if it is a final sale.
     pub(super) is_granted: bool,
@@ -61,7 +61,8 @@ pub(super) struct Sold {
     pub(super) due: i64,
     /// A timer, not staff, marked the order as shipped or delivered.
     pub(super) is_assumed: bool,
-    /// Status, deadline and `is_assumed` when its return was requested. Level 1 forgets them.
+    /// The status, deadline and `is_assumed` from before the return was requested. Feature level 1
+    /// does not store them.
     pub(super) before_return: Option<(Status, i64, bool)>,
     return_requested_at: i64,
     pub(super) captures: Vec<String>,
@@ -183,7 +184,8 @@ impl Sold {
         self.has_parcel() && !self.has_address
     }
 
-    /// The units of each line that a refund names.
+    /// Converts the requested lines of a refund or return to a quantity for each order line. Fails
+    /// with `invalid_field` if one matches no order line.
     pub(super) fn named(&self, asked: &[RequestedLine]) -> Result<Vec<u64>, &'static str> {
         let mut units = vec![0; self.lines.len()];
         for RequestedLine { target, quantity } in asked {

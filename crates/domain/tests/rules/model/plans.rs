@@ -1,5 +1,5 @@
-//! The model of the level 3 commands with which staff change their plans. It models no mails; the
-//! `told` module checks those.
+//! The reference model of the level 3 commands with which staff change or call off a sale. It
+//! models no mails; the `told` module checks those.
 
 use firstcome_domain::Millis;
 use firstcome_domain::command::*;

@@ -19,7 +19,7 @@ fn the_list_of_event_names_contains_every_event_exactly_once() {
 #[test]
 fn an_event_id_gives_the_position_of_its_event_only_if_it_is_a_version_7_uuid() {
     let position = |bits| EventPosition::of_id(EventId::new(bits));
-    // Time, version 7, offset, variant 2, revision.
+    // The UUID's fields are, in order: time, version 7, event offset, variant 2, revision.
     assert_eq!(
         position(0x0234_5678_9abc_7def_8000_0000_5555_6666),
         Some(EventPosition { revision: Revision::new(0x5555_6666), offset: 0xdef })

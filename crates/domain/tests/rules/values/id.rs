@@ -28,7 +28,8 @@ fn derived_ids_are_version_7_and_sort_by_time() {
     let at = |now, revision, counter| {
         derived(Stamp { revision: Revision::new(revision), now: Millis::new(now) }, counter)
     };
-    // Time, version 7, counter, variant 2, revision; what does not fit is cut off.
+    // The UUID's fields are, in order: time, version 7, counter, variant 2, revision. Values that
+    // are too wide for their field lose their high bits.
     let now = 0x7001_0234_5678_9abc;
     let revision = 0xf333_4444_5555_6666;
     let counter = 0xfdef;

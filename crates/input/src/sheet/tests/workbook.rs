@@ -60,7 +60,8 @@ impl Parts {
         self.with("xl/styles.xml", &format!("<styleSheet>{styles}</styleSheet>"))
     }
 
-    /// Sets shared string 4. The string table declares a false count.
+    /// Writes the shared string table, with `text` at index 4. The table deliberately declares a
+    /// huge, incorrect `uniqueCount`.
     fn string(self, text: &str) -> Self {
         let strings = ["name", "price", "stock", "note", text].join("</t></si><si><t>");
         let table = format!(r#"<sst uniqueCount="99999999999"><si><t>{strings}</t></si></sst>"#);

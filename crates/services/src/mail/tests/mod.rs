@@ -143,7 +143,7 @@ async fn a_connection_that_timed_out_is_not_used_again() {
     assert_eq!(facts(&error), ("smtp_unconfirmed", false, Cause::Server));
     server.follow(Script::default());
     let deadline = Instant::now() + LONG;
-    // A loaded machine may need longer than the timeout.
+    // Retry, because on a loaded machine even a healthy send can exceed the short timeout.
     while mailer.send(EFFECT, &letter()).await.is_err() {
         assert!(Instant::now() < deadline, "no new connection is made");
     }
@@ -212,7 +212,7 @@ async fn refused_recipients_do_not_open_the_breaker() {
     assert_eq!(mailer.breaker().failures, 0);
 }
 
-/// Gmail says 550 when the mails of a day are used up.
+/// Gmail replies with 550 when the daily sending quota is exhausted.
 #[tokio::test]
 async fn a_550_reply_about_the_daily_sending_limit_is_a_temporary_quota_error() {
     let replies =

@@ -1,4 +1,4 @@
-//! The shop's profile in the headers, and the test mail.
+//! Tests how the shop's profile appears in mail headers, and the sending of a test mail.
 
 use firstcome_domain::shop::Seller;
 

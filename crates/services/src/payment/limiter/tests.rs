@@ -2,8 +2,8 @@ use futures_util::FutureExt as _;
 
 use super::*;
 
-/// Sends as fast as the pace allows, to a provider that takes `allowed` requests in each second.
-/// Returns how many were accepted and how many refused.
+/// Simulates sending as fast as the rate limiter allows, to a provider that accepts `allowed`
+/// requests per second. Returns the numbers of accepted and refused requests.
 fn run(limit: u64, allowed: u32, seconds: u64) -> (u32, u32) {
     let start = Instant::now();
     let mut pace = Pace::new(limit, start);
@@ -91,7 +91,7 @@ async fn a_refund_waits_until_no_payment_confirmation_is_queued() {
         limiter.permit(kind).turn("any").await;
         order.lock().push(kind);
     };
-    // The next turn is some time away, so all of them have to wait.
+    // Delay the rate limiter's next slot, so that all four calls queue up.
     limiter.total.pace.lock().next = Instant::now() + Duration::from_secs(1);
     let kinds = [CallKind::Confirm, CallKind::Refund, CallKind::Confirm, CallKind::Confirm];
     futures_util::future::join_all(kinds.map(|kind| send(kind).boxed_local())).await;

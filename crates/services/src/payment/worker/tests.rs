@@ -133,8 +133,8 @@ async fn asking_the_provider_again_about_a_paid_order_does_not_charge_twice() {
     assert_eq!(order(&runner).payment, paid.payment, "the money was taken once");
 }
 
-/// The sandbox simulates a provider that does not answer. Three such payments must not hold up
-/// everybody else's, as an open breaker would for up to four minutes.
+/// The sandbox can simulate a provider that does not respond. Three such payments must not open the
+/// circuit breaker, which would block all other payments for up to four minutes.
 #[tokio::test]
 async fn sandbox_payment_with_unknown_outcome_does_not_open_the_breaker() {
     let (_dir, runner) = confirmed("unknown").await;
