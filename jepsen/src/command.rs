@@ -52,7 +52,7 @@ enum Verb {
         jepsen run --nemesis none --seconds 10 --keep      keep the data directories\n\n\
         The run directory holds everything the verdict is based on, and report.html.")]
     Run(Run),
-    /// Loses, clones, restores and reopens a shop that has a bucket, and judges it by the provider's books.
+    /// Loses, clones, restores and reopens a shop that has a bucket, and checks it against the provider's records.
     #[command(after_help = "Examples:\n  \
         jepsen bucket                                      every nemesis in turn\n  \
         jepsen bucket --nemesis lose_all --hosts 3\n  \
@@ -181,7 +181,7 @@ struct Bucket {
     /// How many hosts the shop has before it is lost. `clone` always has one.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..=5))]
     hosts: u8,
-    /// Under `interrupted`, runs only one of this many cases.
+    /// Under `interrupted`, runs only every Nth case.
     #[arg(long, default_value_t = 1, value_parser = clap::value_parser!(u8).range(1..))]
     stride: u8,
     /// A real S3 server on plain HTTP. It needs the key `jepsen` with the secret `jepsen-secret`, and a

@@ -1,4 +1,5 @@
-//! Stock: exact, as a level, or hidden.
+//! API types for stock. Depending on a sale's `disclosure`, buyers see exact unit counts, an
+//! approximate level such as `low`, or neither.
 
 use std::borrow::Cow;
 

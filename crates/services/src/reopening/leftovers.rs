@@ -62,8 +62,8 @@ enum Comparison {
     OrdersLost,
 }
 
-/// Finishes the work that attempts to reopen a restored shop have left, whenever this node is the
-/// leader. Never returns.
+/// While this node is the leader, finishes any work left over from an attempt to reopen a
+/// restored shop. Never returns.
 pub(crate) async fn finish_reopenings(
     node: Node,
     keyring: KeyLoader,

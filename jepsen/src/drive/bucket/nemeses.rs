@@ -33,7 +33,7 @@ pub enum Nemesis {
     LoseAll,
     /// An older backup is restored, and `reopen --refund-unknown` meets a bucket that fails.
     OlderBackup,
-    /// That shop is reopened by force while the bucket is down, and restarts before it is back.
+    /// As `older_backup`, but the shop is reopened by force and restarted while the bucket is down.
     BlindReopening,
     /// An old host returns after the reopening.
     OldHost,

@@ -47,8 +47,8 @@ struct ActiveFault {
     errors: Vec<String>,
 }
 
-/// Executes the plan within `limit`, allows half as long again to repeat required faults that had
-/// no effect, and undoes every fault.
+/// Executes the plan within `limit`. Then spends up to `limit / 2` repeating the required faults
+/// that had no effect. Finally undoes every fault.
 pub fn execute(
     (plan, required): (&[PlannedFault], &[String]),
     limit: Duration,

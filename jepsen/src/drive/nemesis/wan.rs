@@ -65,8 +65,8 @@ impl FaultInjector for HostFault {
             }
             Nemesis::LargePackets => {
                 self.break_link(context, LinkFault::BytesMax(PACKET_BYTES_MAX))?;
-                // Purchases cause a large append only if they share a batch. This write always
-                // causes one, and so gets no response.
+                // The link now drops large packets, but purchases produce a large Raft append only when
+                // several are batched. This write is large enough by itself, so it gets no response.
                 let request = large_write(&context.live.staff, "large");
                 _ = HttpClient::new(SEND_LIMIT)
                     .send(context.cluster.node(self.node)?.api, &request);

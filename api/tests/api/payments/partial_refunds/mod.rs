@@ -196,7 +196,7 @@ async fn a_refund_with_a_lost_response_is_not_repeated_after_the_providers_idemp
     }
 }
 
-/// Regression test: the first refund call got a 500, and the second, with a new idempotency key,
+/// Regression test: the first refund call got a 5xx, and the second, with a new idempotency key,
 /// timed out. While it was still running, the third call reused the first key and the fourth used
 /// yet another.
 #[tokio::test]
