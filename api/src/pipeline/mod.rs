@@ -26,6 +26,7 @@ pub(crate) mod seeded;
 mod stored_response;
 
 use std::panic::AssertUnwindSafe;
+use std::sync::atomic::{AtomicBool, Ordering};
 use std::sync::{Arc, OnceLock};
 use std::time::{Duration, Instant};
 
@@ -141,7 +142,8 @@ pub(crate) async fn serve(
         Ok(Err(_)) => Err(Problem::outcome_unknown()),
         Err(_) => Err(Problem::new(Code::Internal)),
     };
-    let result = result.map_err(|problem| in_doubt(problem, route.operation.verb));
+    let took_effect = known.took_effect.load(Ordering::Relaxed);
+    let result = result.map_err(|problem| in_doubt(problem, route.operation.verb, took_effect));
     if let Err(problem) = &result {
         known.limits.refund(app, route, known.caller, problem);
     }
@@ -168,16 +170,35 @@ struct ResponseContext<'a> {
     is_direct_poll: bool,
     /// Whether part of the request body was left unread.
     leaves_body: bool,
+    /// Whether a command of the request has taken effect. It is shared with the handler's `Call`.
+    took_effect: Arc<AtomicBool>,
 }
 
-/// Marks an internal error on a write request as "possibly executed", because the command may have been
-/// committed before the error occurred.
-fn in_doubt(problem: Problem, verb: Verb) -> Problem {
-    if problem.code() == Code::Internal && verb != Verb::Get {
-        problem.executed(Executed::Maybe)
-    } else {
-        problem
+/// Keeps the error of a write request from claiming that nothing was executed, if that may be untrue.
+/// `took_effect` says whether one of the request's commands is known to have taken effect.
+fn in_doubt(problem: Problem, verb: Verb, took_effect: bool) -> Problem {
+    if verb == Verb::Get {
+        return problem;
     }
+    // A bug can strike at any point, so the command may have been committed before it.
+    if problem.code() == Code::Internal {
+        return problem.executed(Executed::Maybe);
+    }
+    // A handler often reads the state after its command, to build the response. If the node has stopped
+    // or lost its leader by then, the error describes that read, and not the request.
+    let is_node_unavailable = matches!(
+        problem.code(),
+        Code::NodeDraining
+            | Code::NoQuorum
+            | Code::Overloaded
+            | Code::NotReady
+            | Code::RevisionNotReached
+            | Code::DiskLow
+    );
+    if took_effect && is_node_unavailable && problem.denies_effect() {
+        return Problem::outcome_unknown();
+    }
+    problem
 }
 
 /// Responds to a request that matches no route with the error `code`. An allowed CORS preflight is
@@ -328,6 +349,7 @@ async fn admit<'a>(
         key,
         accepts_typed: parts.extensions.get::<AcceptTyped>().is_some(),
         fingerprint: OnceLock::new(),
+        took_effect: Arc::clone(&known.took_effect),
     };
     Ok((call, place, room))
 }
@@ -658,7 +680,7 @@ mod tests {
     #[test]
     fn an_internal_error_during_a_write_tells_the_client_that_it_may_have_been_applied() {
         let executed = |code, verb| {
-            let problem = in_doubt(Problem::new(code), verb);
+            let problem = in_doubt(Problem::new(code), verb, false);
             let document: serde_json::Value =
                 serde_json::from_slice(&problem.to_json("/", "r-1", Locale::ENGLISH)).unwrap();
             document["executed"].as_str().map(str::to_owned)
@@ -668,5 +690,21 @@ mod tests {
             assert_eq!(executed(Code::SoldOut, verb).as_deref(), Some("no"));
         }
         assert_eq!(executed(Code::Internal, Verb::Get).as_deref(), Some("no"));
+    }
+
+    /// Story: a follower's disk failed just after the leader had recorded a payment. The follower could
+    /// not read the order for its response, and answered `node_draining` with `executed: no`.
+    #[test]
+    fn a_node_that_fails_after_a_write_took_effect_reports_an_unknown_outcome() {
+        let reported = |code, verb, took_effect| {
+            let problem = in_doubt(Problem::new(code), verb, took_effect);
+            (problem.code(), problem.denies_effect())
+        };
+        for code in [Code::NodeDraining, Code::NoQuorum, Code::Overloaded, Code::NotReady] {
+            assert_eq!(reported(code, Verb::Post, true), (Code::OutcomeUnknown, false));
+            assert_eq!(reported(code, Verb::Post, false), (code, true));
+            assert_eq!(reported(code, Verb::Get, true), (code, true));
+        }
+        assert_eq!(reported(Code::SoldOut, Verb::Post, true), (Code::SoldOut, true));
     }
 }

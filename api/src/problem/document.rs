@@ -105,6 +105,11 @@ impl Problem {
         self
     }
 
+    /// Returns whether this error tells the client that its request had no effect.
+    pub(crate) fn denies_effect(&self) -> bool {
+        self.0.executed == Executed::No
+    }
+
     /// Sets whether this response is replayed from an earlier request with the same idempotency
     /// key.
     #[must_use]

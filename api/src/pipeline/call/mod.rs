@@ -13,6 +13,7 @@ mod respond;
 mod texts;
 
 use std::str::FromStr;
+use std::sync::atomic::AtomicBool;
 use std::sync::{Arc, OnceLock};
 
 use bytes::Bytes;
@@ -68,6 +69,8 @@ pub(crate) struct Call {
     /// The hash of the request, which shows whether a retry with the same `Idempotency-Key` is the same
     /// request. Set when the body is parsed, if the request has such a key.
     pub(crate) fingerprint: OnceLock<[u8; 32]>,
+    /// Whether a command of this request has taken effect. The pipeline reads it if the handler fails.
+    pub(super) took_effect: Arc<AtomicBool>,
 }
 
 impl Call {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 use std::sync::Arc;
+use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use firstcome_api_types::operation::INTERVENTIONS;
@@ -196,12 +197,20 @@ impl Call {
             Box::pin(self.refuse_intervention(&command)).await?;
         }
         let receipt = command.receipt;
+        // A chunk of a picture and the audit entry of a cluster change only prepare the request's effect.
+        let only_prepares =
+            matches!(command.action, Action::ImageChunkPut(_) | Action::ClusterChange(_));
         let reply = if self.route.key == KeyRule::Lenient && receipt.is_some() {
             Box::pin(self.propose_for_version(command)).await?
         } else {
             self.app.propose(command).await?
         };
-        let Outcome::Refused(refusal) = &reply.outcome else { return Ok(reply) };
+        let Outcome::Refused(refusal) = &reply.outcome else {
+            if !only_prepares {
+                self.took_effect.store(true, Ordering::Relaxed);
+            }
+            return Ok(reply);
+        };
         let is_retired = *refusal == Refusal::KeyVersionRetired;
         let is_retired = is_retired && self.route.permission != Permission::KeysRotate;
         if is_retired || *refusal == Refusal::DataKeyDiffers {
