@@ -16,7 +16,7 @@ const PART_BYTES_MIN: usize = 5 << 20;
 pub(crate) type Reply = (u16, String, Vec<u8>);
 
 impl Request {
-    /// Returns the ETag of the body. Fails unless the request has a matching `Content-MD5` header,
+    /// Returns the `ETag` of the body. Fails unless the request has a matching `Content-MD5` header,
     /// which Object Lock requires.
     fn checked_tag(&self) -> Result<String, Reply> {
         let digest = Md5::digest(&self.body);
