@@ -214,8 +214,8 @@ fn no_node_refuses_a_session_while_leadership_is_handed_over() {
     let admin = &cluster.admin;
     thread::scope(|scope| {
         let handovers = scope.spawn(|| {
-            // A change of role takes only milliseconds, so many handovers are needed for a request
-            // to hit one.
+            // A leadership transfer takes only milliseconds. Repeat it many times, so that some
+            // requests arrive during one.
             for member in (1..=3).cycle().take(90) {
                 let to = json!({ "to": member }).to_string();
                 until("leadership is handed over", || {

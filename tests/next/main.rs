@@ -93,8 +93,8 @@ impl Shop {
         self.ask(at, Request::post(&path, &body).by(&self.cluster.admin))
     }
 
-    /// Asserts that a note is refused before it reaches the log, where it would stop the older
-    /// nodes.
+    /// Asserts that a request to add a note to `order` is refused before it reaches the Raft log,
+    /// where it would stop the nodes of the older release.
     fn refuses_notes(&self, order: &str) {
         let refused = self.note(NEXT, order);
         assert_eq!((refused.status, refused.text("code")), (409, "feature_unavailable"));

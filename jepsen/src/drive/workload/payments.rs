@@ -77,8 +77,8 @@ fn begin(state: &mut SaleState<Payments>, client: usize) -> Option<(Invocation, 
     Some((invocation, Pending::Step(purchase)))
 }
 
-/// Draws a random refund for an order of `ordered` units. Some refunds cover all that is left, or
-/// more.
+/// Generates a random refund request for an order of `ordered` units. Some requests ask for the
+/// whole remaining amount, or for more.
 fn draw_refund(seed: &mut Seed, keys: &mut Keys, ordered: u64) -> Stage {
     let some_money = Some(seed.between(1, 9) * UNIT_PRICE / 10);
     let (amount, units) = match seed.below(12) {

@@ -200,7 +200,7 @@ const FLOORS: &[Floors] = &[
     },
 ];
 
-/// Checks the run's operation counts and concurrency against the floors of its workload.
+/// Checks that the run reached the minimum operation counts and concurrency for its workload.
 pub(super) fn check(evidence: &Evidence, finding: &mut Finding) {
     let Some(floors) = FLOORS.iter().find(|f| f.workload == evidence.metadata.workload) else {
         finding.unknown(format!("{} has no floors", evidence.metadata.workload));
