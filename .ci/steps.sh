@@ -200,8 +200,9 @@ sweep() {
   "$sim" sweep --short --seeds "$1" --jobs 2 --store "$target/sim-store"
 }
 
+# In seed 463, a follower's disk fails between a write's commit and its response.
 simulate() {
-  "$sim" meta --count 3 && "$sim" distance && sweep 9..65
+  "$sim" meta --count 3 && "$sim" distance && sweep 9..65 && sweep 463..464
 }
 
 postfix_cases() {
