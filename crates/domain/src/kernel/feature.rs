@@ -1,7 +1,8 @@
 //! What each feature level enables.
 //!
 //! Code checks for a feature by name: `draft.has(...)` in a rule, and `#[since(...)]` on an
-//! optional field or an operation. Below the feature's level, the previous level's rules apply.
+//! optional field or an operation. Below the feature's level, the previous level's rules apply. Code
+//! outside this crate checks only for features above [`Level::FLOOR`].
 
 use super::version::Level;
 
@@ -327,6 +328,8 @@ features! {
     /// A refund that was made directly at the payment provider is booked with its tax, even if it was
     /// pending at first.
     PendingRefundTax,
+    ;
+    EIGHTH:
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

@@ -35,8 +35,13 @@ impl Level {
     pub const SIXTH: Self = Self(6);
     /// The level of release 0.7.0.
     pub const SEVENTH: Self = Self(7);
+    /// The level of release 0.8.0.
+    pub const EIGHTH: Self = Self(8);
+    /// The lowest level at which this release sells: that of the previous release. The rules replay
+    /// every level, but all code above them assumes this one or a later one.
+    pub const FLOOR: Self = Self::SEVENTH;
     /// The highest level of this release.
-    pub const NEWEST: Self = Self::SEVENTH;
+    pub const NEWEST: Self = Self::EIGHTH;
     /// The highest feature level that this build supports. It is `NEWEST`, or one more in a build that
     /// simulates a later release (cargo feature `next`).
     pub const KNOWN: Self = Self(Self::NEWEST.0 + if cfg!(feature = "next") { 1 } else { 0 });
