@@ -16,11 +16,16 @@ pub fn check(name: &str, generated: &str) {
     let first_line = generated.lines().next().expect("something was generated");
     let start = page.find(&format!("\n{first_line}\n")).expect("the page has the first line");
     let (introduction, recorded) = page.split_at(start + 1);
-    if env::var_os("UPDATE_GOLDENFILES").is_some() {
+    if is_updating() {
         fs::write(&path, [introduction, generated].concat()).expect("the page is writable");
     } else {
         assert_eq!(recorded, generated, "run this test with UPDATE_GOLDENFILES=1");
     }
+}
+
+/// Returns whether tests should rewrite their recorded output instead of comparing it.
+pub fn is_updating() -> bool {
+    env::var_os("UPDATE_GOLDENFILES").is_some()
 }
 
 /// Converts an address such as `/manual/limits#selling` to a link that works in a reference page, both in

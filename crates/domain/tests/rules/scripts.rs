@@ -1,42 +1,100 @@
-//! Every script in `tests/scripts`, run against memory. `UPDATE_GOLDENFILES=1` rewrites them.
+//! Runs every script in `tests/scripts`, at each feature level for which it holds.
 //!
-//! The folders `level-N` hold what released levels decided, so nothing may change in them.
+//! A script's first line, such as `# From level 3.`, gives the first of these levels, and its folder
+//! gives the last:
+//!
+//! ```text
+//! scripts/NAME.txt           holds up to the newest level
+//! scripts/until-4/NAME.txt   holds up to level 4
+//! ```
+//!
+//! Levels up to `Level::FLOOR` are released, so their output must never change. Raising the floor
+//! is all it takes to freeze a level. `UPDATE_GOLDENFILES=1` records only the unreleased level:
+//!
+//! - To add a script, give it that level in its first line, and update.
+//! - To change a rule, gate the change by a feature, and update. Each released script whose output
+//!   changes is first copied to the floor's `until-N` folder, and then starts at the new level.
+//! - To change the commands of a released script, make that copy and edit the first line yourself.
 
 use std::fs;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 
 use firstcome_domain::kernel::version::Level;
-use firstcome_testing::memory::Memory;
+use firstcome_testing::reference::is_updating;
 use firstcome_testing::script::Script;
 
-/// Returns the path and the text of each script in a folder.
-fn scripts(folder: &str) -> Vec<(String, String)> {
-    let folder = Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts").join(folder);
-    let paths = fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path());
-    let read = |path: &Path| (path.display().to_string(), fs::read_to_string(path).unwrap());
-    let all: Vec<_> = paths.filter(|path| path.is_file()).map(|path| read(&path)).collect();
-    assert!(all.len() >= 15, "scripts are missing");
-    all
-}
+/// The number of runs at levels 1 to 7. Fewer means that a released level has lost a script.
+const RELEASED_RUNS_MIN: usize = 381;
 
 #[test]
-fn golden_scripts_produce_their_recorded_output() {
-    for (path, _) in scripts("") {
-        goldenscript::run(&mut Script::new(Memory::new()), &path)
-            .unwrap_or_else(|error| panic!("{path}: {error}"));
-    }
-}
-
-#[test]
-fn golden_scripts_of_older_feature_levels_still_produce_their_recorded_output() {
-    for (path, recorded) in [scripts("level-1"), scripts("level-2")].concat() {
-        let now = goldenscript::generate(&mut Script::at_level_1(Memory::new()), &recorded);
-        assert_eq!(now.unwrap(), recorded, "{path}");
-    }
-    for level in [Level::THIRD, Level::FOURTH, Level::FIFTH, Level::SIXTH] {
-        for (path, recorded) in scripts(&format!("level-{}", level.0)) {
-            let now = goldenscript::generate(&mut Script::at(level, Memory::new()), &recorded);
-            assert_eq!(now.unwrap(), recorded, "{path}");
+fn every_script_produces_its_recorded_output_at_each_of_its_levels() {
+    let mut released_runs = 0;
+    for (path, last) in scripts() {
+        let recorded = fs::read_to_string(&path).unwrap();
+        let Some(first) = first_level(&recorded).filter(|first| *first <= last) else {
+            panic!("{}: start with `# From level N.`, where N <= {}", path.display(), last.0);
+        };
+        for level in (first.0..=last.0).map(Level) {
+            let place = format!("{} at level {}", path.display(), level.0);
+            let output = goldenscript::generate(&mut Script::at(level), &recorded)
+                .unwrap_or_else(|error| panic!("{place}: {error}"));
+            if level <= Level::FLOOR {
+                released_runs += 1;
+                compare(&output, &recorded, &format!("{place}: a released level must not change"));
+            } else if !is_updating() {
+                compare(&output, &recorded, &format!("{place}: run with UPDATE_GOLDENFILES=1"));
+            } else if output != recorded {
+                update(&path, first, &output);
+            }
         }
     }
+    assert!(released_runs >= RELEASED_RUNS_MIN, "only {released_runs} runs at released levels");
+}
+
+/// Returns the path of each script, and the last level for which it holds.
+fn scripts() -> Vec<(PathBuf, Level)> {
+    let mut scripts = Vec::new();
+    for path in entries(&Path::new(env!("CARGO_MANIFEST_DIR")).join("tests/scripts")) {
+        if path.is_file() {
+            scripts.push((path, Level::NEWEST));
+            continue;
+        }
+        let name = path.file_name().unwrap().to_str().unwrap();
+        let last = name.strip_prefix("until-").expect("a folder is named `until-N`");
+        let last = Level(last.parse().unwrap());
+        scripts.extend(entries(&path).into_iter().map(|script| (script, last)));
+    }
+    scripts
+}
+
+fn entries(folder: &Path) -> Vec<PathBuf> {
+    fs::read_dir(folder).unwrap().map(|entry| entry.unwrap().path()).collect()
+}
+
+fn first_level(script: &str) -> Option<Level> {
+    let (number, _) = script.strip_prefix("# From level ")?.split_once(".\n")?;
+    number.parse().ok().map(Level)
+}
+
+/// Compares line by line, so that a failure shows only the first difference.
+#[track_caller]
+fn compare(output: &str, recorded: &str, message: &str) {
+    for (number, (now, then)) in (1_usize..).zip(output.lines().zip(recorded.lines())) {
+        assert_eq!(now, then, "{message} (line {number})");
+    }
+    assert_eq!(output, recorded, "{message}");
+}
+
+/// Records a script's output at the unreleased level. If the script also holds for released
+/// levels, they keep the old text in a file of their own.
+fn update(path: &Path, first: Level, output: &str) {
+    if first <= Level::FLOOR {
+        let folder = path.with_file_name(format!("until-{}", Level::FLOOR.0));
+        let copy = folder.join(path.file_name().unwrap());
+        assert!(!copy.exists(), "{} already exists", copy.display());
+        fs::create_dir_all(&folder).unwrap();
+        fs::copy(path, &copy).unwrap();
+    }
+    let (_, rest) = output.split_once('\n').unwrap();
+    fs::write(path, format!("# From level {}.\n{rest}", Level::NEWEST.0)).unwrap();
 }

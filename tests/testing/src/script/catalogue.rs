@@ -79,7 +79,7 @@ impl<S: Store> Script<S> {
                 Action::SaleAllot(SaleAllot { id, allotment, quantity, note: None })
             }
             "settings" => self.settings_update(args)?,
-            "bootstrap" | "finalize" => {
+            "finalize" => {
                 Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2.0".into() })
             }
             "tick" => Action::Tick(Tick),

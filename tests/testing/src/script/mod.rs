@@ -4,9 +4,7 @@
 //! or in days: `14d`, and `14d-1` for a millisecond less. A prefix names the actor: `staff:` is an
 //! operator, `support:` and `admin:` have those roles, `node:` is the leader, and any other name is
 //! a customer. A command without a prefix is sent by an operator, or by the only actor that may
-//! send it. A script starts in a new cluster at the newest level. The scripts for levels 1 and 2
-//! start at level 1, where `bootstrap` creates a new level 2 cluster, and `finalize` an upgraded
-//! one.
+//! send it. A script starts in a new cluster. At level 1, `finalize` upgrades it to level 2.
 //!
 //! ```text
 //! product p price=1000 units=10
@@ -37,13 +35,17 @@ use firstcome_domain::invariant::Violation;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::stock::PoolId;
-use firstcome_domain::value::{Millis, Revision};
+use firstcome_domain::value::{Millis, Revision, Stamp};
 use firstcome_domain::view::View;
 use goldenscript::{ArgumentConsumer, Command as Line, Context};
 
 use self::args::{Fail, millis, take_receipt};
 use super::memory::{Lookups as _, Memory, Step};
 use crate::fixture;
+
+/// The revision of a new cluster at level 7. Scripts at later levels start there too. Otherwise each
+/// further raise would shift the order ids and numbers in their output, and need a copy of the script.
+const START_REVISION_MAX: Revision = Revision::new(6);
 
 /// A store of rows that a script can run against.
 pub trait Store {
@@ -95,26 +97,22 @@ pub struct Script<S> {
     decided: Revision,
 }
 
-impl<S: Store> Script<S> {
-    /// Creates a script runner at time 0, in a new cluster at the newest feature level.
-    pub fn new(store: S) -> Self {
-        Self::at(Level::NEWEST, store)
-    }
-
-    /// Creates a script runner at time 0, after raising `store` to the feature level `level`.
-    pub fn at(level: Level, mut store: S) -> Self {
+impl Script<Memory> {
+    /// Creates a script runner at time 0, in a new cluster at the feature level `level`.
+    pub fn at(level: Level) -> Self {
+        let mut store = Memory::new();
+        let now = Millis::new(0);
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
         for action in fixture::raises(level) {
-            store.step(&Command::new(actor, action), Millis::new(0));
+            store.step(&Command::new(actor, action), now);
         }
-        Self::at_level_1(store)
+        let revision = store.last().revision.min(START_REVISION_MAX);
+        store.apply(Stamp { revision, now }, &[]);
+        Self { store, now, ids: BTreeMap::new(), decided: Revision::new(0) }
     }
+}
 
-    /// A run at time 0 on an empty store.
-    pub const fn at_level_1(store: S) -> Self {
-        Self { store, now: Millis::new(0), ids: BTreeMap::new(), decided: Revision::new(0) }
-    }
-
+impl<S: Store> Script<S> {
     /// Returns the numeric id for a name in the script. A new name gets the next number.
     fn bits(&mut self, name: &str) -> u128 {
         let next = u128::try_from(self.ids.len()).unwrap_or(0).saturating_add(1);
@@ -143,7 +141,6 @@ impl<S: Store> Script<S> {
     fn actor(&mut self, prefix: &str) -> Actor {
         let role = match prefix {
             "node" => return Actor::Node,
-            "cluster" => return Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin },
             "support" => Role::Support,
             "staff" => Role::Operator,
             "admin" => Role::Admin,
@@ -256,9 +253,7 @@ impl<S: Store> goldenscript::Runner for Script<S> {
                 let receipt = take_receipt(&mut args);
                 let action = self.action(verb, &mut args)?;
                 args.reject_next()?;
-                let asker =
-                    if verb == "bootstrap" { Some("cluster") } else { context.prefix.as_deref() };
-                return Ok(self.propose(asker, receipt, action));
+                return Ok(self.propose(context.prefix.as_deref(), receipt, action));
             }
         }
         Ok(String::new())
