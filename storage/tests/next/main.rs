@@ -45,6 +45,11 @@ fn annotate(order: OrderId) -> Command {
     by_staff(Action::OrderAnnotate(OrderAnnotate { order, text }))
 }
 
+/// Returns the commands that raise a node from feature level 1 to `to`.
+fn raises(to: Level) -> impl Iterator<Item = Command> {
+    (2..=to.0).map(Level).map(raise)
+}
+
 /// Applies `command` one second after the last entry, and returns the decision.
 fn ask(node: &Node, command: Command) -> Decided {
     let applied = node.state.applied();
@@ -186,12 +191,9 @@ fn at_feature_level_2_the_next_release_stores_the_same_data_as_the_current_relea
 fn a_new_command_is_refused_below_its_feature_level_and_changes_nothing() {
     let (home, node) = at_level_1();
     let order = node.state.read(orders).unwrap().remove(0);
-    ask(&node, raise(Level::SECOND));
-    ask(&node, raise(Level::THIRD));
-    ask(&node, raise(Level::FOURTH));
-    ask(&node, raise(Level::FIFTH));
-    ask(&node, raise(Level::SIXTH));
-    ask(&node, raise(Level::SEVENTH));
+    for command in raises(Level::NEWEST) {
+        ask(&node, command);
+    }
     let before = node.state.applied().hash;
     let refused = outcome(&node, annotate(order.id));
     assert_eq!(refused, Outcome::Refused(Refusal::FeatureUnavailable { level: NOTES.0 }));
@@ -209,12 +211,9 @@ fn at_its_new_feature_level_the_next_release_writes_new_row_formats_and_still_re
     let bought = order_in(first.outcome().unwrap());
     assert_eq!(first.outcome.0[0], 1);
 
-    ask(&node, raise(Level::SECOND));
-    ask(&node, raise(Level::THIRD));
-    ask(&node, raise(Level::FOURTH));
-    ask(&node, raise(Level::FIFTH));
-    ask(&node, raise(Level::SIXTH));
-    ask(&node, raise(Level::SEVENTH));
+    for command in raises(Level::NEWEST) {
+        ask(&node, command);
+    }
     assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(NOTES.0)));
     assert_eq!(node.state.level(), NOTES);
     assert!(versions(&node).values().all(|version| *version == 1), "nothing is rewritten");
@@ -298,25 +297,15 @@ fn record(home: &Home, node: Node, name: &str) {
 }
 
 /// Fixture for the build without `next`: a node that stopped at level 1, with the raises up to
-/// level 8 in its log.
+/// the next level in its log.
 #[test]
-fn replaying_the_log_of_the_level_1_fixture_raises_the_node_to_feature_level_8() {
+fn replaying_the_log_of_the_level_1_fixture_raises_the_node_to_the_next_feature_level() {
     let home = Home::copy_of("v1/node");
     let node = home.open().unwrap();
     let old = &further(node.applied())[..20];
     let order = node.state.read(orders).unwrap().remove(0).id;
     let Committed { stamp, .. } = old[19];
-    let new = [
-        Level::SECOND,
-        Level::THIRD,
-        Level::FOURTH,
-        Level::FIFTH,
-        Level::SIXTH,
-        Level::SEVENTH,
-        NOTES,
-    ]
-    .map(raise);
-    let new = new.into_iter().chain([annotate(order), tick()]).map(Some);
+    let new = raises(NOTES).chain([annotate(order), tick()]).map(Some);
     let new: Vec<Committed> = (1..)
         .zip(new)
         .map(|(n, command)| committed(stamp.revision.get() + n, stamp.now.get(), command))
@@ -327,30 +316,27 @@ fn replaying_the_log_of_the_level_1_fixture_raises_the_node_to_feature_level_8()
     node.account_of(&old[..10]);
     record(&home, node, "level-1");
 
-    // Check that replaying the fixture's log reaches level 8.
+    // Check that replaying the fixture's log reaches the next level.
     let node = Home::copy_of("next/level-1");
     let node = node.open().unwrap();
     let logged = node.log.read(node.applied() + 1..u64::MAX, usize::MAX).unwrap();
     let entries: Vec<_> = logged.iter().map(|entry| unlogged(entry).unwrap()).collect();
-    assert_eq!(entries.len(), 19);
+    assert_eq!(entries.len(), 10 + new.len());
     node.account_of(&entries);
     assert_eq!(node.state.level(), NOTES);
     assert!(node.state.read(|view| view.get::<OrderNote>(order)).unwrap().is_some());
 }
 
-/// Fixture for the build without `next`: a node at level 8.
+/// Fixture for the build without `next`: a node at the next level.
 #[test]
-fn a_new_node_raised_to_feature_level_8_matches_the_recorded_fixture() {
+fn a_new_node_raised_to_the_next_feature_level_matches_the_recorded_fixture() {
     let home = Home::empty();
     let node = home.create();
-    node.apply(&committed(1, 1_000, Some(raise(Level::SECOND)))).unwrap();
-    node.apply(&committed(2, 1_000, Some(raise(Level::THIRD)))).unwrap();
-    node.apply(&committed(3, 1_000, Some(raise(Level::FOURTH)))).unwrap();
-    node.apply(&committed(4, 1_000, Some(raise(Level::FIFTH)))).unwrap();
-    node.apply(&committed(5, 1_000, Some(raise(Level::SIXTH)))).unwrap();
-    node.apply(&committed(6, 1_000, Some(raise(Level::SEVENTH)))).unwrap();
+    for (revision, command) in (1..).zip(raises(Level::NEWEST)) {
+        node.apply(&committed(revision, 1_000, Some(command))).unwrap();
+    }
     assert_eq!(outcome(&node, raise(NOTES)), Outcome::Done(Done::FeatureLevel(NOTES.0)));
-    record(&home, node, "level-8");
+    record(&home, node, "raised");
 }
 
 #[test]

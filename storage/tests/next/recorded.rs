@@ -1,9 +1,9 @@
 //! Helpers for the tests of the builds with and without the feature `next`: recorded data
 //! directories and snapshots, and one history of commands that both builds apply to them.
 //!
-//! The recorded files are in `tests/golden`. `v1` to `v7` hold what this release writes at each
-//! feature level (see `../storage/golden/mod.rs`), and `next` holds what the `next` build writes.
-//! To regenerate `next`, run
+//! The recorded files are in `tests/golden`. `vN` holds what this release writes at feature level
+//! N (see `../storage/golden/mod.rs`), and `next` holds what the `next` build writes. After adding
+//! a feature level, regenerate `next` with
 //! `UPDATE_GOLDENFILES=1 cargo test -p firstcome-storage --features next --test next fixture`.
 
 use std::fmt::Write as _;
@@ -35,9 +35,9 @@ pub(crate) fn updating() -> bool {
 }
 
 /// Returns the contents of a recorded text file. When updating, first overwrites it with `now`,
-/// unless it belongs to a released level (1 to 6).
+/// unless it belongs to a released level.
 pub(crate) fn recorded(name: &str, now: &str) -> String {
-    let is_released = (1..=6).any(|level| name.starts_with(&format!("v{level}/")));
+    let is_released = (1..=Level::FLOOR.0).any(|level| name.starts_with(&format!("v{level}/")));
     if updating() && !is_released {
         std::fs::create_dir_all(golden(name).parent().unwrap()).unwrap();
         std::fs::write(golden(name), now).unwrap();

@@ -1,5 +1,5 @@
 //! Reads the files that the build with the feature `next` wrote: at level 1 they work like this
-//! build's own, and at level 8 they are refused. `../next` writes them, and tests the other
+//! build's own, and at the next level they are refused. `../next` writes them, and tests the other
 //! direction.
 
 use firstcome_domain::kernel::version::Level;
@@ -9,21 +9,20 @@ use firstcome_storage::{Error, codec};
 
 use crate::recorded::{FILES, Home, Node, further, golden, unhex, unlogged};
 
-/// The version of the build that recorded the files.
-const NEXT: &str = "0.7.0-next";
-
 /// Asserts that the result is a `Foreign` error that names both releases.
 #[track_caller]
 fn foreign<T>(result: Result<T, Error>) {
     let error = result.err().expect("an error");
     let text = error.to_string();
     assert!(matches!(error, Error::Foreign { .. }), "{error:?}");
-    assert!(text.contains(NEXT) && text.contains(RELEASE), "{text}");
+    // The release that recorded the files. If it is an older one, regenerate them.
+    let next = format!("0.{}.0-next", Level::NEWEST.0);
+    assert!(text.contains(&next) && text.contains(RELEASE), "{text}");
 }
 
 #[test]
 fn a_directory_at_a_newer_feature_level_is_refused_and_its_state_is_not_modified() {
-    let home = Home::copy_of("next/level-8");
+    let home = Home::copy_of("next/raised");
     let before = FILES.map(|file| std::fs::read(home.path().join(file)).unwrap());
     foreign(Inspection::open(&home.path()));
     let after = FILES.map(|file| std::fs::read(home.path().join(file)).unwrap());
@@ -53,7 +52,7 @@ fn a_feature_level_1_directory_from_the_next_release_opens_and_gives_the_expecte
     sound();
 }
 
-/// Replays the entries of a level 8 leader. The raise to level 8 is the last that can be decoded.
+/// Replays the entries of a leader at the next level. Its raise is the last that can be decoded.
 #[test]
 fn log_entries_of_an_unsupported_feature_level_stop_the_node_without_changing_its_data() {
     let home = Home::copy_of("next/level-1");
@@ -76,11 +75,12 @@ fn log_entries_of_an_unsupported_feature_level_stop_the_node_without_changing_it
                 Err(error) => break error,
             }
         };
-        assert_eq!(done.len(), 16, "those at levels 1 to 7 were applied");
+        let known_raises = usize::from(Level::NEWEST.0 - 1);
+        assert_eq!(done.len(), 10 + known_raises, "those at known levels were applied");
         assert!(matches!(raise, Error::Foreign { .. }));
         foreign(Err::<(), _>(raise));
         // The entry after the raise cannot even be decoded.
-        let unknown = read.next().unwrap().expect_err("a command of level 8");
+        let unknown = read.next().unwrap().expect_err("a command of the next level");
         assert!(matches!(unknown, Error::Foreign { .. }), "{unknown:?}");
         assert!(unknown.to_string().contains(RELEASE), "{unknown}");
         // The state now refuses checkpoints and reads too.
@@ -101,10 +101,9 @@ fn fresh() -> (Home, Node) {
 }
 
 #[test]
-fn a_snapshot_from_the_next_release_installs_at_feature_level_1_but_is_refused_at_unknown_level_8()
-{
+fn a_snapshot_from_the_next_release_installs_at_feature_level_1_but_is_refused_at_the_next_level() {
     let (home, node) = fresh();
-    foreign(node.install(&unhex("next/level-8.hex")));
+    foreign(node.install(&unhex("next/raised.hex")));
     assert_eq!(node.state.applied().revision, None);
     node.install(&unhex("next/level-1.hex")).unwrap();
     assert_eq!(node.state.level(), Level::FIRST);
@@ -112,7 +111,7 @@ fn a_snapshot_from_the_next_release_installs_at_feature_level_1_but_is_refused_a
     let tenth = expected.lines().nth(9).unwrap();
     let applied = node.state.applied();
     assert!(tenth.starts_with(&format!("{} {:032x}", node.applied(), applied.hash.0)));
-    foreign(node.install(&unhex("next/level-8.hex")));
+    foreign(node.install(&unhex("next/raised.hex")));
     assert_eq!(node.state.applied(), applied);
     node.close();
     assert_eq!(Inspection::open(&home.path()).unwrap().check().unwrap(), []);

@@ -4,8 +4,8 @@
 //! `golden/v1` is what feature level 1 stores: `values.hex` holds one encoded value per line,
 //! `snapshot.hex` a snapshot, `node/` a whole directory, and `further.txt` the state hashes of a
 //! history that continues from it. `golden/v2` has the same for level 2, except `node/`.
-//! `golden/v3` to `golden/v7` have the values of levels 3 to 7. Levels 1 to 6 are released, so
-//! nothing rewrites them. For a level that is not released,
+//! Each later level that changes a format has its values in `golden/vN`. Levels up to
+//! `Level::FLOOR` are released, so nothing rewrites them. For a level that is not released,
 //! `UPDATE_GOLDENFILES=1 cargo test --workspace --test storage golden` writes its folder.
 
 mod values;
@@ -82,13 +82,19 @@ fn values_at_feature_level_6_encode_to_the_bytes_in_the_golden_file() {
 
 #[test]
 fn values_at_feature_level_7_encode_to_the_bytes_in_the_golden_file() {
-    compare("v7/values.hex", &level7::all());
+    compare("v7/values.hex", &level7::all(Level::SEVENTH));
+}
+
+/// The first value that a later level adds or changes needs a module and a folder for that level.
+#[test]
+fn values_at_the_newest_feature_level_encode_as_at_feature_level_7() {
+    compare("v7/values.hex", &level7::all(Level::NEWEST));
 }
 
 /// Without a golden value, the encoding of a row type or a command could change unnoticed.
 #[test]
 fn every_table_and_every_command_has_golden_bytes() {
-    let values = level7::all().encoded;
+    let values = level7::all(Level::NEWEST).encoded;
     for table in TABLES {
         assert!(values.iter().any(|(name, _)| name == table.name), "{}", table.name);
     }

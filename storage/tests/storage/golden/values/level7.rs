@@ -9,8 +9,8 @@ use firstcome_testing::samples::{
 use super::*;
 
 /// Every value with its name, encoded.
-pub(crate) fn all() -> Values {
-    let mut values = level6::all(Level::SEVENTH);
+pub(crate) fn all(level: Level) -> Values {
+    let mut values = level6::all(level);
     let all = &mut values;
     let (reopening, lost_payment) = level_7_rows();
     add_row(all, &reopening);

@@ -1,4 +1,4 @@
-//! Values of feature level 1; new ones go into [`level7`].
+//! Values of feature level 1; new ones go into a module for the level that adds them.
 //!
 //! One value of every kind that is stored or proposed, each field different from its neighbours.
 
