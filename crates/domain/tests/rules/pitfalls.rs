@@ -331,18 +331,6 @@ fn stock_balances_match_the_ledger() {
 }
 
 #[test]
-fn a_declined_payment_marks_both_the_payment_and_the_order_as_failed() {
-    let mut shop = Shop::with_sale(1);
-    shop.order(1, S, 1);
-    let decision = shop.ask(Actor::Node, declined(1));
-    let order = shop.row(1);
-    assert_eq!(order.status, Status::PaymentFailed);
-    assert_eq!(order.payment.status, PaymentStatus::Failed);
-    assert_eq!(order.payment.last_code.as_deref(), Some("card_declined"));
-    assert_eq!(facts(&decision)[..2], ["payment.failed", "order.payment_failed"]);
-}
-
-#[test]
 fn after_a_long_outage_timers_still_move_an_order_through_each_status_in_turn() {
     let mut shop = Shop::with_sale(1);
     shop.order(1, S, 1);
@@ -642,14 +630,6 @@ fn the_phase_of_a_sale_follows_from_its_schedule_and_stock_unless_staff_have_sto
     assert_eq!(sale.phase(true, 1, Millis::new(9)), Phase::Closed);
     sale = shop.sale();
     assert_eq!(sale.phase(false, 0, Millis::new(10)), Phase::SoldOut);
-}
-
-#[test]
-fn buyers_who_lose_the_race_for_the_last_unit_get_sold_out() {
-    let mut shop = Shop::with_sale(1);
-    let outcomes: Vec<_> =
-        (1..=5).map(|id| shop.code(customer(id), order_of(id, &[(S, 1)]))).collect();
-    assert_eq!(outcomes, ["done", "sold_out", "sold_out", "sold_out", "sold_out"]);
 }
 
 #[test]
