@@ -169,8 +169,8 @@ async function poll(page, refused) {
     const answer = await fetch(`/v1/sales/${page.dataset.sale}/line?consistency=local`, { signal: AbortSignal.timeout(10_000) }).catch(() => {});
     const line = answer?.ok && (await answer.json().catch(() => {}));
     seconds = nextInterval(answer, seconds);
-    // The sale is withdrawn, or the cluster's feature level has no line.
-    const isMissing = [404, 409].includes(answer?.status);
+    // The sale is withdrawn.
+    const isMissing = answer?.status === 404;
     if ((line || isMissing) && isCurrent()) showOrRenew(page, line?.brief);
   }
   if (isCurrent()) watch();

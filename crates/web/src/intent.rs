@@ -144,7 +144,7 @@ pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
         div.intent {
             p { (promise) }
             div.item {
-                @if !picture.is_empty() { img src=(picture::thumbnail(v, picture)) alt=""; }
+                @if !picture.is_empty() { img src=(picture::thumbnail(picture)) alt=""; }
                 p {
                     strong { (intent.field("name")) @if !is_reminder { " × " (intent.field("quantity")) } }
                     @if let Some(price) = price { br; (text!(v, "intent-each", price = money(v, &price))) }

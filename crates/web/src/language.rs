@@ -51,14 +51,13 @@ fn here(v: &Visit) -> String {
 }
 
 /// Saves the submitted language in a cookie, and redirects back. For a logged-in buyer, also saves
-/// it in their account if the feature level allows, so that their mail uses it. Returns 404 if the
-/// shop does not offer the language. Fails if the account cannot be updated, unless that is because
-/// the login has ended.
+/// it in their account, so that their mail uses it. Returns 404 if the shop does not offer the
+/// language. Fails if the account cannot be updated, unless that is because the login has ended.
 pub(crate) async fn choose(v: &Visit) -> Result<Page, PageError> {
     let chosen = offered(&v.shop, v.form_value("language")).ok_or(PageError::NotFound)?;
     v.cookies.lock().keep_language(chosen.tag());
     let language = Some(Locale::among(&[chosen], v.locale.tag()).tag().to_owned());
-    if v.tokens().refresh.is_some() && v.shop.offers_field(op::update_me::OPERATION, "language") {
+    if v.tokens().refresh.is_some() {
         let change = ProfileChange { name: None, phone: None, language };
         match v.send(op::update_me(&change)).await {
             Ok(_) | Err(PageError::Unauthenticated) => {}

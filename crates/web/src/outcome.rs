@@ -45,11 +45,7 @@ impl Outcome {
     pub(crate) async fn of_drawn(v: &Visit, line: &str) -> Result<Self, PageError> {
         match v.get_local(op::get_draw_outcome(line)).await {
             Err(error) if error.code() == Some(Code::NotDisclosed) => Ok(Self::Undisclosed),
-            Err(error)
-                if matches!(error.code(), Some(Code::NotFound | Code::FeatureUnavailable)) =>
-            {
-                Ok(Self::Missing)
-            }
+            Err(error) if error.code() == Some(Code::NotFound) => Ok(Self::Missing),
             read => Ok(Self::Signed(read?)),
         }
     }

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 
 use firstcome_api_types::image::{self, ProductImageBody};
 use firstcome_api_types::variant::Options;
-use firstcome_domain::{Feature, ImageId};
+use firstcome_domain::ImageId;
 use maud::{Markup, html};
 
 use crate::visit::Visit;
@@ -34,26 +34,24 @@ pub(super) fn option<'a>(
     pictured.first()?.0.keys().filter_map(values).min().map(|(_, name)| name)
 }
 
-/// Returns the URL of an uploaded picture's small size. External pictures have only one size.
+/// Returns the URL of a picture's small size.
 pub(super) fn small(url: &str) -> String {
-    if uploaded_id(url).is_some() { format!("{url}?size=small") } else { url.to_owned() }
+    sized(url, "small")
 }
 
-/// Returns the URL of a picture's thumbnail, for a square of up to 80 CSS pixels. Uses the small
-/// size if the feature level has no thumbnails, and leaves an external picture's URL unchanged.
-pub(super) fn thumbnail(v: &Visit, url: &str) -> String {
-    if has_sizes(v, url) { format!("{url}?size=thumbnail") } else { small(url) }
+/// Returns the URL of a picture's thumbnail, for a square of up to 80 CSS pixels.
+pub(super) fn thumbnail(url: &str) -> String {
+    sized(url, "thumbnail")
 }
 
-/// Returns the URL of a picture's large size, or the original URL if it has no sizes.
-pub(super) fn large(v: &Visit, url: &str) -> String {
-    if has_sizes(v, url) { format!("{url}?size=large") } else { url.to_owned() }
+/// Returns the URL of a picture's large size.
+pub(super) fn large(url: &str) -> String {
+    sized(url, "large")
 }
 
-/// Checks whether a picture's thumbnail and large size can be requested. It must be uploaded, and
-/// the feature level must guarantee that every node supports those sizes.
-fn has_sizes(v: &Visit, url: &str) -> bool {
-    v.shop.level.has(Feature::PictureSizes) && uploaded_id(url).is_some()
+/// Adds `size` to the URL of an uploaded picture. External pictures have only one size.
+fn sized(url: &str, size: &str) -> String {
+    if uploaded_id(url).is_some() { format!("{url}?size={size}") } else { url.to_owned() }
 }
 
 /// Renders a responsive `img` whose CSS width on a large screen is `width`. `is_lazy` defers loading. On
@@ -64,7 +62,7 @@ pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool)
     let (wide, high) = id.and_then(|id| v.host.picture_size(id)).unwrap_or((800, 800));
     html! {
         img src=(url) alt=(alt) width=(wide) height=(high) loading=[is_lazy.then_some("lazy")]
-            srcset=[id.map(|_| format!("{} 800w, {} 1600w", small(url), large(v, url)))]
+            srcset=[id.map(|_| format!("{} 800w, {} 1600w", small(url), large(url)))]
             sizes=[id.map(|_| format!("(max-width: 30rem) 200px, (max-height: 30rem) 200px, {width}"))];
     }
 }

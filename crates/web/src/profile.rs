@@ -17,8 +17,7 @@ use parking_lot::RwLock;
 use crate::accent::Color;
 use crate::provider_limit::ProviderLimit;
 
-/// The shop's profile, with this node's configuration as defaults for unset values. Below feature level
-/// 2, the stored profile is empty.
+/// The shop's profile, with this node's configuration as defaults for unset values.
 pub(crate) struct Profile {
     pub(crate) name: String,
     pub(crate) zone: Zone,
@@ -43,11 +42,6 @@ pub(crate) struct Profile {
 }
 
 impl Profile {
-    /// Returns whether the cluster's feature level supports this API operation.
-    pub(crate) fn offers(&self, operation: &Operation) -> bool {
-        operation.missing_feature(self.level, |_| false).is_none()
-    }
-
     /// Returns whether the cluster's feature level supports calling the API `operation` with the request
     /// field `name`. For a nested name such as `seller.email`, only the top-level field is checked.
     pub(crate) fn offers_field(&self, operation: &Operation, name: &str) -> bool {
@@ -105,7 +99,7 @@ pub(crate) struct ProfileSource {
 impl ProfileSource {
     pub(crate) fn new(host: Arc<dyn Host>) -> Self {
         let defaults = host.defaults();
-        let empty = with_defaults(ShopBody::default(), (Level::FIRST, (0, 0), false), &defaults);
+        let empty = with_defaults(ShopBody::default(), (Level::FLOOR, (0, 0), false), &defaults);
         Self { host, defaults, latest: RwLock::new(empty) }
     }
 

@@ -56,7 +56,6 @@ console-all = Alle
 console-audit-broken = Die Kette ist bei Eintrag { $entry } unterbrochen
 console-audit-verified = Kette geprüft: Einträge { $first }–{ $last }
 console-audit-verify-hint = So prüfen Sie das ganze Protokoll von außen: { $command }
-console-catalogue-start-with-product = Mit einem Produkt beginnen
 console-call-off = Verkauf absagen
 console-call-off-orders = Bestellungen, deren Artikel aus diesem Verkauf storniert und, falls bezahlt, erstattet werden: { $count }. Versandte Artikel bleiben bestehen, ebenso andere Artikel bezahlter Bestellungen.
 console-call-off-line = Wartelistenplätze, die verfallen: { $count }.
@@ -344,7 +343,6 @@ console-attention-seen = { $count ->
 }
 console-order-reinstated = Diese Bestellung wurde wiederhergestellt. Geld, das Sie hier verbuchen, ist daher zu erstatten. Verbuchen Sie Überweisungen bei der neuen Bestellung, auch wenn sie diese hier nennen:
 console-late-transfer = Verspätete Überweisung verbuchen
-console-late-transfer-note = Das Geld bezahlt diese Bestellung nicht. Es wird als offene Erstattung geführt, und der Käufer erfährt, dass er es zurückerhält.
 console-transfer-time = Käufer können per Überweisung zahlen, haben dafür aber nur { $time } Zeit. Eine Überweisung dauert einen Tag oder länger, die Bestellungen würden also vorher ablaufen.
 checklist-transfer-time = Käufer können per Überweisung zahlen, haben dafür aber weniger als einen Tag, sodass ihre Bestellungen vorher ablaufen. Verlängern Sie die Zahlungsfrist in den Einstellungen und in jedem Verkauf, der eine eigene hat.
 console-retry-refunds = Alle fehlgeschlagenen Erstattungen wiederholen

@@ -72,6 +72,5 @@ drop-last-is-pre-order = Der letzte Drop ist eine Vorbestellung mit Versand ab {
 drop-date-or-stock = Geben Sie entweder ein Datum an, oder wählen Sie „Auf Lager“.
 word-in_stock = Auf Lager
 drop-in-stock-hint = Bestellungen können sofort versandt werden.
-drop-own-prices-lost = Einige Größen hatten im letzten Drop einen eigenen Preis, der nicht übernommen wird. Setzen Sie ihn vor dem Start auf der Seite des Verkaufs.
 next-drop-mail-other-sizes = Die Größe oder Variante, die Sie gewählt hatten, ist nicht dabei.
 drop-close-pre-order = Die unverkauften Stück ({ $number }) gehen ohne Versanddatum in den Bestand zurück, sodass Umtausch und späte Überweisungen sie nehmen können. Korrigieren Sie den Bestand, wenn sie nicht hergestellt werden.

@@ -54,7 +54,6 @@ word-import-note-mixed_shipping = Nur einige Varianten müssen versandt werden. 
 word-import-note-not_for_sale = Übersprungen: Preis, Variante oder Option fehlt, oder es ist ein gruppiertes oder externes Produkt.
 word-import-note-picture_only = Übersprungen: Die Zeile enthält nur ein weiteres Bild.
 word-import-note-no_tracking_no = Übersprungen: Die Zeile hat keine Sendungsnummer.
-word-import-note-carrier_ignored = Der Versanddienstleister wurde ignoriert: Er lässt sich erst speichern, wenn das Upgrade abgeschlossen ist.
 word-import-note-row_of_sums = Übersprungen: Das ist eine Summenzeile.
 word-import-note-option_list = Die Option sieht wie eine Liste aus, wurde aber als ein Wert übernommen. Jede Variante braucht eine eigene Zeile.
 word-import-note-cleaned = Aus einem Text wurden Steuerzeichen entfernt.

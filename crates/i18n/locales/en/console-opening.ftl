@@ -5,13 +5,11 @@ console-admission-draw-needs-time = A draw needs an opening in the future, so th
 console-admission-entries-late = Choose a time before the opening.
 console-admission-entries-need-draw = Only a draw takes entries. Choose a draw, or leave this empty.
 console-admission-waitlist-needed = A sale with a draw always has a waitlist.
-console-admission-entered = Buyers have entered the draw, so it can no longer be changed, and neither can the opening time.
 
 console-pace-proposal = Proposed: { $pace }. { $provider } allows { $rate } requests a second ({ $setting }), and a payment uses { $calls } of them. The shop stays 3% below that limit.
 console-pace-no-limit = No payment provider has a rate limit here (payments.*.rate), so there is no value to propose.
 
 console-edit-access-note = From now on, orders and entries need a code. Make the codes on the page of the sale.
-console-edit-draw-note = Buyers enter before the opening, and the sale has a waitlist. After the first entry, the draw and the opening time are fixed.
 console-edit-limit-by-note = This counts for later orders and entries. Existing ones stay.
 
 console-line-draw-title = The draw and the line

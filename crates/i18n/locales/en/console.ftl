@@ -60,7 +60,6 @@ console-audit-broken = The chain is broken at entry { $entry }
 console-audit-verified = Chain verified: entries { $first }–{ $last }
 console-audit-verify-hint = To check the whole log from outside: { $command }
 
-console-catalogue-start-with-product = Start with a product
 console-call-off = Call the sale off
 console-call-off-orders = Orders whose units of this sale will be canceled, and refunded if paid: { $count }. Shipped units stay, and so do other items of paid orders.
 console-call-off-line = Places in line that will end: { $count }.
@@ -384,7 +383,6 @@ console-attention-seen = { $count ->
 }
 console-order-reinstated = This order was reinstated, so money that you record here is owed back. Record transfers on the new order, even if they name this one:
 console-late-transfer = Record a late transfer
-console-late-transfer-note = The money does not pay for this order. It is listed as owed, and the buyer is told that it comes back.
 console-transfer-time = Buyers are offered a bank transfer, but have only { $time } to pay. A transfer takes a day or more, so their orders would expire first.
 checklist-transfer-time = Buyers are offered a bank transfer with under a day to pay, so their orders expire first. Raise the time to pay in the settings, and in each sale that has its own.
 console-retry-refunds = Retry all failed refunds

@@ -75,6 +75,5 @@ drop-last-is-pre-order = The last drop is a pre-order that ships from { $date }.
 drop-date-or-stock = Enter a date, or else choose “In stock”.
 word-in_stock = In stock
 drop-in-stock-hint = Its orders can ship at once.
-drop-own-prices-lost = Some sizes had a price of their own in the last drop, and that is not copied. Set it on the sale’s page before it opens.
 next-drop-mail-other-sizes = It does not have the size or version that you had chosen.
 drop-close-pre-order = Its unsold units ({ $number }) return to stock without their shipping date, so exchanges and late transfers can take them. Adjust the stock if they will not be made.

@@ -60,7 +60,6 @@ word-import-note-mixed_shipping = Only some variants need shipping. Here, all of
 word-import-note-not_for_sale = Skipped: it has no price, no variant or no option, or is a grouped or external product.
 word-import-note-picture_only = Skipped: the line has only a further picture.
 word-import-note-no_tracking_no = Skipped: the line has no tracking number.
-word-import-note-carrier_ignored = The carrier was ignored: it can be stored once the upgrade is finalized.
 word-import-note-row_of_sums = Skipped: the line is a row of sums.
 word-import-note-option_list = The option looks like a list, and was taken as one value. Several variants need a line each.
 word-import-note-cleaned = Control characters were removed from a text.

@@ -5,13 +5,11 @@ console-admission-draw-needs-time = 추첨을 하려면 구매자가 미리 응�
 console-admission-entries-late = 판매 시작보다 이른 시각을 선택하세요.
 console-admission-entries-need-draw = 응모는 추첨에서만 받습니다. 추첨을 선택하거나 이 칸을 비워 두세요.
 console-admission-waitlist-needed = 추첨 판매에서는 대기 신청을 끌 수 없습니다.
-console-admission-entered = 이미 응모한 구매자가 있어 추첨 방식과 시작 시각은 바꿀 수 없습니다.
 
 console-pace-proposal = 권장값은 { $pace }입니다. { $provider }의 한도는 초당 요청 { $rate }건({ $setting })이고, 결제 한 번에 그중 { $calls }건을 씁니다. 한도보다 3% 낮게 잡은 값입니다.
 console-pace-no-limit = 요청 한도(payments.*.rate)가 설정된 결제 대행사가 없어 권장값이 없습니다.
 
 console-edit-access-note = 이제부터 주문과 응모에 입장 코드가 필요합니다. 코드는 판매 페이지에서 만드세요.
-console-edit-draw-note = 구매자는 시작 전에 응모하고, 대기 신청이 켜집니다. 첫 응모가 들어오면 추첨 방식과 시작 시각은 바꿀 수 없습니다.
 console-edit-limit-by-note = 이후의 주문과 응모부터 적용됩니다. 기존 주문과 응모는 유지됩니다.
 
 console-line-draw-title = 추첨과 대기열

@@ -60,7 +60,6 @@ console-audit-broken = 체인이 끊어진 항목: { $entry }
 console-audit-verified = 체인 검증 완료: 항목 { $first }–{ $last }
 console-audit-verify-hint = 외부에서 전체 기록 검증: { $command }
 
-console-catalogue-start-with-product = 상품부터 만들기
 console-call-off = 판매 취소
 console-call-off-orders = 이 판매의 수량이 취소 및 환불될 주문: { $count }건. 발송된 수량과 결제된 주문의 다른 상품은 유지됩니다.
 console-call-off-line = 종료될 대기: { $count }건.
@@ -366,7 +365,6 @@ word-hint-show_customers = 페이지를 열 때마다 감사 기록에 남습니
 console-attention-seen = { $count }건 확인 완료
 console-order-reinstated = 복원된 주문이므로 여기에 기록한 입금액은 환불 대상이 됩니다. 이 주문 번호로 입금되었더라도 새 주문에 기록해 주세요:
 console-late-transfer = 늦은 입금 기록
-console-late-transfer-note = 이 주문의 결제로 처리되지 않습니다. 환불할 금액으로 표시되고 구매자에게 환불 안내가 발송됩니다.
 console-transfer-time = 계좌이체를 안내하고 있지만 결제 기한이 { $time }뿐입니다. 입금 확인에는 하루 이상 걸릴 수 있어 주문이 먼저 만료됩니다.
 checklist-transfer-time = 계좌이체를 안내하고 있지만 결제 기한이 하루보다 짧아 주문이 먼저 만료됩니다. 설정과 각 판매에서 결제 기한을 늘려 주세요.
 console-retry-refunds = 실패한 환불 모두 다시 시도

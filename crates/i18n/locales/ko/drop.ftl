@@ -65,6 +65,5 @@ drop-last-is-pre-order = 지난 드롭은 { $date }부터 발송하는 예약 �
 drop-date-or-stock = 날짜를 입력하거나, 날짜 없이 “재고 있음”을 선택하세요.
 word-in_stock = 재고 있음
 drop-in-stock-hint = 주문을 바로 발송할 수 있습니다.
-drop-own-prices-lost = 지난 드롭에서 일부 사이즈에 따로 정한 가격은 복사되지 않습니다. 오픈 전에 판매 페이지에서 설정하세요.
 next-drop-mail-other-sizes = 이번 드롭에는 선택하셨던 사이즈나 옵션이 없습니다.
 drop-close-pre-order = 판매되지 않은 수량({ $number }개)은 발송 예정일 없이 재고로 돌아가며, 교환이나 늦은 입금에 사용될 수 있습니다. 생산하지 않을 예정이면 재고를 조정해 주세요.

@@ -60,7 +60,6 @@ word-import-note-mixed_shipping = 일부 옵션 상품만 배송이 필요하지
 word-import-note-not_for_sale = 건너뜀: 가격이나 옵션이 없거나, 그룹 상품 또는 외부 상품입니다.
 word-import-note-picture_only = 건너뜀: 추가 사진만 있는 행입니다.
 word-import-note-no_tracking_no = 건너뜀: 운송장 번호가 없는 행입니다.
-word-import-note-carrier_ignored = 택배사는 무시했습니다. 업그레이드를 완료한 뒤에 저장할 수 있습니다.
 word-import-note-row_of_sums = 건너뜀: 합계 행입니다.
 word-import-note-option_list = 옵션이 목록처럼 보이지만 하나의 값으로 가져옵니다. 여러 옵션은 행을 나누어 적으세요.
 word-import-note-cleaned = 텍스트에서 제어 문자를 제거했습니다.

@@ -4,7 +4,6 @@
 //! `limit_by`, which says how buyers are identified for purchase limits. [`to_form`] and [`to_request`]
 //! convert between those and the API's fields.
 
-use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::sale::admission::ADMIT_PER_SECOND;
@@ -43,14 +42,11 @@ pub(super) const SETTING: Field =
 /// by name. With `is_mode`, renders only the choice between first come, first served and a lottery draw.
 /// Without it, renders all the other fields.
 ///
-/// Fields that the cluster does not support are left out. The admission rate, and the `limit_by` choices
-/// that identify buyers by a claim in a login token, appear only if they are already set. Staff can set
-/// them when they edit the sale.
+/// The admission rate, and the `limit_by` choices that identify buyers by a claim in a login token,
+/// appear only if they are already set. Staff can set them when they edit the sale.
 pub(super) fn inputs(v: &Visit, is_mode: bool, value: &dyn Fn(&str) -> String) -> Markup {
-    let is_offered = |field: &&Field| {
-        (field.0 == MODE.0) == is_mode && v.shop.offers_field(op::create_sale::OPERATION, field.0)
-    };
-    html! { @for field in OPENING.iter().chain(TERMS).filter(is_offered) {
+    let is_wanted = |field: &&Field| (field.0 == MODE.0) == is_mode;
+    html! { @for field in OPENING.iter().chain(TERMS).filter(is_wanted) {
         @let text = value(field.name());
         @if field.0 == LIMIT_BY.0 && !text.contains("claim") { (PLAIN_LIMIT_BY.input(v, &text, false)) }
         @else if field.0 != PACE.0 || !text.is_empty() { (field.input(v, &text, false)) }

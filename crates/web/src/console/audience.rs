@@ -7,7 +7,6 @@ use firstcome_api_types::operation::Request;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::stock::StockBody;
-use firstcome_domain::Feature;
 use serde::de::DeserializeOwned;
 
 use super::stock;
@@ -42,11 +41,7 @@ pub(super) fn of_price(product: &ProductBody) -> u64 {
 }
 
 /// Counts the people on the waitlists of all products, and of the sales for which `counts` is true.
-/// Returns 0 if the cluster's feature level is too old to send mail to the people on a waitlist.
 pub(super) async fn of_shop(v: &Visit, counts: fn(&SaleBody) -> bool) -> Result<u64, PageError> {
-    if !v.shop.level.has(Feature::Mailings) {
-        return Ok(0);
-    }
     let sales = all(v, op::list_sales()).await?;
     let products = all(v, op::list_products()).await?;
     let in_sales = sales.iter().filter(|sale| counts(sale)).map(|sale| waiting(&sale.stock));

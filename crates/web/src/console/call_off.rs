@@ -14,10 +14,10 @@ use crate::format::number;
 use crate::page::Page;
 use crate::visit::Visit;
 
-/// Checks whether the visitor can call this sale off, which cancels its orders: the operation is
-/// available, the visitor is an admin, and the sale is not called off yet.
+/// Checks whether the visitor can call this sale off, which cancels its orders: the visitor is an
+/// admin, and the sale is not called off yet.
 pub(super) async fn is_offered(v: &Visit, sale: &SaleBody) -> bool {
-    v.offers(op::call_off_sale::OPERATION)
+    v.may(op::call_off_sale::OPERATION)
         && sale.called_off_at.is_none()
         && require_admin(v).await.is_ok()
 }

@@ -37,7 +37,7 @@ pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody])
         let is_draft = sale.draft || product.is_some_and(|it| it.draft);
         let numbers = sale.stock.numbers.unwrap_or_default();
         [
-            html! { a.pictured href={ "/console/sales/" (sale.id) } { (thumbnail(v, product)) (sale.title) } },
+            html! { a.pictured href={ "/console/sales/" (sale.id) } { (thumbnail(product)) (sale.title) } },
             stock::sale_state(v, sale, is_draft),
             time(v, &sale.opens_at),
             cell(numbers.available),
@@ -52,9 +52,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     let filter = v.query_string(&["q", "status"]);
     let page = v.page(op::list_products(), 50, &["q", "status"]).linearizable();
     let mut products = or_nothing(v.send(page).await)?;
-    if let Some(text) = v.query_param("q").filter(|_| products.data.is_empty())
-        && v.shop.offers_field(op::list_products::OPERATION, "sku")
-    {
+    if let Some(text) = v.query_param("q").filter(|_| products.data.is_empty()) {
         products = or_nothing(v.send(op::list_products().query("sku", text)).await)?;
     }
     let in_sales = available_in_sales(v).await?;
@@ -62,7 +60,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
         let available = stock::total(it).available + in_sales.get(&it.id).copied().unwrap_or_default();
         [
             html! {
-                a.pictured href={ "/console/products/" (it.id) } { (thumbnail(v, Some(it))) (it.name) }
+                a.pictured href={ "/console/products/" (it.id) } { (thumbnail(Some(it))) (it.name) }
                 @if !it.variants.is_empty() { " " small { (text!(v, "console-product-variants", count = it.variants.len())) } }
             },
             product::status(v, it, available),
@@ -74,7 +72,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
     let menu = html! {
         (action::button_filled(v, "products", v.path(), &defaults))
         (import::button(v, "products"))
-        @if v.offers(op::list_images::OPERATION) { a href="/console/pictures" { (text!(v, "pictures-title")) } }
+        @if v.may(op::list_images::OPERATION) { a href="/console/pictures" { (text!(v, "pictures-title")) } }
     };
     let body = html! {
         (search(v, ("q", &text!(v, "console-products-search")), ("status", &["available", "out_of_stock", "discontinued"])))
@@ -98,7 +96,7 @@ async fn available_in_sales(v: &Visit) -> Result<BTreeMap<String, u64>, PageErro
     Ok(units)
 }
 
-fn thumbnail(v: &Visit, product: Option<&ProductBody>) -> Markup {
-    let url = product.and_then(|it| it.image_url.as_deref()).map(|url| picture::thumbnail(v, url));
+fn thumbnail(product: Option<&ProductBody>) -> Markup {
+    let url = product.and_then(|it| it.image_url.as_deref()).map(picture::thumbnail);
     html! { span.picture { @if let Some(url) = url { img src=(url) alt="" loading="lazy"; } } }
 }

@@ -59,7 +59,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 /// Fetches the unexpired invitations for hosts to join the cluster, and renders them as a table
 /// with the command that revokes one. Renders nothing if there are none, or they cannot be listed.
 async fn invitations(v: &Visit) -> Markup {
-    let listed = if v.offers(op::list_invitations::OPERATION) {
+    let listed = if v.may(op::list_invitations::OPERATION) {
         v.send(op::list_invitations().local()).await.ok()
     } else {
         None

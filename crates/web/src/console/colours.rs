@@ -3,7 +3,6 @@
 use firstcome_api_types::op;
 use firstcome_api_types::product::{NewProductImage, ProductBody, ProductChange, ProductImageBody};
 use firstcome_api_types::variant::ProductVariantBody;
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -74,9 +73,7 @@ fn colours(product: &ProductBody) -> Vec<Colour<'_>> {
 /// Returns whether the product has colour variants, and the visitor may assign pictures to those
 /// colours.
 pub(super) fn is_offered(v: &Visit, product: &ProductBody) -> bool {
-    v.shop.level.has(Feature::VariantImages)
-        && v.may(op::update_product::OPERATION)
-        && option(product).is_some()
+    v.may(op::update_product::OPERATION) && option(product).is_some()
 }
 
 /// Renders a picture field for each colour, with the submitted pictures or else the current ones.

@@ -4,7 +4,6 @@
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderStatus;
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::html;
 
@@ -55,7 +54,7 @@ pub(super) fn units_left(order: &OrderBody) -> Vec<u32> {
 /// Returns the refund in minor currency units for `units`, which has a count for each order line. The
 /// refund is the price of those units, plus the shipping fee if nothing is left to ship. If they are all
 /// of the order's remaining units, it is the whole refundable amount.
-pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
+pub(super) fn amount_for(order: &OrderBody, units: &[u32]) -> i64 {
     if units == units_left(order) {
         // The buyer keeps nothing, so all remaining money goes back, including shipping.
         return order.payment.refundable.amount;
@@ -63,7 +62,7 @@ pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
     let lines = order.lines.iter().zip(units);
     let prices = lines.map(|(line, units)| line.unit_price.amount.saturating_mul((*units).into()));
     let price = prices.fold(0, i64::saturating_add);
-    let with_fee = price.saturating_add(needless_fee(v, order, units));
+    let with_fee = price.saturating_add(needless_fee(order, units));
     // Cap the shipping fee at the money that is left to refund. Do not cap the price of the units, so
     // that the caller can refuse a refund that is too large.
     with_fee.min(order.payment.refundable.amount).max(price)
@@ -71,13 +70,12 @@ pub(super) fn amount_for(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
 
 /// Returns the shipping fee to refund along with `units` (a count per line): the whole fee if a
 /// paid, unshipped order then has nothing left to ship, and otherwise 0.
-fn needless_fee(v: &Visit, order: &OrderBody, units: &[u32]) -> i64 {
+fn needless_fee(order: &OrderBody, units: &[u32]) -> i64 {
     let parcel = order.lines.iter().zip(units).filter(|(line, _)| !line.no_shipping);
     let mut parcel = parcel.map(|(line, units)| (order_lines::units_left(line), *units));
     let is_emptied =
         parcel.clone().any(|(left, _)| left > 0) && parcel.all(|(left, units)| left <= units);
-    let applies = order.status == OrderStatus::Paid && v.shop.level.has(Feature::ExactRefunds);
-    if is_emptied && applies { order.shipping.amount } else { 0 }
+    if is_emptied && order.status == OrderStatus::Paid { order.shipping.amount } else { 0 }
 }
 
 /// Records that an order's return has arrived if `step` is `return-receipts`, and otherwise cancels
@@ -90,7 +88,7 @@ pub(super) async fn submit_ending(v: &Visit, id: &str, step: &str) -> Result<Pag
     let lines = order.lines.iter().zip(units_left(&order));
     let units: Vec<_> =
         lines.map(|(line, left)| if is_return { line.returning_quantity } else { left }).collect();
-    let amount = amount_for(v, &order, &units).min(order.payment.refundable.amount);
+    let amount = amount_for(&order, &units).min(order.payment.refundable.amount);
     // If the form's `restock` field is invalid or unanswered, skip the confirmation page.
     // `action::submit` then shows the form again.
     let restock = form::flag(v, "restock");
@@ -121,8 +119,8 @@ impl Preview<'_> {
         let ends =
             moves_units && order.status != OrderStatus::Confirmed && *units == units_left(order);
         let kept = order.payment.refundable.amount.saturating_sub(*amount);
-        let fee = needless_fee(v, order, units);
-        let has_fee = fee > 0 && *amount == amount_for(v, order, units);
+        let fee = needless_fee(order, units);
+        let has_fee = fee > 0 && *amount == amount_for(order, units);
         let entered = v.form().iter().filter(|(name, _)| *name != "key");
         let body = html! {
             p.facts { a href=(path_of(order)) { code { (order.name()) } } (test_mark(v, order.test)) }

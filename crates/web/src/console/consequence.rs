@@ -5,7 +5,6 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::SaleState;
-use firstcome_domain::Feature;
 use firstcome_domain::payment::transfer::TRANSFER_MS;
 use firstcome_i18n::text;
 use serde_json::Value;
@@ -16,7 +15,6 @@ use crate::visit::Visit;
 /// Returns the note that tells staff what changing `field` to `new` will affect, or `None` if there
 /// is no such note.
 pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
-    let has = |feature| v.shop.level.has(feature);
     Some(match field {
         "price" => text!(v, "console-edit-price-note"),
         "tax_basis_points" => text!(v, "console-edit-tax-note"),
@@ -29,16 +27,12 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
             notes.into_iter().flatten().collect::<Vec<_>>().join(" ")
         }
         "opens_at" => text!(v, "console-edit-opening-note"),
-        "opening.mode" if new != "first_come" && has(Feature::SaleCorrections) => {
-            text!(v, "console-draw-fixed-note")
-        }
-        "opening.mode" if new != "first_come" => text!(v, "console-edit-draw-note"),
+        "opening.mode" if new != "first_come" => text!(v, "console-draw-fixed-note"),
         "limit_by" => text!(v, "console-edit-limit-by-note"),
         "access" if new == "code" => text!(v, "console-edit-access-note"),
         "status" if new == "discontinued" => text!(v, "console-edit-discontinue-note"),
         "order_retention_seconds" if !new.is_null() => text!(v, "console-edit-archive-note"),
-        "ships_from" if has(Feature::Mailings) => return None,
-        "returnable" | "ships_from" | "cancel_until" => text!(v, "console-edit-terms-note"),
+        "returnable" | "cancel_until" => text!(v, "console-edit-terms-note"),
         "ship_after_seconds" if !new.is_null() => text!(v, "console-edit-ship-timer-note"),
         "return_after_seconds" if !new.is_null() => text!(v, "console-edit-return-timer-note"),
         "ship_after_seconds" | "deliver_after_seconds" | "return_after_seconds"
@@ -60,31 +54,22 @@ pub(super) fn transfer_time(v: &Visit, seconds: Option<i64>) -> Option<String> {
         .then(|| text!(v, "console-transfer-time", time = v.locale.span(seconds)))
 }
 
-/// Checks whether a change that affects `count` people causes any mail: `count` is above 0, and the
-/// cluster's feature level supports mailings.
-pub(super) fn is_mailed(v: &Visit, count: u64) -> bool {
-    count > 0 && v.shop.level.has(Feature::Mailings)
-}
-
 /// Returns the note telling staff that `count` people on a waitlist will be mailed about a change,
 /// or `None` if no mail would be sent.
 pub(super) fn line_mail(v: &Visit, count: u64) -> Option<String> {
-    is_mailed(v, count)
-        .then(|| text!(v, "console-notice-line", count = count, number = number(v, count)))
+    (count > 0).then(|| text!(v, "console-notice-line", count = count, number = number(v, count)))
 }
 
 /// Returns the note telling staff that the buyers of `count` orders will be mailed a new shipping
 /// date, or `None` if no mail would be sent.
 pub(super) fn new_date(v: &Visit, count: u64) -> Option<String> {
-    is_mailed(v, count)
-        .then(|| text!(v, "console-notice-buyers", count = count, number = number(v, count)))
+    (count > 0).then(|| text!(v, "console-notice-buyers", count = count, number = number(v, count)))
 }
 
 /// Returns the note telling staff that closing a sale ends the wait of `count` people on its
 /// waitlist, or `None` if no mail would be sent to them.
 pub(super) fn line_end(v: &Visit, count: u64) -> Option<String> {
-    is_mailed(v, count)
-        .then(|| text!(v, "console-close-line", count = count, number = number(v, count)))
+    (count > 0).then(|| text!(v, "console-close-line", count = count, number = number(v, count)))
 }
 
 /// Returns the note telling staff that anybody can buy a sale's unsold units once it closes.

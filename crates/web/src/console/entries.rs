@@ -44,7 +44,7 @@ pub(super) async fn list(v: &Visit, id: &str) -> Result<Page, PageError> {
                 @if let Some(order) = &it.order_id { " " (titles.link(v, order)) }
                 @if let Some(reason) = &it.removal_reason { ": " q { (reason) } }
             },
-            html! { @if it.status == WaitlistEntryStatus::Waiting && v.offers(op::remove_waitlist_entry::OPERATION) {
+            html! { @if it.status == WaitlistEntryStatus::Waiting && v.may(op::remove_waitlist_entry::OPERATION) {
                 (action::button_with(v, &removal, &v.uri().to_string(), &html! {}))
             } @else { "–" } },
         ]

@@ -10,7 +10,6 @@ use futures_util::{StreamExt as _, stream};
 use maud::{Markup, html};
 
 use super::field::{self, Field, Kind};
-use super::order_filter::due_only;
 use super::orders::STATUSES;
 use super::parts::dialog;
 use super::redisplay;
@@ -38,7 +37,7 @@ pub(super) async fn forms(v: &Visit) -> Result<Markup, PageError> {
                 (dialog(v, "export", &word(v, "orders"), &orders_form(v, &sales)))
                 (dialog(v, "export", &text!(v, "console-export-labels"), &labels_form(v, &sales)))
             }
-            @if v.offers(op::export_transactions::OPERATION) {
+            @if v.may(op::export_transactions::OPERATION) {
                 (dialog(v, "export", &word(v, "transactions"), &transactions_form(v)))
             }
             @for (what, operation) in [("products", op::export_products::OPERATION), ("ledger", op::export_ledger::OPERATION)] {
@@ -85,12 +84,12 @@ fn transactions_form(v: &Visit) -> Markup {
     export_form("transactions", &fields, &text!(v, "console-export-download"))
 }
 
-/// Renders the button that downloads a sale's guest list. Renders nothing if the feature level
-/// lacks that export, or the visitor's role may not use it.
+/// Renders the button that downloads a sale's guest list. Renders nothing if the visitor may not use
+/// that export.
 pub(super) fn door_list_button(v: &Visit, sale_id: &str) -> Markup {
     let label = text!(v, "console-export-door-list");
     let given = html! { (form::hidden("sale_id", sale_id)) (form::hidden("reason", &label)) };
-    html! { @if v.offers(op::export_door_list::OPERATION) { (export_form("door-list", &given, &label)) } }
+    html! { @if v.may(op::export_door_list::OPERATION) { (export_form("door-list", &given, &label)) } }
 }
 
 fn labels_form(v: &Visit, sales: &[SaleBody]) -> Markup {
@@ -100,15 +99,11 @@ fn labels_form(v: &Visit, sales: &[SaleBody]) -> Markup {
         p.hint { (text!(v, "console-export-labels-note")) }
         div.fields {
             (sale_input(v, sales)) (Field("reason", Kind::Text).input(v, &reason, true))
-            @if due_only(v).is_some() { (PRE_ORDERS.input(v, v.form_value(PRE_ORDERS.0), false)) }
-            @if has_packed_filter(v) { (PACKED.input(v, v.form_value(PACKED.0), false)) }
+            (PRE_ORDERS.input(v, v.form_value(PRE_ORDERS.0), false))
+            (PACKED.input(v, v.form_value(PACKED.0), false))
         }
     };
     export_form("labels", &fields, &text!(v, "console-export-download"))
-}
-
-fn has_packed_filter(v: &Visit) -> bool {
-    v.shop.offers_field(op::export_orders::OPERATION, "packed")
 }
 
 /// Fetches the 100 newest sales, plus the sale selected in the URL or the form if it is not among them.
@@ -142,8 +137,8 @@ fn sale_input(v: &Visit, sales: &[SaleBody]) -> Markup {
 
 /// Streams the CSV export named by `what`, such as `orders`, to the browser as a download.
 pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
-    let pre_order = due_only(v).filter(|_| form::flag(v, PRE_ORDERS.0) != Ok(Some(true)));
-    let skips_packed = has_packed_filter(v) && form::flag(v, PACKED.0) != Ok(Some(true));
+    let skips_pre_orders = form::flag(v, PRE_ORDERS.0) != Ok(Some(true));
+    let skips_packed = form::flag(v, PACKED.0) != Ok(Some(true));
     let (name, export) = match what {
         "orders" => ("orders.csv", op::export_orders()),
         "labels" => (
@@ -151,7 +146,7 @@ pub(super) async fn download(v: &Visit, what: &str) -> Result<Page, PageError> {
             op::export_orders()
                 .query("status", "paid")
                 .query("addresses", true)
-                .filter("pre_order", pre_order)
+                .filter("pre_order", skips_pre_orders.then_some(false))
                 .filter("packed", skips_packed.then_some(false)),
         ),
         "door-list" => ("door-list.csv", op::export_door_list()),

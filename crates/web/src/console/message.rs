@@ -7,7 +7,6 @@ use firstcome_api_types::message::{
 use firstcome_api_types::op;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::MessageStatus;
-use firstcome_domain::Feature;
 use firstcome_domain::mailing::command::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -26,7 +25,7 @@ use crate::words::word;
 /// may do that.
 pub(super) fn button(v: &Visit) -> Markup {
     html! {
-        @if v.offers(op::send_sale_message::OPERATION) {
+        @if v.may(op::send_sale_message::OPERATION) {
             a.button.quiet href={ (v.path()) "/messages" } { (text!(v, "console-message-write")) }
         }
     }
@@ -60,10 +59,10 @@ pub(super) async fn page(
 /// Returns the groups of people that staff can send a message to. Each has a form value, the API's
 /// audience value, and a label with the group's size. Three groups are always listed: buyers, people on
 /// the waitlist, and both together. People affected by the sale's cancellation come first, but only if
-/// there are any and the feature level supports that group.
+/// there are any.
 fn audiences(v: &Visit, people: &AudienceBody) -> Vec<(&'static str, MessageAudience, String)> {
     let AudienceBody { buyers, line, called_off, .. } = *people;
-    let called_off = (called_off > 0 && v.shop.level.has(Feature::LinesApart)).then(|| {
+    let called_off = (called_off > 0).then(|| {
         (
             "called_off",
             MessageAudience::CalledOff,

@@ -54,8 +54,6 @@ pub(crate) fn navigation(v: &Visit) -> Markup {
             _ => return true,
         };
         v.may(needed)
-            && (v.offers(needed)
-                || !["second-factor", "messages", "month", "names"].contains(&name))
     };
     let has_any = |names: &[&str]| names.iter().any(|it| is_offered(it));
     let links = |names: &[&str]| {

@@ -132,7 +132,7 @@ impl OrderFilter {
             && self.get("parcel").is_some()
             && self.get("pre_order").is_none()
         {
-            request = request.filter("pre_order", due_only(v));
+            request = request.query("pre_order", false);
         }
         for _ in 1..SHORT_PAGES_MAX {
             let page = or_nothing(
@@ -154,7 +154,7 @@ impl OrderFilter {
         v: &Visit,
         before: Option<String>,
     ) -> Result<Option<OrderSearchBody>, PageError> {
-        if !v.offers(op::search_orders::OPERATION) {
+        if !v.may(op::search_orders::OPERATION) {
             return Ok(None);
         }
         if v.is_prefetch() {
@@ -216,10 +216,4 @@ impl OrderFilter {
         all.truncate(most);
         Ok((all, has_more))
     }
-}
-
-/// Returns the `pre_order` filter that excludes pre-orders which are not due yet: `Some(false)`, or
-/// `None` if the feature level lacks that filter.
-pub(super) fn due_only(v: &Visit) -> Option<bool> {
-    v.shop.offers_field(op::list_all_orders::OPERATION, "pre_order").then_some(false)
 }

@@ -10,7 +10,7 @@ use firstcome_i18n::text;
 use firstcome_input::code;
 use maud::{Markup, html};
 
-use super::order_filter::{BEING_PACKED, OrderFilter, due_only};
+use super::order_filter::{BEING_PACKED, OrderFilter};
 use super::parts::{Head, Tab, more, search, tabs};
 use super::{attention, batch, customers, import, order_rows};
 use crate::error::PageError;
@@ -75,11 +75,6 @@ pub(super) const TO_LOOK_AT: [Queue; 2] = [
 impl Queue {
     pub(super) fn path(&self) -> String {
         format!("/console/orders?{}", self.query)
-    }
-
-    /// Returns whether the cluster's feature level supports the filters that this list of orders needs.
-    pub(super) fn is_offered(&self, v: &Visit) -> bool {
-        due_only(v).is_some() || !["pre_orders", "attention"].contains(&self.name)
     }
 }
 
@@ -158,7 +153,7 @@ fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Mark
     let is_shown = |queue: &Queue| !is_search && filter.has(queue.query);
     let tab = |name, queues: &[Queue], counted: usize| Tab {
         name,
-        path: queues.iter().find(|queue| queue.is_offered(v)).map_or_default(Queue::path),
+        path: queues.first().map_or_default(Queue::path),
         count: tally(queues.iter().take(counted).map(|queue| (queue.count)(counts))),
         is_current: queues.iter().any(is_shown),
     };
@@ -174,7 +169,7 @@ fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Mark
         Tab { name: "all", path: "/console/orders".to_owned(), count: None, is_current: is_all };
     let lists =
         [TO_SHIP.as_slice(), &TO_LOOK_AT].into_iter().find(|queues| queues.iter().any(is_shown));
-    let lists = lists.unwrap_or_default().iter().filter(|queue| queue.is_offered(v));
+    let lists = lists.unwrap_or_default().iter();
     let lists: Vec<_> =
         lists.map(|queue| tab(queue.name, std::slice::from_ref(queue), 1)).collect();
     html! {

@@ -126,8 +126,7 @@ pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
 /// and then returns to the current page. Renders nothing for a variant, which follows its parent
 /// product's setting.
 pub(super) fn sale_only_button(v: &Visit, product: &ProductBody) -> Markup {
-    let can_change = v.may(op::update_product::OPERATION)
-        && v.shop.offers_field(op::update_product::OPERATION, "sale_only");
+    let can_change = v.may(op::update_product::OPERATION);
     html! { @if can_change && product.parent_id.is_none() {
         form method="post" action={ "/console/products/" (product.id) "/edit" } {
             (form::key()) (form::hidden("next", v.path())) (form::hidden("sale_only", "true"))

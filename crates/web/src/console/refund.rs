@@ -5,7 +5,6 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::refund::NewRefund;
 use firstcome_api_types::words::OrderStatus;
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use firstcome_input::number;
 use maud::{Markup, html};
@@ -39,14 +38,12 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
 }
 
 /// Checks whether refunded units go back into stock by default. They do not if the order is in transit
-/// or confirmed (final). With the `ExactRefunds` feature, they also stay out of stock if the order is
-/// marked as delivered but nobody reported its arrival, because the parcel may be lost.
-fn restocks_by_default(v: &Visit, order: &OrderBody) -> bool {
+/// or confirmed (final). They also stay out of stock if the order is marked as delivered but nobody
+/// reported its arrival, because the parcel may be lost.
+fn restocks_by_default(order: &OrderBody) -> bool {
     match order.status {
         OrderStatus::Shipping | OrderStatus::Confirmed => false,
-        OrderStatus::Delivered | OrderStatus::ReturnRequested => {
-            order.arrived || !v.shop.level.has(Feature::ExactRefunds)
-        }
+        OrderStatus::Delivered | OrderStatus::ReturnRequested => order.arrived,
         _ => true,
     }
 }
@@ -68,7 +65,7 @@ fn refund_form(v: &Visit, order: &OrderBody, values: &Value, seen: &Markup) -> M
             @if let Some(owed) = &order.payment.owed_back { p.waiting { (text!(v, "console-refund-already-owed", amount = money(v, owed))) } }
             @if order.shipping.amount > 0 { p.hint {
                 @let fee = money(v, &order.shipping);
-                @if order.status == OrderStatus::Paid && v.shop.level.has(Feature::ExactRefunds) { (text!(v, "console-refund-fee-last-unit", fee = fee)) }
+                @if order.status == OrderStatus::Paid { (text!(v, "console-refund-fee-last-unit", fee = fee)) }
                 @else { (text!(v, "console-refund-fee-note", fee = fee)) }
             } }
             div.fields {
@@ -166,12 +163,12 @@ fn preview<'o>(
         // Staff entered neither an amount nor units, which refunds everything that is left.
         units.clone_from(&all);
     }
-    let amount = amount.unwrap_or_else(|| amount_for(v, order, &units));
+    let amount = amount.unwrap_or_else(|| amount_for(order, &units));
     if amount > left.amount {
         let detail = text!(v, "console-refund-too-much", left = money(v, left));
         return Err(invalid(v, "amount", detail));
     }
-    let keeps_units = v.shop.level.has(Feature::ExactRefunds) && units.iter().any(|it| *it > 0);
+    let keeps_units = units.iter().any(|it| *it > 0);
     if order.status == OrderStatus::Paid && amount > 0 && amount == left.amount && !keeps_units {
         // A full refund covers all units, so that none is shipped after its money was given back.
         units = all;
@@ -181,13 +178,11 @@ fn preview<'o>(
     }
     // By default, items that need no shipping (such as tickets) can go back into stock even when the
     // order's shipped items do not.
-    let keeps_tickets = v.shop.level.has(Feature::LinesApart)
-        && order.status != OrderStatus::Confirmed
-        && !order.handed_over;
+    let keeps_tickets = order.status != OrderStatus::Confirmed && !order.handed_over;
     let mut each =
         order.lines.iter().zip(&units).filter(|(_, units)| **units > 0).map(|(line, _)| {
             restock.unwrap_or_else(|| {
-                restocks_by_default(v, order) || (keeps_tickets && line.no_shipping)
+                restocks_by_default(order) || (keeps_tickets && line.no_shipping)
             })
         });
     let restocks = each.next().filter(|first| each.all(|it| it == *first));

@@ -19,7 +19,7 @@ use crate::visit::Visit;
 pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
     let announced: u32 = order.lines.iter().map(|line| line.returning_quantity).sum();
     html! {
-        @if announced > 1 && v.may(op::receive_return::OPERATION) && v.shop.offers_field(op::receive_return::OPERATION, "lines") {
+        @if announced > 1 && v.may(op::receive_return::OPERATION) {
             (dialog(v, &order.id, &text!(v, "console-receive-part"), &receipt_form(v, order, &conflict::seen(order))))
         }
     }
@@ -91,7 +91,7 @@ async fn receive(v: &Visit, order: &OrderBody) -> Result<Page, PageError> {
         return Err(form::invalid(v, "units", text!(v, "order-return-nothing")));
     }
     if !is_confirmed(v) {
-        let amount = amount_for(v, order, &units).min(order.payment.refundable.amount);
+        let amount = amount_for(order, &units).min(order.payment.refundable.amount);
         let restocks = (good == units || damaged == units).then_some(good == units);
         return Ok(Preview { order, amount, units, restocks }.page(v));
     }

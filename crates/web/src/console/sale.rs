@@ -11,7 +11,6 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{Availability, SaleAccess, SaleState};
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde_json::json;
@@ -178,7 +177,7 @@ async fn head<'s>(
     let menu = html! {
         (others)
         @if !is_over && !sale.paused { (button("pauses")) }
-        @if !is_over || v.shop.level.has(Feature::NextDrop) { (edit::button(v)) }
+        (edit::button(v))
         (message::button(v))
         @if sale.waitlist { a href={ (v.path()) "/entries" } { (text!(v, "console-entries-title")) } }
         @if product.is_some_and(|it| it.no_shipping) { (export::door_list_button(v, &sale.id)) }
@@ -273,7 +272,6 @@ fn nodes(v: &Visit, cluster: &ClusterBody) -> Markup {
 /// Renders the grid of a sale's variants. Each has its available units, which link to its ledger.
 fn variants(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
     let can_reprice = v.may(op::update_sale::OPERATION)
-        && v.shop.level.has(Feature::SaleCorrections)
         && sale.state != SaleState::Closed
         && (sale.paused || !has_opened(sale));
     let options: Vec<_> = sale.variants.iter().map(|variant| &variant.options).collect();

@@ -49,7 +49,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
     let days = v.query_param("days").filter(|days| PERIODS.contains(&days.as_str()));
     let days = days.as_deref().unwrap_or(PERIODS[1]);
     let mut revenue = None;
-    if v.offers(op::get_revenue::OPERATION) {
+    if v.may(op::get_revenue::OPERATION) {
         revenue = Some(v.send(op::get_revenue().query("days", days).local()).await?);
     }
     let body = html! {

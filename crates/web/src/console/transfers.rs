@@ -1,7 +1,6 @@
 //! The bank transfers of an order, and the forms that record a transfer, reverse one, or waive the
 //! unpaid remainder.
 
-use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::transfer::TransferBody;
 use firstcome_api_types::words::OrderAction;
@@ -18,13 +17,9 @@ use crate::words::word;
 
 /// Returns the URL suffix, such as `transfers`, of the form with which staff record money received for
 /// this order. Returns `None` if the order was paid without a bank transfer and cannot be paid by one.
-pub(super) fn step(v: &Visit, order: &OrderBody) -> Option<&'static str> {
+pub(super) fn step(order: &OrderBody) -> Option<&'static str> {
     if order.paid_at.is_some() && !order.transfer_possible && order.payment.transfers.is_empty() {
         None
-    } else if !v.shop.offers(op::record_transfer::OPERATION) {
-        // The cluster's feature level is too low to store bank transfers, so staff can only record the
-        // money as owed back to the buyer.
-        Some("settlements/late")
     } else if order.reason.is_some() && order.reinstated_as.is_none() {
         // The order has already ended, for example by expiring. Money that arrives now either pays for a
         // replacement order or must be refunded.

@@ -43,7 +43,7 @@ pub(super) async fn user(v: &Visit, id: &str) -> Result<Page, PageError> {
         let end = action::button(v, &format!("users/{id}/sessions/{}/removal", session.id));
         [time(v, &session.created_at), time(v, &session.last_used_at), end]
     });
-    let is_blocked = user.status.as_str() == "blocked" && v.offers(op::cancel_any_order::OPERATION);
+    let is_blocked = user.status.as_str() == "blocked" && v.may(op::cancel_any_order::OPERATION);
     let unpaid = OrderFilter::parse(&format!("status=payment_pending&q={}", user.id));
     let has_unpaid = is_blocked && !unpaid.list(v, "desc", 1, None).await?.data.is_empty();
     let facts = html! {

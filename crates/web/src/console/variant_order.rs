@@ -16,7 +16,7 @@ use crate::visit::Visit;
 
 pub(super) fn button(v: &Visit, product: &ProductBody) -> Markup {
     html! {
-        @if v.may(op::update_product::OPERATION) && v.shop.offers_field(op::update_product::OPERATION, "variants") && product.variants.len() > 1 {
+        @if v.may(op::update_product::OPERATION) && product.variants.len() > 1 {
             (dialog(v, &product.id, &text!(v, "console-variants-sort"), &order_form(v, product)))
         }
     }

@@ -40,7 +40,7 @@ pub(super) fn entered(v: &Visit, user: Option<&UserBody>) -> DeliveryAddress {
 }
 
 /// Returns the address in the submitted form, and fails if it lacks a field that its country
-/// requires. A form without a country, such as that of release 0.1.0, is checked only by the API.
+/// requires. The API checks the country itself.
 pub(crate) fn complete(v: &Visit) -> Result<DeliveryAddress, PageError> {
     missing_fields(v).finish(v).map(|()| entered(v, None))
 }

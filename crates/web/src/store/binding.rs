@@ -8,7 +8,6 @@ use firstcome_api_types::code::Code;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewCommitment, OrderBody};
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -20,17 +19,6 @@ use crate::order_lines::has_parcel;
 use crate::page::Page;
 use crate::url;
 use crate::visit::Visit;
-
-/// Returns whether the cluster's feature level supports reservations. If not, the buy button places
-/// a binding order.
-pub(super) fn can_reserve(v: &Visit) -> bool {
-    v.shop.level.has(Feature::Reservations)
-}
-
-/// Returns whether the cluster's feature level lets a reservation expire early if its buyer leaves.
-pub(super) fn has_short_holds(v: &Visit) -> bool {
-    v.shop.level.has(Feature::ShortHolds)
-}
 
 /// Checks whether the buyer has yet to press the button that makes the order legally binding. This
 /// is false once they have committed to a bank transfer, even if they then pay in another way.

@@ -17,7 +17,7 @@ use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Markup, html};
 
-use super::{access_code, binding, shipping, unfinished};
+use super::{access_code, shipping, unfinished};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
@@ -41,7 +41,7 @@ pub(super) fn price_fields(price: &MoneyBody, no_shipping: bool) -> Markup {
 }
 
 /// Returns the unit price in the submitted form times `quantity`, or `None` if the form has no
-/// price, as in pages of release 0.1.0.
+/// price. The form of a plain waitlist has none, nor has a cart that cannot be one order.
 pub(super) fn shown_subtotal(v: &Visit, quantity: u32) -> Result<Option<MoneyBody>, PageError> {
     let field = v.chosen_variant().map_or_else(|| "price".to_owned(), price_field_of);
     let Some(amount) = form::hidden_number::<i64>(v, &field)? else { return Ok(None) };
@@ -85,7 +85,9 @@ pub(super) fn order_key(v: &Visit, quantity: u32) -> String {
 pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     let target = target(v)?;
     let quantity = quantity(v)?;
-    let shown = shown_subtotal(v, quantity)?;
+    let Some(shown) = shown_subtotal(v, quantity)? else {
+        return Err(form::invalid(v, "price", text!(v, "field-reload")));
+    };
     let is_sale = url::is_sale(target);
     let body = |address_id, address_later, expected_total| NewOrder {
         lines: vec![NewLine {
@@ -96,8 +98,8 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
         address_id,
         address: None,
         address_later,
-        reserve: binding::can_reserve(v),
-        short_hold: binding::has_short_holds(v),
+        reserve: true,
+        short_hold: true,
         expected_total,
         access_code: v.access_code(),
     };
@@ -115,16 +117,16 @@ pub(super) async fn place(v: &Visit) -> Result<Page, PageError> {
     {
         // Confirming the "order again?" page resubmits this form with its original price. So if the
         // price has changed, first show the page on which the buyer accepts the new price.
-        return Ok(match shown.zip(current().await?) {
-            Some((old, new)) if old != new => new_price_page(v, quantity, &old, &new),
+        return Ok(match current().await? {
+            Some(new) if new != shown => new_price_page(v, quantity, &shown, &new),
             _ => page,
         });
     }
     let request = |id, later, total| op::create_order(&body(id, later, total));
-    match order(v, &key, shown.as_ref(), request, current()).await {
+    match order(v, &key, Some(&shown), request, current()).await {
         Ok(Ordered::Placed(id)) => Ok(Page::Redirect(url::order(&id))),
         Ok(Ordered::PriceChanged(new)) => {
-            Ok(new_price_page(v, quantity, &shown.unwrap_or_default(), &new.unwrap_or_default()))
+            Ok(new_price_page(v, quantity, &shown, &new.unwrap_or_default()))
         }
         Err(error) => ask_for_address(v, error),
     }
@@ -264,15 +266,9 @@ pub(super) async fn post_with_address<T: Object>(
 ) -> Result<Typed<T>, PageError> {
     let id = address.map(|it| it.address_id.clone());
     let is_later = address.is_none();
-    // The retries after an unavailable feature or an unusable address can reuse the idempotency key,
-    // because the API does not store those two errors under it.
+    // The retry after an unusable address can reuse the idempotency key, because the API does not store
+    // that error under it.
     match v.send_typed(request(id, is_later).key(key)).await {
-        // Feature level 1 does not allow giving the address later, so retry without that option.
-        Err(PageError::Refused(problem))
-            if is_later && problem.code == Code::FeatureUnavailable =>
-        {
-            v.send_typed(request(None, false).key(key)).await
-        }
         // The saved address lacks the phone number that the shop now requires. Retry without an address,
         // and let the buyer give one later.
         Err(PageError::Refused(problem))
@@ -312,7 +308,7 @@ async fn has_ended_unpaid(v: &Visit, id: &str) -> Result<bool, PageError> {
 }
 
 /// Turns an error about the delivery address into a redirect to the account's address form, and
-/// passes other errors on. Feature level 1 needs the address before the order.
+/// passes other errors on.
 pub(super) fn ask_for_address(v: &Visit, error: PageError) -> Result<Page, PageError> {
     match error {
         PageError::Refused(problem) if problem.wants_address() => {

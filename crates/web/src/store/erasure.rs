@@ -3,7 +3,6 @@
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::{op, rfc3339};
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::html;
@@ -53,10 +52,7 @@ async fn page(v: &Visit, refusal: Option<&Problem>) -> Result<Page, PageError> {
             p { (text!(v, "erasure-removes")) }
             p { (text!(v, "erasure-gives-up")) }
             p { (text!(v, "erasure-keeps")) }
-            p {
-                (text!(v, "erasure-waits"))
-                @if v.shop.level.has(Feature::LinesApart) { " " (text!(v, "erasure-tickets")) }
-            }
+            p { (text!(v, "erasure-waits")) " " (text!(v, "erasure-tickets")) }
             @if is_recent {
                 form method="post" action=(PATH) {
                     (form::hidden("next", PATH))

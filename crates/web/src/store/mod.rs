@@ -86,7 +86,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
         (false, ["orders", id, "address"]) => Ok(Page::Redirect(url::order(id))),
         (true, ["orders", id, "address"]) => order::address::set(v, id).await,
         (false, ["withdrawal"]) => order::withdrawal::list(v).await,
-        (false, ["withdrawal", "code" | "statement"]) => order::withdrawal_code::ask(v),
+        (false, ["withdrawal", "code" | "statement"]) => Ok(order::withdrawal_code::ask(v)),
         (true, ["withdrawal", "code"]) => order::withdrawal_code::request(v).await,
         (true, ["withdrawal", "statement"]) => order::withdrawal_code::submit(v).await,
         (false, ["orders", id, "withdrawals"]) => order::withdrawal::ask(v, id).await,

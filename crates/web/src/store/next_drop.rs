@@ -25,10 +25,8 @@ fn path(product: &str) -> String {
 
 /// Returns whether buyers can ask to be notified of the product's next sale. They can if the product is
 /// not discontinued and has no public sale with units left. The sale `old`, if given, does not count.
-fn is_offered(v: &Visit, product: &ProductBody, old: Option<&SaleBody>) -> bool {
-    v.shop.offers(op::ask_for_next_drop::OPERATION)
-        && product.status != Availability::Discontinued
-        && !successor::exists(product, old)
+fn is_offered(product: &ProductBody, old: Option<&SaleBody>) -> bool {
+    product.status != Availability::Discontinued && !successor::exists(product, old)
 }
 
 /// Renders the button that requests a notification of the product's next sale, as the primary button if
@@ -40,7 +38,7 @@ pub(super) fn button(
     old: Option<&SaleBody>,
     is_main: bool,
 ) -> Markup {
-    html! { @if is_offered(v, product, old) {
+    html! { @if is_offered(product, old) {
         button.big.quiet[!is_main] formaction=(path(&product.id)) formnovalidate { (text!(v, "next-drop-ask")) }
     } }
 }
@@ -52,7 +50,7 @@ pub(super) fn form(
     old: Option<&SaleBody>,
     is_main: bool,
 ) -> Markup {
-    html! { @if is_offered(v, product, old) {
+    html! { @if is_offered(product, old) {
         form.buy[is_main] method="post" action=(path(&product.id)) {
             (hidden("next", &url::page_of(old.map_or(&product.id, |sale| &sale.id))))
             button.big.quiet[!is_main] { (text!(v, "next-drop-ask")) }

@@ -48,12 +48,8 @@ pub(super) fn opening(v: &Visit, sale: &SaleBody) -> Markup {
     fill(&sentence, &time(v, &sale.opens_at))
 }
 
-/// Loads the buyer's reminder of this sale. Returns `None` if they have booked none, or the shop's
-/// feature level lacks reminders.
+/// Loads the buyer's reminder of this sale. Returns `None` if they have booked none.
 pub(super) async fn of(v: &Visit, sale: &str) -> Result<Option<ReminderBody>, PageError> {
-    if !v.shop.offers(op::get_reminder::OPERATION) {
-        return Ok(None);
-    }
     match v.send(op::get_reminder(sale)).await {
         Err(error) if error.is_missing() => Ok(None),
         found => found.map(Some),
@@ -97,7 +93,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let page = url::page_of(&sale.id);
     let path = path(&sale.id);
     let is_early = matches!(sale.state, SaleState::Scheduled | SaleState::Paused);
-    if !is_early || !v.shop.offers(op::get_reminder::OPERATION) {
+    if !is_early {
         return Ok(Page::Redirect(v.offer_url(&page, None)));
     }
     let reminder = of(v, &sale.id).await?;

@@ -4,7 +4,6 @@ use firstcome_api_types::order::LineBody;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
-use firstcome_domain::Feature;
 use firstcome_domain::order::short_hold::TURN_HOLD_MS;
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -92,7 +91,7 @@ pub(super) fn pick_up<'a>(
 fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
     let has_passed = until.is_some_and(|at| ms_until(v, at) <= 0);
     html! {
-        @if has_passed || (is_never && v.shop.level.has(Feature::CancellationTerms)) { strong.term { (text!(v, "terms-not-cancelable")) } }
+        @if has_passed || is_never { strong.term { (text!(v, "terms-not-cancelable")) } }
         @else if let Some(at) = until { strong.term { (fill(&text!(v, "terms-cancel-until", time = SLOT), &time(v, at))) } }
     }
 }
@@ -157,7 +156,7 @@ fn current(
 pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
     let hold = v.shop.short_hold_seconds;
     let time = v.locale.span(seconds);
-    if v.shop.level.has(Feature::ShortHolds) && hold < seconds {
+    if hold < seconds {
         text!(v, "conditions-order-soon", hold = v.locale.span(hold), time = time)
     } else {
         text!(v, "conditions-order", time = time)
@@ -170,7 +169,7 @@ pub(super) fn time_after_click(v: &Visit, seconds: i64) -> String {
 pub(super) fn time_at_turn(v: &Visit, seconds: i64, is_entrant: bool) -> String {
     let hold = TURN_HOLD_MS / 1_000;
     let time = v.locale.span(seconds);
-    if v.shop.level.has(Feature::ShortHolds) && !is_entrant && hold < seconds {
+    if !is_entrant && hold < seconds {
         text!(v, "conditions-turn-soon", hold = v.locale.span(hold), time = time)
     } else {
         text!(v, "conditions-turn", time = time)

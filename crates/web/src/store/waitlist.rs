@@ -13,7 +13,6 @@ use http::StatusCode;
 use maud::{Markup, html};
 
 use super::access_code;
-use super::binding;
 use super::buy::{ask_for_address, default_address, key, post_with_address, quantity, target};
 use super::buy::{price_changed, shown_subtotal};
 use super::load;
@@ -83,8 +82,8 @@ pub(super) async fn enter(
         address_id,
         address: None,
         address_later,
-        reserve: binding::can_reserve(v),
-        short_hold: binding::has_short_holds(v),
+        reserve: true,
+        short_hold: true,
         access_code: v.access_code(),
     };
     let request = |id, later| join(target, &body(id, later));
@@ -111,9 +110,9 @@ fn buy_instead(v: &Visit) -> Page {
 }
 
 /// Renders the form that lowers a waitlist entry's quantity and then goes to the page `next`.
-/// Renders nothing if the quantity is 1, or the feature level does not allow the change.
+/// Renders nothing if the quantity is 1.
 pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Markup {
-    html! { @if entry.quantity > 1 && v.shop.offers(op::update_waitlist_entry::OPERATION) {
+    html! { @if entry.quantity > 1 {
         details.lower {
             summary { (text!(v, "waitlist-lower")) }
             p.hint { (text!(v, "waitlist-lower-hint")) }

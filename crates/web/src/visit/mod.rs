@@ -159,21 +159,16 @@ impl Visit {
         }
     }
 
-    /// Returns whether an API operation is available at the shop's feature level, and the visitor's
-    /// role may use it.
-    pub(super) fn offers(&self, operation: &Operation) -> bool {
-        self.shop.offers(operation) && self.may(operation)
-    }
-
-    /// Checks whether the visitor's role may use an operation. Returns `true` if the role is
-    /// unknown.
+    /// Checks whether the cluster's feature level supports an operation, and the visitor's role may use
+    /// it. An unknown role may use any operation.
     pub(super) fn may(&self, operation: &Operation) -> bool {
-        self.role.is_none_or(|role| self.host.allows(role, operation.name))
+        operation.missing_feature(self.shop.level, |_| false).is_none()
+            && self.role.is_none_or(|role| self.host.allows(role, operation.name))
     }
 
     /// Returns whether the visitor is known to be an admin.
     pub(super) fn is_admin(&self) -> bool {
-        self.role.is_some() && self.may(firstcome_api_types::op::clear_restored_alarm::OPERATION)
+        self.role.is_some() && self.may(firstcome_api_types::op::reopen_shop::OPERATION)
     }
 
     /// Looks up and stores the visitor's role, renewing the session if the access token no longer

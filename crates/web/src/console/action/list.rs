@@ -130,12 +130,6 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
             optional: TRANSFER,
             ..labelled(op::settle_order::OPERATION, text!(locale, "console-action-mark-as-paid"))
         },
-        ["orders", _, "settlements", "late"] => Action {
-            note: Some(text!(locale, "console-late-transfer-note")),
-            required: &[Field("late", Fixed(true))],
-            optional: TRANSFER,
-            ..labelled(op::settle_order::OPERATION, text!(locale, "console-late-transfer"))
-        },
         ["orders", _, "transfers"] => Action {
             note: Some(text!(locale, "console-transfer-note")),
             required: &[Field("amount", Amount)],

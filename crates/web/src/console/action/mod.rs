@@ -99,7 +99,7 @@ impl Action {
     /// level supports the operation and all its required fields.
     fn is_offered(&self, v: &Visit) -> bool {
         let has = |field: &Field| v.shop.offers_field(self.operation, field.0);
-        v.offers(self.operation) && self.required.iter().all(has)
+        v.may(self.operation) && self.required.iter().all(has)
     }
 
     /// Returns the action's optional fields that the cluster's feature level supports.

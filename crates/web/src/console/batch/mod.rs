@@ -9,7 +9,6 @@ mod run;
 
 use firstcome_api_types::op;
 use firstcome_api_types::words::BatchAction;
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 
@@ -44,7 +43,7 @@ pub(super) fn selection(
         div.fields { (Field("pay_by", Kind::Time).input(v, "", false)) }
         button name="action" value="extend" { (text!(v, "console-batch-continue")) }
     };
-    let extend = html! { @if may_be("payment_pending") && v.offers(op::extend_order::OPERATION) {
+    let extend = html! { @if may_be("payment_pending") && v.may(op::extend_order::OPERATION) {
         (dialog(v, "batch", &text!(v, "console-action-extend"), &until))
     } };
     let cancel = button("cancel", text!(v, "console-batch-cancel") + "…");
@@ -102,13 +101,11 @@ pub(super) fn print_one_button(v: &Visit, id: &str, version: u64) -> Markup {
 }
 
 fn can_print(v: &Visit) -> bool {
-    v.may(op::run_order_batch::OPERATION) && v.offers(op::reveal_orders::OPERATION)
+    v.may(op::run_order_batch::OPERATION) && v.may(op::reveal_orders::OPERATION)
 }
 
 fn can_export(v: &Visit) -> bool {
-    can_print(v)
-        && v.may(op::export_parcels::OPERATION)
-        && v.shop.level.has(Feature::OrderListReveals)
+    can_print(v) && v.may(op::export_parcels::OPERATION)
 }
 
 /// Handles the form of a batch action on several orders, and runs that action's next step.

@@ -14,7 +14,6 @@ use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::{Availability, SaleState, UserStatus};
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use maud::{Markup, html};
 use serde::de::IgnoredAny;
@@ -102,28 +101,19 @@ fn of_sale(
     is_entered: bool,
     all: &[Field],
 ) -> (Vec<Field>, Option<String>) {
-    if sale.state == SaleState::Closed
-        && sale.parent_id.is_none()
-        && v.shop.level.has(Feature::NextDrop)
-    {
+    if sale.state == SaleState::Closed && sale.parent_id.is_none() {
         return (vec![SHIPS_FROM], Some(text!(v, "console-sale-closed-note")));
     }
-    let corrects = v.shop.level.has(Feature::SaleCorrections);
-    let is_price_fixed = consequence::has_opened(sale) && !(corrects && sale.paused);
+    let is_price_fixed = consequence::has_opened(sale) && !sale.paused;
     let mut fields = all.to_vec();
-    let mut note = (corrects && is_price_fixed).then(|| text!(v, "console-price-pause-first"));
-    if sale.parent_id.is_some() && corrects {
+    let mut note = is_price_fixed.then(|| text!(v, "console-price-pause-first"));
+    if sale.parent_id.is_some() {
         fields = vec![PRICE];
     } else if consequence::has_opened(sale) {
-        let corrected: &[Field] = if corrects { &[PRICE, PAY_WITHIN] } else { &[] };
-        fields = [SALE, corrected, admission::TERMS].concat();
+        fields = [SALE, &[PRICE, PAY_WITHIN], admission::TERMS].concat();
     } else if is_entered {
-        fields.retain(|it| (corrects || it.0 != "opens_at") && !it.0.starts_with("opening."));
-        note = Some(if corrects {
-            text!(v, "console-draw-entered")
-        } else {
-            text!(v, "console-admission-entered")
-        });
+        fields.retain(|it| !it.0.starts_with("opening."));
+        note = Some(text!(v, "console-draw-entered"));
     }
     fields.retain(|it| it.0 != PRICE.0 || !is_price_fixed);
     (fields, note)
@@ -150,8 +140,6 @@ impl Edit {
                     // A variant's field shows only its own pictures, so drop those that it inherits from
                     // its product.
                     product.images.clear();
-                    offered
-                        .retain(|it| it.0 != "images" || v.shop.level.has(Feature::VariantImages));
                 }
                 // Hide the `image_url` field if the product has pictures, because it is then derived
                 // from the first picture.

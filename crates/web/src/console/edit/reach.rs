@@ -6,7 +6,6 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::Availability;
-use firstcome_domain::Feature;
 use firstcome_i18n::text;
 use serde_json::{Map, Value};
 
@@ -73,9 +72,7 @@ async fn of_sale(
         let people = if_allowed(v, op::get_sale_audience(&sale.id)).await?.unwrap_or_default();
         notes.push(consequence::new_date(v, people.unshipped_orders));
     }
-    let is_told = PLAN.into_iter().any(has)
-        && !consequence::has_opened(sale)
-        && v.shop.level.has(Feature::LineNews);
+    let is_told = PLAN.into_iter().any(has) && !consequence::has_opened(sale);
     let holders = sale.reminders.filter(|count| is_told && *count > 0);
     notes
         .push(holders.map(|count| text!(v, "console-notice-reminders", number = number(v, count))));
@@ -105,7 +102,7 @@ async fn of_product(
         line = line.max(stock::total(product).waiting.into());
     }
     let is_for_all = was_offered != is_offered || PRODUCT_TERMS.into_iter().any(has);
-    if is_for_all && v.offers(op::get_product_audience::OPERATION) {
+    if is_for_all && v.may(op::get_product_audience::OPERATION) {
         let people = if_allowed(v, op::get_product_audience(&product.id)).await?;
         let people = people.unwrap_or_default();
         line = people.line;

@@ -50,7 +50,7 @@ pub(super) fn forms(v: &Visit) -> Markup {
 
 /// Renders the button that opens the form for this kind of file, if the visitor may import it.
 pub(super) fn button(v: &Visit, what: &str) -> Markup {
-    let is_offered = KINDS.iter().any(|(kind, operation)| *kind == what && v.offers(operation));
+    let is_offered = KINDS.iter().any(|(kind, operation)| *kind == what && v.may(operation));
     html! { @if is_offered { (dialog(v, what, &title(v, what), &upload_form(v, what, SAME_NAME[0]))) } }
 }
 

@@ -1,6 +1,5 @@
 //! Renders the "New drop" form, which creates a sale together with its product.
 
-use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
@@ -139,11 +138,10 @@ impl Form<'_> {
         }
     }
 
-    /// Returns whether the form can set the product's `draft` and `sale_only` flags. The feature
-    /// level must support them, and the product must not be a variant.
+    /// Returns whether the form can set the product's `draft` and `sale_only` flags. A variant has
+    /// neither.
     fn has_flags(&self) -> bool {
-        self.v.shop.offers_field(op::update_product::OPERATION, "draft")
-            && self.product.is_none_or(|it| it.parent_id.is_none())
+        self.product.is_none_or(|it| it.parent_id.is_none())
     }
 
     /// Renders the fields that describe a new product.
@@ -241,10 +239,10 @@ impl Form<'_> {
                 (self.input(Field("opens_at", Time), false))
                 (self.input(Field("closes_at", Time), false))
                 (self.input(Field("per_customer_limit", Number), true))
-                @if self.v.shop.offers_field(op::create_sale::OPERATION, SHIPS_FROM.0) { (self.input(SHIPS_FROM, false)) }
+                (self.input(SHIPS_FROM, false))
             }
             (self.first_day_notes())
-            @if self.product.is_none_or(|it| it.no_shipping) && self.v.shop.offers_field(op::create_sale::OPERATION, PICKUP.0) {
+            @if self.product.is_none_or(|it| it.no_shipping) {
                 div.fields.pickup { (self.input(PICKUP, false)) }
             }
             (self.checkbox("waitlist", &text!(self.v, "console-drop-waitlist-hint")))
@@ -306,11 +304,7 @@ impl Form<'_> {
     fn buttons(&self, action: &str) -> Markup {
         let v = self.v;
         let is_public = self.product.is_some_and(|it| !it.draft);
-        let can_save = if is_public {
-            v.shop.offers_field(op::create_sale::OPERATION, "draft")
-        } else {
-            self.has_flags()
-        };
+        let can_save = is_public || self.has_flags();
         html! {
             div.steps {
                 @if can_save { button.quiet formaction=(action) name="draft" value="true" { (text!(v, "drop-save-draft")) } }

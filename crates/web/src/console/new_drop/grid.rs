@@ -11,7 +11,6 @@
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product::NewProductImage;
 use firstcome_api_types::variant::Options;
-use firstcome_domain::Feature;
 use firstcome_domain::value::{OPTION_CHARS_MAX, STOCK_QUANTITY_MAX, VARIANTS_MAX};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -87,7 +86,7 @@ fn is_column_used(v: &Visit, column: usize) -> bool {
 }
 
 /// Renders the grid of sizes and colours. `value` gives the text of each field by its name. Adds a
-/// picture field for each colour if the feature level supports variant pictures.
+/// picture field for each colour.
 pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
     let rows = (ROWS..VARIANTS_MAX).rfind(|row| is_row_used(v, *row)).map_or(ROWS, |last| last + 1);
     // Only unused columns get the class that lets the style sheet hide them, so a column that was
@@ -125,9 +124,7 @@ pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
                 }
             } } }
         }
-        @if v.shop.level.has(Feature::VariantImages) {
-            @for column in 0..COLUMNS { (picture_field(v, column)) }
-        }
+        @for column in 0..COLUMNS { (picture_field(v, column)) }
     }
 }
 

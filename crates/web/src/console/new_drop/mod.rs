@@ -50,16 +50,9 @@ pub(super) fn fields() -> Vec<Field> {
 pub(super) fn button(v: &Visit, product: Option<&ProductBody>) -> Markup {
     let path = match product {
         Some(product) => url::with("/console/sales/new", "product_id", &product.id),
-        None if can_create_products(v) => "/console/drops/new".to_owned(),
-        None => "/console/sales/new".to_owned(),
+        None => "/console/drops/new".to_owned(),
     };
     html! { @if v.may(op::create_sale::OPERATION) { a.button href=(path) { (text!(v, "console-drop-new")) } } }
-}
-
-/// Checks whether the feature level lets the drop form create a product. That needs drafts, which
-/// level 1 lacks. The visitor's role is not checked.
-fn can_create_products(v: &Visit) -> bool {
-    v.shop.offers_field(op::create_product::OPERATION, "draft")
 }
 
 /// Renders the "New drop" page.
@@ -75,17 +68,10 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
             }
         }
     } else {
-        if v.path().starts_with("/console/drops") {
-            // The `/console/drops` page lets staff create a product, which needs the `ShopProfile`
-            // feature. Fetch the shop only as a check: the call fails if the cluster does not support
-            // that feature yet.
-            v.send(op::get_shop()).await?;
-        }
         let products = v.send(op::list_products().query("limit", 100)).await?.data;
         html! {
             @if !products.is_empty() { (form::chooser(v, &products)) }
-            @if can_create_products(v) { (form::empty(v, None, None, &now)) }
-            @else { p { a href="/console/products" { (text!(v, "console-catalogue-start-with-product")) } } }
+            (form::empty(v, None, None, &now))
         }
     };
     Ok(titled(&text!(v, "console-drop-new"), &html! { (form::style()) (body) }))

@@ -130,9 +130,6 @@ pub(super) fn awaited_day<'a>(
     product: &'a ProductBody,
     last: Option<&'a SaleBody>,
 ) -> Option<&'a str> {
-    if !v.shop.offers_field(op::create_sale::OPERATION, "ships_from") {
-        return None;
-    }
     product.ships_from_in(Some(last?)).filter(|day| is_ahead(v, day))
 }
 

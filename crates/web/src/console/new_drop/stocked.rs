@@ -7,7 +7,6 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::NewSaleVariant;
 use firstcome_api_types::variant::{Options, ProductVariantBody, options_text};
 use firstcome_api_types::words::Availability;
-use firstcome_domain::Feature;
 use firstcome_domain::value::{OPTION_CHARS_MAX, STOCK_QUANTITY_MAX};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -32,8 +31,7 @@ fn available(variant: &ProductVariantBody) -> u64 {
 
 /// Returns whether the visitor can give a sale more units than its product has in stock.
 pub(super) fn can_restock(v: &Visit) -> bool {
-    v.shop.offers_field(op::create_sale::OPERATION, "restock")
-        && v.may(op::adjust_product_stock::OPERATION)
+    v.may(op::adjust_product_stock::OPERATION)
 }
 
 /// Returns the initial text of the input for how many units to put into the sale: the available stock,
@@ -156,12 +154,6 @@ pub(super) fn price_inputs(
     value: &dyn Fn(&str) -> String,
 ) -> Markup {
     let variants = offered(product);
-    if !v.shop.level.has(Feature::RepeatedDrops) {
-        // Without the `RepeatedDrops` feature, all variants in a new sale get the same price, so warn
-        // staff that per-variant prices will be lost.
-        let is_lost = variants.iter().any(|(_, it)| !value(&price_field(&it.id)).is_empty());
-        return html! { @if is_lost { p.waiting { (text!(v, "drop-own-prices-lost")) } } };
-    }
     let grid = grid_of(product);
     let can_add = can_restock(v) && v.may(op::create_product::OPERATION);
     let new = |option: &str| text!(v, "drop-new-option", option = option);

@@ -20,7 +20,7 @@ pub(super) fn goods(v: &Visit, order: &OrderBody) -> Markup {
 
 fn good(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
     html! {
-        span.picture { @if let Some(url) = &line.image_url { img src=(picture::thumbnail(v, url)) alt=""; } }
+        span.picture { @if let Some(url) = &line.image_url { img src=(picture::thumbnail(url)) alt=""; } }
         div {
             a href={ "/console" (url::page_of(line.sale_id.as_ref().unwrap_or(&line.product_id))) } { (line.full_name()) }
             @if line.called_off { " " (badge(v, "called_off")) }

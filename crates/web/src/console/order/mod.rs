@@ -145,7 +145,7 @@ fn note_box(v: &Visit, order: &OrderBody) -> Markup {
         if note.is_some() { text!(v, "console-note-change") } else { text!(v, "console-note-add") };
     html! {
         @if let Some(note) = note { p.note { (note) } }
-        @if v.offers(op::set_staff_note::OPERATION) {
+        @if v.may(op::set_staff_note::OPERATION) {
             (dialog(v, &order.id, &label, &note_form(v, &order.id, note.unwrap_or_default(), &conflict::seen(order))))
         }
     }

@@ -115,7 +115,7 @@ fn button(
 /// Renders the button that records a bank transfer for an order. If the order is unpaid, the form is
 /// prefilled with the amount due.
 fn transfer_button(v: &Visit, order: &OrderBody) -> Markup {
-    let Some(step) = transfers::step(v, order) else { return html! {} };
+    let Some(step) = transfers::step(order) else { return html! {} };
     let path = format!("orders/{}/{step}", order.id);
     let mut values = json!({ "currency": order.total.currency });
     if step == "transfers" && order.paid_at.is_some() {

@@ -234,7 +234,7 @@ fn shop_form(
         html! { div.fields { @for field in fields.iter().filter(|it| v.shop.offers_field(op::update_shop::OPERATION, it.0)) { (field.input(v, &text_of(*field), false)) } } }
     };
     let rules = html! {
-        @if consequence::is_mailed(v, line) { p.waiting { (text!(v, "console-notice-shipping", number = number(v, line))) } }
+        @if line > 0 { p.waiting { (text!(v, "console-notice-shipping", number = number(v, line))) } }
         (shipping::rows(v, shop, is_kept(SHIPPING)))
     };
     let terms = html! {
@@ -247,7 +247,7 @@ fn shop_form(
         details open[is_style_wrong] { summary { (text!(v, "console-drop-more")) } (inputs(STYLE)) }
     };
     let region = html! {
-        @if v.shop.offers_field(op::update_shop::OPERATION, LANGUAGES.0) { (languages::inputs(v, is_kept(LANGUAGES))) }
+        (languages::inputs(v, is_kept(LANGUAGES)))
         (inputs(TIME_ZONE))
     };
     let sections = html! { @match part {

@@ -4,7 +4,6 @@
 use firstcome_api_types::country::Country;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::shop::{REST_OF_WORLD, ShippingRuleBody, ShopBody};
-use firstcome_domain::Feature;
 use firstcome_domain::shop::row::SHIPPING_RULES_MAX;
 use firstcome_i18n::{Locale, text};
 use firstcome_input::blank;
@@ -37,7 +36,6 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
         let rate = rule.tax_basis_points.map(|rate| decimal::percent_text(rate.into()));
         [rule.countries.join(", "), price(&rule.fee), free_from, rate.unwrap_or_default()]
     });
-    let columns = &COLUMNS[..if v.shop.level.has(Feature::ExactTax) { 4 } else { 3 }];
     let mut rows: Vec<[String; 4]> = match typed(v).filter(|_| keeps_typed) {
         Some(typed) => typed.iter().map(|row| row.map(str::to_owned)).collect(),
         None => stored.collect(),
@@ -45,7 +43,7 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
     rows.resize((rows.len() + EMPTY_ROWS).min(SHIPPING_RULES_MAX), Default::default());
     html! {
         div.growing.rules { @for (row, texts) in rows.iter().enumerate() { div {
-            @for (column, text) in columns.iter().zip(texts) {
+            @for (column, text) in COLUMNS.iter().zip(texts) {
                 @let name = format!("{column}{row}");
                 label { span { (word(v, column)) span.hidden { " " (row + 1) } }
                     input name=(name) value=(text) placeholder=" " autocomplete="off" aria-invalid=[is_invalid(v, &name)];
@@ -54,7 +52,7 @@ pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
             }
             @if let Some(names) = names(v, &texts[0]) { small { (names) } }
         } } }
-        @if v.shop.level.has(Feature::ExactTax) { p.hint { (text!(v, "console-shop-rule-tax-hint")) } }
+        p.hint { (text!(v, "console-shop-rule-tax-hint")) }
     }
 }
 

@@ -14,7 +14,7 @@ use crate::error::PageError;
 use crate::page::Page;
 use crate::problem::Problem;
 use crate::store::buy::{self, Ordered};
-use crate::store::{binding, unfinished};
+use crate::store::unfinished;
 use crate::url;
 use crate::visit::Visit;
 
@@ -42,11 +42,10 @@ pub(in crate::store) async fn submit(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-/// Orders the cart's contents, as a reservation if the feature level allows, and returns the
-/// order's id. Fails if the items, quantities or subtotal differ from what the page showed. If the
-/// buyer has only edited quantities in the form, saves them and then fails, so that the buyer sees
-/// the new total. Placing the order empties the cart, and resubmitting the form returns the same
-/// order.
+/// Orders the cart's contents as a reservation, and returns the order's id. Fails if the items,
+/// quantities or subtotal differ from what the page showed. If the buyer has only edited quantities in
+/// the form, saves them and then fails, so that the buyer sees the new total. Placing the order empties
+/// the cart, and resubmitting the form returns the same order.
 async fn order(v: &Visit) -> Result<String, PageError> {
     let lines = lines(v)?;
     let shown = buy::shown_subtotal(v, 1)?;
@@ -86,8 +85,8 @@ async fn order(v: &Visit) -> Result<String, PageError> {
         address_id,
         address: None,
         address_later,
-        reserve: binding::can_reserve(v),
-        short_hold: binding::has_short_holds(v),
+        reserve: true,
+        short_hold: true,
         expected_total,
         access_code: v.access_code(),
     };

@@ -33,9 +33,8 @@ pub(super) fn shown(items: &[WishBody]) -> String {
 /// without a quantity input keeps its displayed quantity.
 pub(super) fn lines(v: &Visit) -> Result<Vec<Line<'_>>, PageError> {
     let shown = v.form_value(SHOWN).split(' ').filter_map(|text| {
-        // Take the first and the last part, because a page from an earlier release has the unit price
-        // between the id and the quantity.
-        Some((text.split_once(':')?.0, text.rsplit_once(':')?.1.parse().ok()?))
+        let (target, quantity) = text.split_once(':')?;
+        Some((target, quantity.parse().ok()?))
     });
     shown
         .map(|(target, shown)| {

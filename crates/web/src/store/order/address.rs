@@ -151,10 +151,7 @@ fn forms(
 pub(in crate::store) async fn set(v: &Visit, id: &str) -> Result<Page, PageError> {
     match send(v, id).await {
         Ok(()) => Ok(Page::Redirect(url::order(id))),
-        Err(PageError::Refused(problem))
-            if matches!(problem.status, 404 | 409 | 412 | 422)
-                && problem.code != Code::FeatureUnavailable =>
-        {
+        Err(PageError::Refused(problem)) if matches!(problem.status, 404 | 409 | 412 | 422) => {
             v.mark(&problem);
             page(v, &load(v, id).await?, Some(&problem)).await
         }

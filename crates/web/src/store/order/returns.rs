@@ -1,6 +1,5 @@
 //! Lets a buyer choose which units of an order to return.
 
-use firstcome_api_types::op;
 use firstcome_api_types::order::{NewLine, OrderBody};
 use firstcome_i18n::text;
 use maud::{Markup, html};
@@ -11,11 +10,9 @@ use crate::format::money;
 use crate::order_lines::{named, units_left};
 use crate::visit::Visit;
 
-/// Checks whether the buyer can choose which units to return: partial returns are supported, and
-/// more than one unit is returnable.
-pub(super) fn has_choice(v: &Visit, order: &OrderBody) -> bool {
-    v.shop.offers_field(op::return_order::OPERATION, "lines")
-        && returnable(order).iter().sum::<u32>() > 1
+/// Checks whether the buyer can choose which units to return, because more than one is returnable.
+pub(super) fn has_choice(order: &OrderBody) -> bool {
+    returnable(order).iter().sum::<u32>() > 1
 }
 
 /// Returns the unrefunded units of each line, or 0 for a line whose terms exclude returns. The

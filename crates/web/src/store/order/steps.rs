@@ -160,10 +160,7 @@ pub(in crate::store) async fn take(v: &Visit, id: &str, step: Step) -> Result<Pa
         }
     }
     let request = match step {
-        Step::Cancel if v.shop.offers(op::request_cancellation::OPERATION) => {
-            op::request_cancellation(id)
-        }
-        Step::Cancel => op::cancel_order(id),
+        Step::Cancel => op::request_cancellation(id),
         Step::Receive => op::confirm_order(id),
         Step::Return => {
             let order = load(v, id).await?;
@@ -221,7 +218,7 @@ fn request_question(v: &Visit, order: &OrderBody) -> Page {
 
 fn question(v: &Visit, order: &OrderBody, step: Step, problem: Option<&Problem>) -> Page {
     let is_return = step == Step::Return;
-    let has_choice = is_return && returns::has_choice(v, order);
+    let has_choice = is_return && returns::has_choice(order);
     let left = order.lines.iter().filter(|line| units_left(line) > 0);
     let (given_up, kept): (Vec<_>, Vec<_>) = left.partition(|line| !is_return || line.returnable);
     let mut refund = order.payment.refundable.clone();

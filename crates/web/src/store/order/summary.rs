@@ -27,7 +27,7 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
                 @for line in &order.lines {
                     tr {
                         th scope="row" {
-                            @if let Some(url) = &line.image_url { img src=(picture::thumbnail(v, url)) alt="" loading="lazy"; }
+                            @if let Some(url) = &line.image_url { img src=(picture::thumbnail(url)) alt="" loading="lazy"; }
                             a href=(url::page_of(line.sale_id.as_ref().unwrap_or(&line.product_id))) { (line.name) }
                             @if !line.options.is_empty() { span.options { (options_text(&line.options)) } }
                             span.term { (line.quantity) " × " (money(v, &line.unit_price)) }

@@ -73,9 +73,7 @@ pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
         } @else {
             p { (text!(v, "withdrawal-log-in-first")) }
             p { a.button href=(url::login("/withdrawal")) { (text!(v, "withdrawal-log-in")) } }
-            @if v.shop.offers(op::withdraw_with_code::OPERATION) {
-                p { a href="/withdrawal/code" { (text!(v, "withdrawal-without-login")) } }
-            }
+            p { a href="/withdrawal/code" { (text!(v, "withdrawal-without-login")) } }
         }
     };
     Ok(Page::private(title, html! { div.column { (body) } }))

@@ -20,11 +20,8 @@ use crate::words::{SLOT, fill};
 
 /// Shows the first step of withdrawing from a purchase without logging in: the form that asks for the
 /// e-mail address.
-pub(in crate::store) fn ask(v: &Visit) -> Result<Page, PageError> {
-    v.shop
-        .offers(op::withdraw_with_code::OPERATION)
-        .then(|| address_page(v, None))
-        .ok_or(PageError::NotFound)
+pub(in crate::store) fn ask(v: &Visit) -> Page {
+    address_page(v, None)
 }
 
 /// Renders the form in which a buyer enters their e-mail address, to get a code for withdrawing from a

@@ -75,7 +75,7 @@ fn gallery(
                     @for (number, (url, alt)) in (1_u32..).zip(&pictures) {
                         div id={ "picture-" (number) } {
                             @let alt = alt.unwrap_or(&product.name);
-                            a href=(picture::large(v, url)) aria-label=(text!(v, "gallery-enlarge", name = alt)) {
+                            a href=(picture::large(url)) aria-label=(text!(v, "gallery-enlarge", name = alt)) {
                                 (picture::photo(v, url, alt, "40rem", number > 1))
                             }
                         }
@@ -86,7 +86,7 @@ fn gallery(
                 div.thumbnails {
                     @for (number, (url, _)) in (1_u32..).zip(&pictures) {
                         a href={ "#picture-" (number) } {
-                            img src=(picture::thumbnail(v, url)) alt=(text!(v, "gallery-show", number = number)) loading="lazy";
+                            img src=(picture::thumbnail(url)) alt=(text!(v, "gallery-show", number = number)) loading="lazy";
                         }
                     }
                 }

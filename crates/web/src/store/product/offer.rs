@@ -4,7 +4,6 @@
 use std::fmt;
 
 use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::op;
 use firstcome_api_types::product::{ProductBody, ProductImageBody};
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::stock::StockBody;
@@ -216,8 +215,7 @@ impl<'a> Offer<'a> {
             |sale: &&SaleBody| matches!(sale.state, SaleState::Scheduled | SaleState::Paused);
         if let Some(sale) = self.sale.filter(may_be_early) {
             self.ms_until_opening = ms_until(v, &sale.opens_at);
-            self.can_remind =
-                v.shop.offers(op::book_reminder::OPERATION) && self.ms_until_opening >= LEAD_MS;
+            self.can_remind = self.ms_until_opening >= LEAD_MS;
         }
         let Some(sale) = self.sale.filter(|sale| waitlist::has_room(sale)) else { return Ok(self) };
         if matches!(sale.state, SaleState::Open | SaleState::SoldOut) {
