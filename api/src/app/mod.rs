@@ -51,9 +51,6 @@ pub(crate) struct App {
     pub(crate) code_wait: CodeWait,
     pub(crate) unused_codes: UnusedCodes,
     pub(crate) keys_in_flight: KeyLocks,
-    /// Held while a request reopens the shop after a restore, so that this node runs only one reopening
-    /// at a time.
-    pub(crate) reopening_turn: tokio::sync::Mutex<()>,
     /// When a slow request was last logged.
     pub(crate) slow_logged_at: Mutex<Option<Instant>>,
     /// Lets concurrent status requests share one query of every member's replication progress.
@@ -97,7 +94,6 @@ impl App {
             code_wait: CodeWait::default(),
             unused_codes: UnusedCodes::default(),
             keys_in_flight: KeyLocks::default(),
-            reopening_turn: tokio::sync::Mutex::default(),
             slow_logged_at: Mutex::default(),
             cluster_status: SharedRound::new(),
             served_by: served_by.unwrap_or(HeaderValue::from_static("unnamed")),

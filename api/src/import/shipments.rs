@@ -5,7 +5,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use firstcome_api_types::import::ImportedLine;
-use firstcome_domain::Feature;
 use firstcome_domain::command::OrderShip;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::kernel::date::Date;
@@ -173,11 +172,7 @@ impl Check<'_> {
                 };
                 tracking::read_cell(written).inspect_err(wrong).ok()
             });
-        let can_correct = self.rows.level().has(Feature::OrderCorrections);
-        let mut carrier = line.filled("carrier").map(str::to_owned);
-        if !can_correct && carrier.take().is_some() {
-            self.report.note(line.number, Note::CarrierIgnored);
-        }
+        let carrier = line.filled("carrier").map(str::to_owned);
         let carrier =
             self.fields.optional_text(format!("{at}/carrier"), carrier, CARRIER_CHARS_MAX, false);
         let order = order?;
@@ -207,10 +202,8 @@ impl Check<'_> {
         if status == Status::Paid && order.is_pre_order_on(self.today) {
             self.report.note(line.number, Note::NotDue);
         }
-        let is_ready = status == Status::Paid
-            || order.lacks_tracking_no()
-            || (can_correct && status.is_sold())
-            || has_slipped;
+        let is_ready =
+            status == Status::Paid || order.lacks_tracking_no() || status.is_sold() || has_slipped;
         let detail = format!("cannot be shipped: its status is {}", status.as_str());
         self.fields.check(is_ready, &order_at, "wrong_status", &detail);
         Some(shipment)

@@ -173,21 +173,6 @@ impl RateLimits {
             (quota / 2).max(1)
         ))
     }
-
-    /// Returns a warning for each rate limit that is still set to the default of releases up to 0.5.0,
-    /// whose example configuration set those values explicitly.
-    pub(crate) fn advice(&self) -> impl Iterator<Item = String> {
-        let former = [("purchase_ip", self.purchase_ip, 30), ("payment_ip", self.payment_ip, 60)];
-        let kept = former
-            .into_iter()
-            .filter(|(_, rate, count)| *rate == Some(Rate::new(*count, TEN_SECONDS)));
-        kept.map(|(name, _, count)| {
-            format!(
-                "limits.{name} is {count}/10s, an old default that refuses most buyers at a campus or a \
-                 mobile carrier, who share one address: remove it. Each account still has its own limit."
-            )
-        })
-    }
 }
 
 /// Checks whether a request that failed with the error `code` should not count against its rate limits.

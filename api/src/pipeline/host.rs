@@ -79,8 +79,8 @@ impl Host for NodeHost {
             let app = &self.app;
             let caller = self.caller(token).await?;
             Some(match app.node.read(|rows| rows.default_address(caller.id)).ok()? {
-                // A saved address may lack a readable country: at feature level 1, the country is
-                // encrypted with the rest of the address.
+                // A saved address may lack a readable country: release 0.1.0 encrypted the country
+                // with the rest of the address.
                 Some(address) => DefaultAddress::Saved(address.id, address.country?),
                 None => DefaultAddress::Missing,
             })

@@ -14,7 +14,7 @@ use std::time::Duration;
 use firstcome_api_types::operation::JSON;
 use firstcome_domain::command::ResponseStore;
 use firstcome_domain::receipt::ReceiptKey;
-use firstcome_domain::{Action, Actor, Command, Done, Feature, Outcome, Revision, find_receipt};
+use firstcome_domain::{Action, Actor, Command, Done, Outcome, Revision, find_receipt};
 use firstcome_secrets::keys::feed;
 use firstcome_secrets::seal::{open_response, seal_response};
 use firstcome_storage::codec;
@@ -44,8 +44,8 @@ struct StoredResponse {
 /// to store its response. Concurrent requests with the same key wait for each other on this node. Fails
 /// with `idempotency_key_reused` if the stored response belongs to a different request.
 ///
-/// Errors and oversized responses are not stored. Nothing is stored if there is no leader, or the
-/// cluster lacks `Feature::StoredResponses`. In those cases, a retry runs the handler again.
+/// Errors and oversized responses are not stored. Nothing is stored if there is no leader. In those
+/// cases, a retry runs the handler again.
 pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     call: Call,
     key: String,
@@ -66,7 +66,7 @@ pub(super) async fn serve<F: Future<Output = Result<ApiResponse, Problem>>>(
     // Also try to store the response if a leader was known only before the handler ran. The request
     // itself may have transferred leadership to a node that this one has not heard from yet.
     let expects_leader = had_leader || app.node.leader_name().is_some();
-    if app.node.level().has(Feature::StoredResponses) && expects_leader {
+    if expects_leader {
         // Failing to store the response is not an error, because the request itself has already
         // succeeded.
         let stored = StoredResponse {

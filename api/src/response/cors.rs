@@ -42,16 +42,6 @@ impl fmt::Display for Origins {
 }
 
 impl Origins {
-    /// Returns a warning for each entry of `cors.origins` that can never match a browser's `Origin`
-    /// header.
-    pub fn warnings(&self) -> Vec<String> {
-        let warning = |pattern: &OriginPattern| {
-            let why = pattern.defect()?;
-            Some(format!("The entry {} of cors.origins matches no site: {why}.", pattern.as_str()))
-        };
-        self.0.iter().filter_map(warning).collect()
-    }
-
     fn contains(&self, origin: &HeaderValue) -> bool {
         origin.to_str().is_ok_and(|origin| self.0.iter().any(|pattern| pattern.matches(origin)))
     }

@@ -5,7 +5,7 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::rfc3339;
 use firstcome_domain::label;
 use firstcome_domain::order::Order;
-use firstcome_domain::order::actions::{self, OrderAction, Reader};
+use firstcome_domain::order::actions::{self, Reader};
 use firstcome_domain::shop::pick_up;
 use firstcome_domain::{Actor, Millis, Revision, Stamp, View as _};
 use firstcome_storage::query::ReadView;
@@ -35,12 +35,7 @@ pub(crate) fn add_actions(
     // The possible actions are found by simulating commands, which needs a log index. Any index works if
     // it is higher than all those in the stored data.
     let stamp = Stamp { revision: Revision::new(u64::MAX / 4), now };
-    let mut possible = actions::possible(view, order, reader, actor, stamp);
-    // Do not offer the buyer the cancel action once the order is being packed. In a cluster at feature
-    // level 6 the business rules would still allow it, but the cancel endpoint refuses it.
-    if reader == Reader::Buyer && label::packed_at(view, order).is_some() {
-        possible.retain(|action| *action != OrderAction::Cancel);
-    }
+    let possible = actions::possible(view, order, reader, actor, stamp);
     body.actions = Some(possible.into_iter().map(|it| it.as_str().into()).collect());
 }
 

@@ -23,26 +23,24 @@ const NOT_OF_APPS: [&str; 14] = [
 
 /// An origin such as `https://shop.example` or `capacitor://localhost`. One label of its name may be `*`.
 #[derive(Clone, PartialEq, Eq, Debug)]
-pub(super) struct OriginPattern {
-    text: String,
-    /// The reason why this pattern can never match an origin, or `None` if it can match. Such patterns
-    /// are still accepted, because earlier releases accepted them.
-    defect: Option<&'static str>,
-}
+pub(super) struct OriginPattern(String);
 
 /// The error for a text that is not a valid web origin.
 #[derive(Clone, PartialEq, Eq, Debug, thiserror::Error)]
-#[error(
-    "{0:?} is not an origin: use https://, http:// or an app's own scheme, and a host in lower case, \
-     with a port if needed and nothing behind it, such as https://shop.example"
-)]
-pub struct InvalidOrigin(String);
+#[error("{text:?} is not an origin: {why}")]
+pub struct InvalidOrigin {
+    text: String,
+    why: &'static str,
+}
+
+const WRONG_FORM: &str = "use https://, http:// or an app's own scheme, and a host in lower case, \
+    with a port if needed and nothing behind it, such as https://shop.example";
 
 impl FromStr for OriginPattern {
     type Err = InvalidOrigin;
 
     fn from_str(text: &str) -> Result<Self, InvalidOrigin> {
-        let invalid = || InvalidOrigin(text.to_owned());
+        let invalid = || InvalidOrigin { text: text.to_owned(), why: WRONG_FORM };
         let uri: http::Uri = text.parse().map_err(|_| invalid())?;
         let scheme = uri.scheme_str().ok_or_else(invalid)?;
         let authority = uri.authority().ok_or_else(invalid)?;
@@ -52,14 +50,15 @@ impl FromStr for OriginPattern {
         if !is_bare || text.to_ascii_lowercase() != text {
             return Err(invalid());
         }
-        let defect = find_defect(text, scheme, authority.host());
-        let is_of_app = scheme.starts_with(|first: char| first.is_ascii_lowercase())
-            && !NOT_OF_APPS.contains(&scheme)
-            && defect.is_none();
-        if !matches!(scheme, "https" | "http") && !is_of_app {
+        if !scheme.starts_with(|first: char| first.is_ascii_lowercase())
+            || NOT_OF_APPS.contains(&scheme)
+        {
             return Err(invalid());
         }
-        Ok(Self { text: text.to_owned(), defect })
+        if let Some(why) = find_defect(text, scheme, authority.host()) {
+            return Err(InvalidOrigin { text: text.to_owned(), why });
+        }
+        Ok(Self(text.to_owned()))
     }
 }
 
@@ -111,19 +110,15 @@ fn is_label(text: &str) -> bool {
 
 impl OriginPattern {
     pub(super) fn as_str(&self) -> &str {
-        &self.text
-    }
-
-    pub(super) const fn defect(&self) -> Option<&'static str> {
-        self.defect
+        &self.0
     }
 
     /// Returns whether the value of an `Origin` header matches this pattern.
     pub(super) fn matches(&self, origin: &str) -> bool {
-        if origin == self.text {
+        if origin == self.0 {
             return true;
         }
-        let (Some((before, after)), None) = (self.text.split_once('*'), self.defect) else {
+        let Some((before, after)) = self.0.split_once('*') else {
             return false;
         };
         origin.strip_prefix(before).and_then(|rest| rest.strip_suffix(after)).is_some_and(is_label)
@@ -143,10 +138,7 @@ mod tests {
         for origin in
             ["capacitor://localhost", "tauri://localhost", "ionic://app.shop.example:8100"]
         {
-            assert!(
-                pattern(origin).matches(origin) && pattern(origin).defect().is_none(),
-                "{origin}"
-            );
+            assert!(pattern(origin).matches(origin), "{origin}");
         }
         for wrong in [
             "null",
@@ -183,29 +175,26 @@ mod tests {
     }
 
     #[test]
-    fn a_malformed_origin_pattern_is_reported_as_invalid_and_does_not_match() {
-        for (entry, origin) in [
-            ("https://*", "https://evil"),
-            ("https://*.com", "https://evil.com"),
-            ("https://shop.*", "https://shop.evil"),
-            ("https://*shop.example", "https://evilshop.example"),
-            ("https://*.*.shop.example", "https://a.b.shop.example"),
-            ("http://*.0.0.1", "http://10.0.0.1"),
-            ("https://shop.example:443", "https://shop.example"),
-            ("http://shop.example:80", "http://shop.example"),
-            ("http://localhost:*", "http://localhost:3000"),
-            ("http://localhost:", "http://localhost"),
-            ("http://localhost:03000", "http://localhost:3000"),
-            ("http://[0:0::1]", "http://[::1]"),
-            ("https://shop.example/shop.example", "https://shop.example"),
+    fn a_pattern_that_no_origin_can_match_is_refused() {
+        for entry in [
+            "https://*",
+            "https://*.com",
+            "https://shop.*",
+            "https://*shop.example",
+            "https://*.*.shop.example",
+            "http://*.0.0.1",
+            "https://shop.example:443",
+            "http://shop.example:80",
+            "http://localhost:*",
+            "http://localhost:",
+            "http://localhost:03000",
+            "http://[0:0::1]",
+            "https://shop.example/shop.example",
         ] {
-            assert!(
-                pattern(entry).defect().is_some() && !pattern(entry).matches(origin),
-                "{entry}"
-            );
+            assert!(entry.parse::<OriginPattern>().is_err(), "{entry}");
         }
         for entry in ["http://[::1]:3000", "http://127.0.0.1:8000", "https://shop.example."] {
-            assert_eq!(pattern(entry).defect(), None, "{entry}");
+            assert!(pattern(entry).matches(entry), "{entry}");
         }
     }
 }

@@ -104,7 +104,6 @@ mod tests {
         assert_eq!(
             long,
             [
-                "clear_restored_alarm",
                 "export_month_summary",
                 "get_month_summary",
                 "get_product_audience",

@@ -3,6 +3,7 @@
 use std::borrow::Cow;
 
 use firstcome_domain::address::Address;
+use firstcome_domain::value::CountryCode;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
@@ -129,6 +130,12 @@ pub struct DeliveryAddress {
 }
 
 impl DeliveryAddress {
+    /// Returns the code of the address's country, if it has one. It is the only part of an address that
+    /// commands carry unencrypted.
+    pub fn country_code(&self) -> Option<CountryCode> {
+        CountryCode::new(self.country.as_deref()?)
+    }
+
     /// Returns the address as lines for a shipping label, laid out as is usual in the destination
     /// country. The lines include the recipient, but not the phone number. The country is included only
     /// if `country_name` is given.

@@ -133,11 +133,3 @@ pub fn limit_by_words(limit_by: LimitBy) -> Vec<words::Identity> {
     let all = [("account", true), ("mailbox", limit_by.mailbox), ("claim", limit_by.claim)];
     all.into_iter().filter(|(_, counts)| *counts).map(|(word, _)| word.into()).collect()
 }
-
-pub(crate) fn account_only() -> Vec<words::Identity> {
-    limit_by_words(LimitBy::default())
-}
-
-pub(crate) const fn open() -> words::SaleAccess {
-    words::SaleAccess::Open
-}

@@ -31,13 +31,9 @@ pub struct CheckoutTestBody {
     /// a real order, that is, when `ordered` is also true.
     pub passed: bool,
     /// Whether the test placed a real order in the seller's external shop.
-    #[serde(default)]
-    #[schema(required = true)]
     pub ordered: bool,
     pub findings: Vec<CheckoutFinding>,
     /// Findings that the seller should know about, but that do not make the test fail.
-    #[serde(default)]
-    #[schema(required = true)]
     pub warnings: Vec<CheckoutFinding>,
 }
 
@@ -56,8 +52,7 @@ pub struct CheckoutFinding {
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
     /// What is wrong and what to do about it, in English.
-    #[serde(default)]
-    #[schema(required = true, example = "The other shop has no product with this SKU.")]
+    #[schema(example = "The other shop has no product with this SKU.")]
     pub detail: String,
     /// For the finding `order_refused`: the error code from the bridge (the seller's program that
     /// connects this shop to their external shop). For `test_order_left`: the number of the test order.

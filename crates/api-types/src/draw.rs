@@ -202,8 +202,6 @@ pub struct WaitlistsBody {
     pub lines: Vec<WaitlistBody>,
     /// A compact summary of the sale and all its variants, as the sale's event stream sends it in its
     /// brief form.
-    #[serde(default)]
-    #[schema(required = true)]
     pub brief: crate::brief::SaleBrief,
 }
 

@@ -31,8 +31,6 @@ pub struct EffectBody {
     /// When the next attempt is due; `null` if there is none.
     pub next_at: Option<String>,
     /// Whether this is a failed mail that staff can resend now.
-    #[serde(default)]
-    #[schema(required = true)]
     pub resendable: bool,
     pub created_at: String,
     pub updated_at: String,

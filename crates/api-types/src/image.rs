@@ -47,8 +47,6 @@ pub struct ListedImageBody {
     pub in_use: bool,
     /// Whether the picture's metadata has the coordinates of where it was taken. Upload it again to get
     /// a copy without them.
-    #[serde(default)]
-    #[schema(required = true)]
     pub has_location: bool,
 }
 

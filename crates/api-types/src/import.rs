@@ -26,32 +26,20 @@ pub struct ImportBody {
     /// The number of the file's lines that were imported, or that would be if this were not a dry run.
     pub imported: usize,
     /// How many of the `imported` lines replace an order's tracking number or carrier.
-    #[serde(default)]
-    #[schema(required = true)]
     pub corrected: usize,
     /// The number of the file's lines that change nothing.
     pub unchanged: usize,
     /// The number of the file's lines that have nothing to import; `notes` says why.
-    #[serde(default)]
-    #[schema(required = true)]
     pub skipped: usize,
     /// The file's lines that passed the check before the import, but were no longer valid when they were
     /// applied.
     pub refused: Vec<RefusedLine>,
     /// The imported lines, each with the change that it makes to a product or an order.
-    #[serde(default)]
-    #[schema(required = true)]
     pub lines: Vec<ImportedLine>,
     /// Notes on the lines and values that were skipped, or not imported exactly as written.
-    #[serde(default)]
-    #[schema(required = true)]
     pub notes: Vec<ImportNote>,
     /// The titles of the columns that were not read.
-    #[serde(default)]
-    #[schema(required = true)]
     pub ignored_columns: Vec<String>,
-    #[serde(default)]
-    #[schema(required = true)]
     pub file: ImportedFile,
 }
 

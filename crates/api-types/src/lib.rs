@@ -9,9 +9,9 @@
 //! Each of these enums has the variant `Other`, so that a client can read a value that a later release
 //! adds.
 //!
-//! A client may talk to a node of an older or a newer release. A response field added after 0.1.0 is an
-//! `Option`, or has `#[serde(default)]` with `#[schema(required = true)]`, which keeps it required in
-//! OpenAPI.
+//! A client may talk to a node of the previous or of a newer release. So a response field that the
+//! previous release lacks is an `Option`, or has `#[serde(default)]` with `#[schema(required = true)]`,
+//! which keeps it required in OpenAPI. A draw's documents keep their defaults, because people save them.
 //!
 //! This crate does not deal with sockets, Raft, keys or the validation of requests.
 

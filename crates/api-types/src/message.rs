@@ -31,8 +31,7 @@ pub struct MessageBody {
     /// The recipients. `null` for a notice that the shop sends automatically.
     pub to: Option<MessageAudience>,
     /// The sale or the product that the message is about.
-    #[serde(default)]
-    #[schema(required = true, example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    #[schema(example = "sal_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub target_id: String,
     pub created_at: String,
 }
@@ -137,16 +136,13 @@ pub struct AudienceBody {
     pub unshipped_orders: u64,
     /// How many of the `unshipped_orders` are unpaid and also contain items that are not from this sale.
     /// Calling off the sale cancels those other items too.
-    #[serde(default)]
-    #[schema(required = true, example = 3)]
+    #[schema(example = 3)]
     pub unpaid_mixed_orders: u64,
     /// The buyers' orders that staff marked as handed over without a parcel, as with a pickup.
-    #[serde(default)]
-    #[schema(required = true, example = 0)]
+    #[schema(example = 0)]
     pub handed_over_orders: u64,
     /// People who lost units because the sale was called off.
-    #[serde(default)]
-    #[schema(required = true, example = 0)]
+    #[schema(example = 0)]
     pub called_off: u64,
     /// The number of waitlist entries.
     #[schema(example = 4210)]

@@ -14,7 +14,6 @@ use crate::money::MoneyBody;
 use crate::packing::CancellationRequestBody;
 use crate::patch::present;
 use crate::payment::PaymentBody;
-use crate::product::yes;
 use crate::rfc3339;
 use crate::shop::SellerBody;
 use crate::variant::{Options, full_name};
@@ -36,8 +35,6 @@ pub struct OrderBody {
     #[schema(example = "K0F3QZ")]
     pub number: Option<String>,
     /// Whether the order was paid through the sandbox payment provider, so that no real money moved.
-    #[serde(default)]
-    #[schema(required = true)]
     pub test: bool,
     pub status: words::OrderStatus,
     /// `usr_...`
@@ -50,28 +47,22 @@ pub struct OrderBody {
     pub issuer: Option<String>,
     pub lines: Vec<LineBody>,
     /// The total price of the order's lines, without shipping.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub subtotal: MoneyBody,
     /// The shipping fee; 0 while the buyer has yet to give an address.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub shipping: MoneyBody,
     /// The tax that `total` includes.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub tax: MoneyBody,
     /// The order's `tax`, split by tax rate, lowest rate first.
-    #[serde(default)]
-    #[schema(required = true)]
     pub taxes: Vec<TaxBody>,
     /// The tax breakdown of the amount actually paid. Present only if staff have waived part of the
     /// total.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub paid_taxes: Vec<TaxBody>,
     /// The tax included in the confirmed refunds.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub refunded_tax: MoneyBody,
     /// The sum of `subtotal` and `shipping`.
     #[serde(deserialize_with = "crate::lenient::money")]
@@ -136,8 +127,6 @@ pub struct OrderBody {
     /// `true` if somebody reported the order as delivered, or if it needs no shipping. This affects
     /// refunds of a shipped order: by default its units are scrapped instead of restocked if this is
     /// `false`, or if the order is `confirmed`.
-    #[serde(default)]
-    #[schema(required = true)]
     pub arrived: bool,
     /// The country whose tax applies to the order. Absent if that is unknown, as for orders from before
     /// feature level 4.
@@ -270,8 +259,7 @@ pub struct LineBody {
     #[schema(example = "Lamp")]
     pub name: String,
     /// The variant's options, such as its size. Empty for other products.
-    #[serde(default)]
-    #[schema(required = true, value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
+    #[schema(value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
     pub options: Options,
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
@@ -280,19 +268,13 @@ pub struct LineBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub image_url: Option<String>,
     /// The tax rate that the line's price includes, in basis points: 1900 is 19 %.
-    #[serde(default)]
-    #[schema(required = true)]
     pub tax_basis_points: u16,
     pub quantity: u32,
     #[serde(deserialize_with = "crate::lenient::money")]
     pub unit_price: MoneyBody,
     /// Units that were paid for and then refunded.
-    #[serde(default)]
-    #[schema(required = true)]
     pub refunded_quantity: u32,
     /// Whether the item needs no shipping.
-    #[serde(default)]
-    #[schema(required = true)]
     pub no_shipping: bool,
     /// For a pick-up item: where and when to collect it, as shown to the buyer. Present when an order is
     /// read or listed.
@@ -300,16 +282,12 @@ pub struct LineBody {
     #[schema(example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
     /// Whether the buyer may return the item.
-    #[serde(default = "yes")]
-    #[schema(required = true)]
     pub returnable: bool,
     /// For a pre-order: the first day of shipping. Staff may move it after the order was placed.
     #[serde(skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
     /// Whether `ships_from` has changed since the order was placed.
-    #[serde(default)]
-    #[schema(required = true)]
     pub ships_from_changed: bool,
     /// The value of `ships_from` when the order was placed.
     #[schema(format = Date, example = "2027-02-01")]
@@ -318,12 +296,9 @@ pub struct LineBody {
     #[schema(format = DateTime, example = "2027-03-01T00:00:00.000Z")]
     pub cancel_until: Option<String>,
     /// Whether this line was canceled or refunded because its sale was called off.
-    #[serde(default)]
-    #[schema(required = true)]
     pub called_off: bool,
     /// While a return is requested: the number of units that the buyer is returning.
-    #[serde(default)]
-    #[schema(required = true, example = 0)]
+    #[schema(example = 0)]
     pub returning_quantity: u32,
     /// The number of units for which the buyer has withdrawn from the purchase, while that withdrawal
     /// waits for staff to accept or reject it. Otherwise absent.
@@ -535,9 +510,9 @@ pub struct NewOrderFor {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "7K3M-Q9XD-2HRT-B8WN")]
     pub access_code: Option<String>,
-    /// For admins, from feature level 6: re-enters an order that was lost in a restore. This works even
-    /// if the shop is closed or the sale is paused or over, and needs no access code. The order takes
-    /// precedence over the waitlist, and its buyer gets no mail about it.
+    /// For admins: re-enters an order that was lost in a restore. This works even if the shop is closed
+    /// or the sale is paused or over, and needs no access code. The order takes precedence over the
+    /// waitlist, and its buyer gets no mail about it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lost: bool,
     /// When re-entering an order that was lost in a restore (`lost`): its original number. The order

@@ -7,15 +7,6 @@ use utoipa::ToSchema;
 use crate::rfc3339;
 use crate::withdrawal::DecisionBody;
 
-/// Orders to mark as being packed.
-#[derive(Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewPacking {
-    /// `ord_...`
-    #[schema(min_items = 1, max_items = 100, example = json!(["ord_01JD9XK3VQZ6T8M2N4P5R7S9WA"]))]
-    pub order_ids: Vec<String>,
-}
-
 /// A buyer's request to cancel an order that is being packed.
 #[derive(Serialize, Deserialize, ToSchema)]
 #[schema(as = CancellationRequest)]

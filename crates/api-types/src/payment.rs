@@ -43,16 +43,12 @@ pub struct PaymentBody {
     /// The amounts that were received for this payment, each with its refund status.
     pub captures: Vec<CaptureBody>,
     /// The sum of the confirmed refunds.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub refunded: MoneyBody,
     /// The amount that can still be refunded.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub refundable: MoneyBody,
     /// The payment's refunds, oldest first, including those made directly at the provider.
-    #[serde(default)]
-    #[schema(required = true)]
     pub refunds: Vec<RefundBody>,
     /// The latest entry of `disputes`.
     pub dispute: Option<DisputeBody>,
@@ -115,8 +111,6 @@ pub struct ExternalBody {
     pub paid_late: bool,
     /// Whether the seller's external shop has put the order on hold until the buyer's money arrives.
     /// This is the case if the field `hold` is `transfer` or `other`.
-    #[serde(default)]
-    #[schema(required = true)]
     pub awaiting_transfer: bool,
     /// Present while the seller's external shop has the order on hold, and says what that shop is
     /// waiting for: a bank transfer, the capture of an authorised payment, or another payment such as a
@@ -133,13 +127,9 @@ pub struct ExternalBody {
     pub link_failed: bool,
     /// Whether the buyer paid a different total in the seller's external shop, and staff have to review
     /// it.
-    #[serde(default)]
-    #[schema(required = true)]
     pub total_differs: bool,
     /// Whether the order in this shop is ending or has ended because staff or the buyer closed the
     /// corresponding order in the seller's external shop.
-    #[serde(default)]
-    #[schema(required = true)]
     pub closed_elsewhere: bool,
     /// The URL of the order's page in the seller's external shop, once the order is paid or on hold
     /// there. Shown only when the buyer requests this payment directly, rather than as part of an order.
@@ -162,8 +152,6 @@ pub struct CheckoutBody {
     pub client_secret: Option<String>,
     /// What the order is called at the provider. For Toss: `orderName`.
     #[schema(example = "Lamp × 2")]
-    #[serde(default)]
-    #[schema(required = true)]
     pub order_name: String,
     /// The e-mail address of the buyer's account, if they have one. For Toss: `customerEmail`.
     #[serde(skip_serializing_if = "Option::is_none")]
@@ -188,8 +176,7 @@ pub struct RefundBody {
     #[serde(deserialize_with = "crate::lenient::money")]
     pub amount: MoneyBody,
     /// The tax that the refund's `amount` includes.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub tax: MoneyBody,
     /// The refund's status. A refund that has succeeded may still fail, for up to 30 days.
     pub status: words::RefundProgress,
@@ -260,8 +247,6 @@ pub struct PaymentDetailsBody {
     #[schema(example = "K0F3QZ")]
     pub order_number: Option<String>,
     /// Whether the payment was made through the sandbox provider, so that no real money moved.
-    #[serde(default)]
-    #[schema(required = true)]
     pub test: bool,
     /// The status of the order.
     pub order_status: words::OrderStatus,
@@ -273,8 +258,7 @@ pub struct PaymentDetailsBody {
     /// The call to the provider that is pending for this payment, if any.
     pub next_call: Option<words::ProviderCall>,
     /// Money that must be refunded and is not yet confirmed as refunded.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub owed: MoneyBody,
     /// Why staff have to review the payment. Its order is not shipped until they have done so.
     pub review: Option<words::PaymentReview>,

@@ -35,8 +35,6 @@ pub struct ProductBody {
     pub image_url: Option<String>,
     /// The product's uploaded pictures, in order. A variant that has no pictures of its own shows those
     /// of its parent product.
-    #[serde(default)]
-    #[schema(required = true)]
     pub images: Vec<ProductImageBody>,
     /// Present if the product is a variant with its own `images`, instead of its parent's.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -45,12 +43,8 @@ pub struct ProductBody {
     #[schema(example = "RUN-42")]
     pub sku: Option<String>,
     /// Whether only staff see the product and its sales.
-    #[serde(default)]
-    #[schema(required = true)]
     pub draft: bool,
     /// Whether the product can be ordered only in a sale.
-    #[serde(default)]
-    #[schema(required = true)]
     pub sale_only: bool,
     /// The tax rate that the price includes: 1900 is 19 %. `null` means that the shop's rate applies.
     pub tax_basis_points: Option<u16>,
@@ -58,19 +52,14 @@ pub struct ProductBody {
     #[schema(example = "prd_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub parent_id: Option<String>,
     /// For a variant: the options that distinguish it, such as its size.
-    #[serde(default)]
-    #[schema(required = true, value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
+    #[schema(value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
     pub options: Options,
     /// The product's variants, oldest first. A product with variants has no stock of its own, and is
     /// `available` while any variant is.
-    #[serde(default)]
-    #[schema(required = true)]
     pub variants: Vec<ProductVariantBody>,
     /// Whether the product can be ordered without a delivery address.
     pub no_shipping: bool,
     /// Whether buyers may return the product.
-    #[serde(default = "yes")]
-    #[schema(required = true)]
     pub returnable: bool,
     /// For a pre-order: the first day of shipping.
     #[schema(format = Date, example = "2027-03-01")]
@@ -246,7 +235,7 @@ pub struct NewProduct {
     /// Whether the product can be ordered only in a sale.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub sale_only: bool,
-    /// Uploaded pictures, in order. A variant can have its own from feature level 5 on.
+    /// Uploaded pictures, in order. A variant can have its own.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     #[schema(max_items = 8)]
     pub images: Vec<NewProductImage>,
@@ -323,9 +312,4 @@ patch! {
 pub enum ProductStatus {
     Available,
     Discontinued,
-}
-
-/// Returns `true`, the serde default of `returnable`.
-pub(crate) const fn yes() -> bool {
-    true
 }

@@ -36,8 +36,6 @@ pub struct SaleBody {
     pub price: MoneyBody,
     /// Whether the sale's price follows its product's price until the sale opens. This is so if the sale
     /// was created without a `price`.
-    #[serde(default)]
-    #[schema(required = true)]
     pub follows_product: bool,
     /// When the sale opens, by the cluster's clock (log time).
     pub opens_at: String,
@@ -55,8 +53,6 @@ pub struct SaleBody {
     #[schema(example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
     /// Whether only staff see the sale, although its product may be public.
-    #[serde(default)]
-    #[schema(required = true)]
     pub draft: bool,
     /// Maximum number of units one customer may hold or own.
     pub per_customer_limit: u32,
@@ -66,8 +62,6 @@ pub struct SaleBody {
     pub disclosure: words::Disclosure,
     /// Whether customers may join a waitlist when the sale is sold out.
     pub waitlist: bool,
-    #[serde(default)]
-    #[schema(required = true)]
     pub opening: OpeningBody,
     /// The maximum number of waitlist entries that become orders per second; `null` for no limit.
     pub admit_per_second: Option<u32>,
@@ -75,16 +69,12 @@ pub struct SaleBody {
     /// setting.
     pub limit_by: Option<Vec<words::Identity>>,
     /// Who may buy. With `code`, orders and waitlist entries need an `access_code`.
-    #[serde(default = "crate::admission::open")]
-    #[schema(required = true)]
     pub access: words::SaleAccess,
     pub paused: bool,
     pub state: words::SaleState,
     /// The stock. For a sale with variants, this is the sum over all of them.
     pub stock: StockBody,
     /// The sale's variants, if it has any. Orders and waitlist entries use the `sale_id` of one of them.
-    #[serde(default)]
-    #[schema(required = true)]
     pub variants: Vec<SaleVariantBody>,
     /// If this is the sale of one variant: the id of the parent sale, which groups the sales of all
     /// variants. The parent sale sets the opening and closing times and the limit per customer.

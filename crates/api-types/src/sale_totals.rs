@@ -35,12 +35,10 @@ pub struct SaleTotalsBody {
     #[serde(deserialize_with = "crate::lenient::money")]
     pub net: MoneyBody,
     /// The tax that the paid orders include.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub tax: MoneyBody,
     /// The part of `tax` that is included in `refunded`.
-    #[serde(default, deserialize_with = "crate::lenient::money")]
-    #[schema(required = true)]
+    #[serde(deserialize_with = "crate::lenient::money")]
     pub refunded_tax: MoneyBody,
     /// Orders that were paid through the sandbox.
     pub test_orders: u64,
@@ -49,8 +47,7 @@ pub struct SaleTotalsBody {
     /// Sold units whose orders are archived. Archived orders are not in the sums.
     pub archived_units: u64,
     /// Orders with a failed refund that can be retried.
-    #[serde(default)]
-    #[schema(required = true, example = 0)]
+    #[schema(example = 0)]
     pub failed_refunds: u64,
     /// For a sale that is called off: the work that remains, besides refunding the money in `owed`.
     pub call_off: Option<CallOffBody>,
@@ -70,8 +67,7 @@ pub struct CallOffBody {
     /// The number of the called-off sale's orders that were handed over in person instead of shipped,
     /// and that still need the attention of staff. The order list shows them with the filter
     /// `attention=called_off`.
-    #[serde(default)]
-    #[schema(required = true, example = 0)]
+    #[schema(example = 0)]
     pub orders_listed: u64,
     /// Waitlist entries that have yet to be closed.
     #[schema(example = 0)]

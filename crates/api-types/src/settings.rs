@@ -4,7 +4,6 @@ use std::borrow::Cow;
 
 use firstcome_domain::settings::Settings;
 use firstcome_domain::settings::SettingsExtra;
-use firstcome_domain::settings::row::BUYER_MAILS_DEFAULT;
 use firstcome_domain::settings::row::COMMIT_WITHIN_DEFAULT_MS;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
@@ -37,50 +36,31 @@ pub struct SettingsBody {
     pub waitlist_cap: u32,
     /// How buyers are recognised as the same person for purchase limits, in sales that do not set
     /// their own `limit_by`.
-    #[serde(default = "crate::admission::account_only")]
-    #[schema(required = true)]
     pub limit_by: Vec<words::Identity>,
     /// Whether buyers get a mail when they join a draw or a waitlist, and another when they miss out,
     /// either because they were not drawn or because other buyers have paid for all units.
-    #[serde(default)]
-    #[schema(required = true)]
     pub line_mails: bool,
     /// Maximum number of mails that one buyer can trigger in 24 hours, for example by placing
     /// unpaid orders. Further mails are dropped. Essential mails, such as codes and confirmations
     /// of payments and refunds, are exempt.
-    #[serde(default = "buyer_mails_default")]
-    #[schema(required = true)]
     pub buyer_mails_per_day: u32,
     /// Whether admins get a morning summary by mail on days when something needs staff attention.
-    #[serde(default)]
-    #[schema(required = true)]
     pub daily_mail: bool,
     /// Whether customers can sign in with a one-time code that is mailed to them.
-    #[serde(default)]
-    #[schema(required = true)]
     pub code_login: bool,
     /// Whether staff with `pii:reveal` can see who placed an order without giving a reason.
-    #[serde(default)]
-    #[schema(required = true)]
     pub show_customers: bool,
     /// Where new orders are paid: in this shop (`here`) or in the seller's other shop (`external`).
-    #[serde(default = "here")]
-    #[schema(required = true)]
     pub checkout: words::CheckoutPlace,
     /// Whether the seller's other shop must charge exactly the order's total (`exact`) or may add
     /// tax to it (`plus_tax`).
-    #[serde(default = "exact")]
-    #[schema(required = true)]
     pub external_total: words::ExternalTotal,
     /// How long an order may stay unpaid once its buyer has chosen a bank transfer in the seller's
     /// other shop; `null`: the usual deadline applies.
-    #[serde(default)]
     #[schema(required = true)]
     pub external_transfer_seconds: Option<i64>,
     /// How long a non-binding reservation from the storefront (a short hold) lasts. It expires after
     /// this time, unless its buyer has committed to the order.
-    #[serde(default)]
-    #[schema(required = true)]
     pub commit_within_seconds: i64,
     /// If the cluster is down for longer than this, the payment deadlines of unpaid orders are
     /// extended by the length of the outage, up to `outage_grace_max_seconds`.
@@ -112,8 +92,6 @@ pub struct SettingsBody {
     /// Age at which a row of the stock ledger is archived; `null`: never.
     pub ledger_retention_seconds: Option<i64>,
     /// Whether staff who log in have to set up a second factor before they can work.
-    #[serde(default)]
-    #[schema(required = true)]
     pub require_second_factor: bool,
     /// The version of the settings, which is also their `ETag`; 0 until the defaults are changed.
     pub version: u64,
@@ -142,12 +120,12 @@ impl SettingsBody {
             checkout: if extra.is_checkout_external {
                 words::CheckoutPlace::External
             } else {
-                here()
+                words::CheckoutPlace::Here
             },
             external_total: if extra.adds_external_tax {
                 words::ExternalTotal::PlusTax
             } else {
-                exact()
+                words::ExternalTotal::Exact
             },
             external_transfer_seconds: extra.external_transfer_ms.map(|ms| ms / 1000),
             outage_grace_min_seconds: settings.outage_grace_min_ms / 1000,
@@ -168,20 +146,6 @@ impl SettingsBody {
             revision: settings.row.updated.revision.get(),
         }
     }
-}
-
-const fn buyer_mails_default() -> u32 {
-    BUYER_MAILS_DEFAULT
-}
-
-/// Returns the default of `checkout`: orders are paid in this shop.
-const fn here() -> words::CheckoutPlace {
-    words::CheckoutPlace::Here
-}
-
-/// Returns the default of `external_total`: the external shop may not add tax.
-const fn exact() -> words::ExternalTotal {
-    words::ExternalTotal::Exact
 }
 
 patch! {
@@ -250,9 +214,7 @@ impl SettingsChange {
             || transfer_ms.is_some();
         let commit_within_ms = self.commit_within_seconds.map(|it| it.saturating_mul(1000));
         is_named.then(|| SettingsExtra {
-            // Store the default value as `None`, which does not count as using this setting. A client
-            // can then send back the value that it read, even if the cluster's feature level does not
-            // support the setting yet.
+            // The default value is stored as `None`.
             commit_within_ms: commit_within_ms
                 .or(old.commit_within_ms)
                 .filter(|it| *it != COMMIT_WITHIN_DEFAULT_MS),

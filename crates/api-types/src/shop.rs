@@ -66,19 +66,14 @@ pub struct ShopBody {
     #[schema(example = "2 to 4 working days")]
     pub delivery_time: Option<String>,
     /// Whether new addresses, orders and waitlist entries need a phone number.
-    #[serde(default)]
-    #[schema(required = true)]
     pub phone_required: bool,
     /// Where and when buyers get the items that are not shipped, in plain text.
     #[schema(example = "Torstraße 1, Saturdays from 8 to 12")]
     pub pickup_instructions: Option<String>,
     /// Whether buyers can withdraw from the contract online, as the EU requires.
-    #[serde(default)]
-    #[schema(required = true)]
     pub withdrawal: bool,
     /// The languages of pages and mails. The first is the default.
-    #[serde(default)]
-    #[schema(required = true, example = json!(["de", "en"]))]
+    #[schema(example = json!(["de", "en"]))]
     pub languages: Vec<String>,
     /// `auto`, `light` or `dark`.
     #[schema(example = "dark")]
@@ -95,20 +90,12 @@ pub struct ShopBody {
     /// An uploaded picture for the start page: `img_...`
     #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
     pub cover: Option<String>,
-    #[serde(default)]
-    #[schema(required = true)]
     pub header_links: Vec<LinkBody>,
-    #[serde(default)]
-    #[schema(required = true)]
     pub footer_links: Vec<LinkBody>,
     /// Whether customers can sign in with a mailed code. This mirrors the setting `code_login`.
-    #[serde(default)]
-    #[schema(required = true)]
     pub code_login: bool,
     /// Whether staff can see the personal data of an order's customer without giving a reason. This
     /// mirrors the setting `show_customers`.
-    #[serde(default)]
-    #[schema(required = true)]
     pub show_customers: bool,
     /// Present if new orders are paid in the seller's external shop, and that shop is allowed to add tax
     /// to the order's total.

@@ -35,12 +35,8 @@ pub struct UserBody {
     pub role: words::Role,
     /// Whether the account has a password. One that was created by signing in with a mailed code has
     /// none until its owner sets it.
-    #[serde(default = "crate::product::yes")]
-    #[schema(required = true)]
     pub has_password: bool,
     /// Whether the user needs a second-factor code to log in.
-    #[serde(default)]
-    #[schema(required = true)]
     pub second_factor: bool,
     /// The version of the shop's terms that the user accepted at sign-up, if any.
     pub terms_version: Option<u64>,
@@ -73,8 +69,6 @@ pub struct StaffUserBody {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub issuer: Option<String>,
     /// Whether the user needs a second-factor code to log in.
-    #[serde(default)]
-    #[schema(required = true)]
     pub second_factor: bool,
     /// The version of the shop's terms that the user accepted at sign-up, if any.
     pub terms_version: Option<u64>,

@@ -45,8 +45,6 @@ pub struct WaitlistEntryBody {
     pub position_exact: bool,
     /// Whether the item that this entry waits for is on offer. If staff take the item off sale, the
     /// entry keeps its place.
-    #[serde(default = "crate::product::yes")]
-    #[schema(required = true)]
     pub on_offer: bool,
     /// The name of the item that the entry waits for. Present while `on_offer` is `false`, because the
     /// item's own page may then be hidden.

@@ -33,8 +33,7 @@ pub struct WishBody {
     #[schema(example = "Lamp")]
     pub name: String,
     /// The variant's options, such as its size. Empty for other products.
-    #[serde(default)]
-    #[schema(required = true, value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
+    #[schema(value_type = BTreeMap<String, String>, example = json!({ "Size": "42" }))]
     pub options: Options,
     /// The sale's title; absent for general stock.
     #[serde(skip_serializing_if = "Option::is_none")]

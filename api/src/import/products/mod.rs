@@ -23,10 +23,8 @@ mod visibility;
 mod woocommerce;
 mod work;
 
-use firstcome_domain::Feature;
 use firstcome_domain::View as _;
 use firstcome_domain::kernel::date::Date;
-use firstcome_domain::kernel::version::Level;
 
 use self::cells::{Origin, Reader};
 use self::drafts::Publish;
@@ -35,7 +33,7 @@ use self::matching::SameName;
 use super::report::{Note, Report};
 use super::{step, unread};
 use crate::pipeline::call::Call;
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::request::sheet::{self, Layout};
 use crate::response::success::ApiResponse;
 
@@ -96,19 +94,17 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
                 let mut families = own::read(&table, &mut reader);
                 let is_export = table.header.has("product_id") && table.unknown.is_empty();
                 // Look for signs that the file was misread, which make a new product an unpublished
-                // draft. Skip this at feature level 1, which does not support drafts, and for this
-                // shop's own export, which is unambiguous.
-                if rows.level().has(Feature::ProductDetails) && !is_export {
+                // draft. Skip this for this shop's own export, which is unambiguous.
+                if !is_export {
                     doubts::mark(&table, has_our_titles, &mut families, &mut reader);
                 }
                 families
             }
         };
-        if rows.level().has(Feature::ProductDetails) && (table.layout >= SHOPIFY || !has_our_titles)
-        {
+        if table.layout >= SHOPIFY || !has_our_titles {
             doubts::mark_dated_prices(&table, &mut families);
         }
-        if rows.level().has(Feature::ProductDetails) && table.layout >= SHOPIFY {
+        if table.layout >= SHOPIFY {
             doubts::mark_unavailable(&table, &mut families);
             doubts::mark_free(&table, &mut families);
         }
@@ -139,9 +135,6 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         let targets = matching::targets(rows, &families, same_name, &mut fields, &mut report);
         let rounds = plan::rounds(rows, families, targets, publish, &mut fields, &mut report);
         fields.finish().map_err(refusal)?;
-        if rounds.iter().flatten().flatten().any(|work| work.since > rows.level()) {
-            return Err(Problem::new(Code::FeatureUnavailable).member("level", Level::SECOND.0));
-        }
         Ok((rounds, report))
     });
     let (rounds, report) = checked.await?;

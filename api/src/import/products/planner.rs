@@ -8,7 +8,6 @@ use firstcome_api_types::import::ImportedLine;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::id::ProductId;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::{Product, inheriting};
 use firstcome_domain::{Action, View as _};
 use firstcome_storage::query::ReadView;
@@ -125,9 +124,8 @@ impl<'a> Planner<'a> {
         let stock = if is_parent { None } else { Some(entry.stock.unwrap_or_default()) };
         let summary =
             ImportedLine { action: CREATE.into(), stock, ..self.summary(entry, product, &[]) };
-        let since = action.since();
         let task = Task::Create(Box::new(action), revision);
-        self.steps.push(Work { summary, since, task });
+        self.steps.push(Work { summary, task });
         if entry.discontinued == Some(true) && !product.discontinued {
             self.set_status(entry, product, true);
         }
@@ -136,7 +134,7 @@ impl<'a> Planner<'a> {
     fn set_status(&mut self, entry: &Entry, product: &Product, discontinued: bool) {
         let summary = self.summary(entry, product, &["status"]);
         let task = Task::SetStatus { id: product.id, discontinued };
-        self.steps.push(Work { summary, since: Level::FIRST, task });
+        self.steps.push(Work { summary, task });
     }
 
     /// Plans the commands that update the `stored` product or variant from an imported line, and returns
@@ -185,9 +183,8 @@ impl<'a> Planner<'a> {
         after.discontinued = status.unwrap_or(product.discontinued);
         if !changes.columns.is_empty() {
             let summary = self.summary(entry, &after, &changes.columns);
-            let since = Action::ProductUpdate(changes.update).since();
             let task = Task::Update(product.id, Box::new(entry.clone()));
-            self.steps.push(Work { summary, since, task });
+            self.steps.push(Work { summary, task });
         }
         if let Some(discontinued) = status {
             self.set_status(entry, &after, discontinued);

@@ -8,7 +8,6 @@ use firstcome_domain::command::{
     ProductCreate, ProductSetStatus, VariantCreate, VariantCreateExtra,
 };
 use firstcome_domain::id::ProductId;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::Product;
 use firstcome_domain::{Action, Revision, View as _};
 
@@ -25,8 +24,6 @@ const ATTEMPTS_MAX: usize = 5;
 /// One step of a product import: a command for one product, and its line in the import report.
 pub(super) struct Work {
     pub(super) summary: ImportedLine,
-    /// The lowest cluster feature level that supports this command.
-    pub(super) since: Level,
     pub(super) task: Task,
 }
 

@@ -3,11 +3,9 @@
 
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
-use firstcome_domain::Feature;
 use firstcome_domain::command::NewCustomer;
 use firstcome_domain::user::User;
-use firstcome_domain::value::CountryCode;
-use firstcome_domain::{UserId, View};
+use firstcome_domain::{UserId, View as _};
 use firstcome_secrets::account;
 use firstcome_secrets::external::ExternalName;
 use firstcome_secrets::seal::DataKey;
@@ -85,18 +83,6 @@ impl Call {
         if address.phone.trim().is_empty() && self.requires_phone() {
             fields.wrong(format!("{at}/phone"), "required", "is required");
         }
-    }
-
-    /// Returns the country code of a validated address. It is the only part of an address that commands
-    /// carry unencrypted. Returns `None` if the address has no country, or the cluster is below feature
-    /// level 2.
-    pub(crate) fn country_of(&self, address: &DeliveryAddress) -> Option<CountryCode> {
-        let is_kept =
-            self.app.node.read(View::level).is_ok_and(|level| level.has(Feature::ShopProfile));
-        if !is_kept {
-            return None;
-        }
-        CountryCode::new(address.country.as_deref()?)
     }
 
     /// Returns the key that decrypts a user's personal data, or `None` if they have none. Reading this

@@ -11,20 +11,10 @@ impl Call {
     /// needs a higher feature level than the cluster has. Before refusing, waits until this node is up
     /// to date and checks again, except for a read that accepts stale data.
     pub(crate) async fn require_features(&self) -> Result<(), Problem> {
-        self.require_features_of(|name| self.query.get(name).is_some()).await
-    }
-
-    /// Fails with `feature_unavailable` if the operation, or a field for which `is_used` is true, needs
-    /// a higher feature level than the cluster has. Handlers use it to check body fields before they
-    /// build a command. Before refusing, waits until this node is up to date and checks again, except
-    /// for a read that accepts stale data.
-    pub(crate) async fn require_features_of(
-        &self,
-        is_used: impl Fn(&str) -> bool,
-    ) -> Result<(), Problem> {
         let operation = self.route.operation;
         let node = &self.app.node;
-        let missing = || operation.missing_feature(node.level(), &is_used);
+        let is_used = |name: &str| self.query.get(name).is_some();
+        let missing = || operation.missing_feature(node.level(), is_used);
         // The feature level only rises, so a stale local read can wrongly refuse but never wrongly
         // allow. Catch up with the cluster only if a feature seems to be missing.
         if operation.features.is_empty() || missing().is_none() {

@@ -206,16 +206,10 @@ impl Call {
             .unwrap_or_default()
     }
 
-    /// Returns the language to store for mails to this client: the client's preferred one, or English if
-    /// the cluster's feature level does not support that language yet.
+    /// Returns the client's preferred language, which is stored for mails to this client.
     pub(crate) fn language(&self) -> Language {
-        let can_store = |language: &Language| {
-            self.app.node.read(|rows| rows.level() >= language.since()).unwrap_or(false)
-        };
-        let preferred = Language::from_tag(
-            Locale::among(&self.languages(), language::sent(&self.headers)).tag(),
-        );
-        preferred.filter(can_store).unwrap_or(Language::English)
+        let preferred = Locale::among(&self.languages(), language::sent(&self.headers));
+        Language::from_tag(preferred.tag()).unwrap_or(Language::English)
     }
 
     /// Returns the current time on the cluster's clock, as this node sees it.

@@ -3,10 +3,9 @@
 
 use std::sync::Arc;
 
-use firstcome_domain::Feature;
 use firstcome_domain::access_code::AccessCode;
 use firstcome_domain::kernel::identity::{Digest, Pass};
-use firstcome_domain::{UserId, View};
+use firstcome_domain::{UserId, View as _};
 use firstcome_secrets::access_code;
 use firstcome_secrets::keys::LoadedKeyring;
 
@@ -35,11 +34,7 @@ impl Call {
         if let Some(hash) = access_code {
             self.limit_guesses(customer, hash)?;
         }
-        // Drop the token's identity claim if the cluster's feature level does not support such claims
-        // yet. The claim comes with the token and is not the client's choice, so it must not make an
-        // order fail.
-        let is_kept = self.app.node.read(View::level)?.has(Feature::Admission);
-        let claim = if is_kept { claim.map(|claim| claim.digest(keys)) } else { None };
+        let claim = claim.map(|claim| claim.digest(keys));
         Ok(Pass { access_code, claim })
     }
 

@@ -12,7 +12,7 @@ use firstcome_domain::user::User;
 use firstcome_domain::{
     Action, Actor, Command, Done, Outcome, Permission, Refusal, Role, View as _,
 };
-use firstcome_domain::{Answer, Feature, Revision, Stamp, decide};
+use firstcome_domain::{Answer, Revision, Stamp, decide};
 use firstcome_raft::{Executed, Failure, FailureReason, Reply};
 use firstcome_storage::query::ReadView;
 
@@ -110,7 +110,7 @@ impl Call {
 
     /// Proposes one action of a request that consists of several, at most once per idempotency key
     /// `part`, like [`Self::propose_part`]. The action is refused if the version of the order that it
-    /// changes differs from `if_version`. Below feature level 5, the version is not checked.
+    /// changes differs from `if_version`.
     pub(crate) async fn propose_part_if(
         &self,
         part: [u8; 32],
@@ -121,9 +121,7 @@ impl Call {
         let scope = idempotency::scope(caller.id.to_string().as_bytes(), self.route, &part);
         let receipt = ReceiptKey { scope, fingerprint: part };
         let mut command = self.command(caller.actor(Role::Admin), Some(receipt), action);
-        if self.app.node.level().has(Feature::OrderVersions) {
-            command.if_version = if_version;
-        }
+        command.if_version = if_version;
         self.decide(command).await
     }
 
@@ -170,8 +168,8 @@ impl Call {
 
     async fn decide_with_text(&self, command: &Command) -> Result<Reply, Problem> {
         match self.decide_as_is(self.with_sealed_text(command).await?).await {
-            // Encrypt the command's free text again and retry. Either another request created the
-            // buyer's encryption key first, or the cluster's feature level has just risen.
+            // Another request created the buyer's encryption key first, so encrypt the command's
+            // free text again and retry.
             Err(problem) if problem.code() == Code::NotReady => {
                 self.decide_as_is(self.with_sealed_text(command).await?).await
             }
@@ -186,7 +184,7 @@ impl Call {
     /// `not_ready`, so that the client retries.
     async fn decide_as_is(&self, mut command: Box<Command>) -> Result<Reply, Problem> {
         if command.actor != Actor::Node && self.names_order_version() {
-            Box::pin(self.require_order_version(&mut command)).await?;
+            self.require_order_version(&mut command)?;
         }
         // Skip the check for staff interference in a sale's random draw if the command creates a
         // product. That cannot change who wins, and an import creates thousands of products.

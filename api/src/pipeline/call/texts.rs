@@ -7,7 +7,7 @@ use firstcome_domain::order::Order;
 use firstcome_domain::payment::require_new_reference;
 use firstcome_domain::user::{User, UserStatus};
 use firstcome_domain::{
-    Action, BuyerText, Command, Done, Feature, Outcome, Refusal, UserId, View as _, find_receipt,
+    Action, BuyerText, Command, Done, Outcome, Refusal, UserId, View as _, find_receipt,
 };
 use firstcome_raft::Reply;
 use firstcome_secrets::buyer_text;
@@ -26,7 +26,7 @@ impl Call {
     }
 
     /// Returns the command with its free text encrypted under the buyer's data key, which is created if
-    /// it is missing. Below feature level 7, the text stays unencrypted.
+    /// it is missing.
     pub(super) async fn with_sealed_text(
         &self,
         command: &Command,
@@ -36,15 +36,12 @@ impl Call {
         let read = self.read_current(|rows| {
             let buyer = subject.buyer(rows);
             let user = buyer.and_then(|buyer| rows.get::<User>(buyer));
-            (rows.level(), buyer, user, require_no_repeat(rows, command))
+            (buyer, user, require_no_repeat(rows, command))
         });
-        let (level, buyer, user, is_new) = read.await?.value;
+        let (buyer, user, is_new) = read.await?.value;
         let Some(plain) = text.readable() else {
             return Ok(sealed);
         };
-        if !level.has(Feature::SealedTexts) {
-            return Ok(sealed);
-        }
         is_new.map_err(|refusal| Problem::refused(&refusal, self.app.node.applied(), true))?;
 
         let is_erased = user.is_some_and(|user| user.status == UserStatus::Erased);

@@ -92,7 +92,7 @@ async fn add(call: Call) -> Result<ApiResponse, Problem> {
     let id = AddressId::new(Uuid::now_v7().as_u128());
     let reply = call.propose_sealed(|| {
         let body = seal_address(&call.data_key_or_create(Customer::caller(&call)?)?, &address, "")?;
-        Ok(Action::AddressAdd(AddressAdd { id, body, country: call.country_of(&address) }))
+        Ok(Action::AddressAdd(AddressAdd { id, body, country: address.country_code() }))
     });
     let reply = reply.await?;
     // Wait until this node has applied the write: a new customer's data key is stored along with the
@@ -184,7 +184,7 @@ async fn changed(
         id,
         if_version: current,
         body: seal_address(&owner, &new, "")?,
-        country: call.country_of(&new),
+        country: new.country_code(),
         make_default: is_default == Some(true),
     }))
 }

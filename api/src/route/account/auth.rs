@@ -79,8 +79,8 @@ routes! {
     } => log_in;
 
     /// Renews a session and returns a new refresh token. Retrying with the old token returns the same
-    /// new one for 5 minutes (30 seconds at feature level 1), as long as the new one is unused. After
-    /// that, sending the old token ends the session.
+    /// new one for 5 minutes, as long as the new one is unused. After that, sending the old token ends
+    /// the session.
     refresh_session { budget: Session, status: 200, codes: &[TokenInvalid, TokenRevoked, SessionReuse] } => refresh;
 
     /// Ends the access token's session on every node. Logging out twice is not an error.
@@ -180,11 +180,11 @@ async fn sign_up(call: Call) -> Result<ApiResponse, Problem> {
             Ok::<_, Problem>(AddressAdd {
                 id: AddressId::new(Uuid::now_v7().as_u128()),
                 body,
-                country: call.country_of(&address),
+                country: address.country_code(),
             })
         });
         let address = address.transpose()?;
-        let mailbox = mailbox(&call, &email)?;
+        let mailbox = Some(mailbox(&call, &email)?);
         let data_key = key.wrapped;
         let ask = UserSignUp { id, data_key, account, proof, address, terms_version, mailbox };
         let reply = call.propose_as(Actor::Anyone, &index.0, Action::UserSignUp(ask)).await?;

@@ -70,9 +70,9 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
         data_key: key.wrapped,
         account,
         proof,
-        address: Some(AddressAdd { id: address_id, body, country: call.country_of(&address) }),
+        address: Some(AddressAdd { id: address_id, body, country: address.country_code() }),
         terms_version: None,
-        mailbox: mailbox(&call, &email)?,
+        mailbox: Some(mailbox(&call, &email)?),
     }))
     .await?;
 

@@ -1,14 +1,13 @@
 //! Validates what a person enters to sign up, log in or change a password.
 
 use firstcome_api_types::password::Password;
-use firstcome_domain::Feature;
 use firstcome_domain::command::LoginFail;
 use firstcome_domain::email_code::{CodePurpose, EmailCode, IssuedCodes};
 use firstcome_domain::kernel::identity::Digest;
 use firstcome_domain::throttle::{Device, LoginFailures};
 use firstcome_domain::user::by_email;
 use firstcome_domain::value::{EmailIndex, Sealed};
-use firstcome_domain::{Action, View};
+use firstcome_domain::{Action, View as _};
 use firstcome_secrets::account::{self, Profile, UnlockedAccount, email_indexes};
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::invalid::Invalid;
@@ -188,11 +187,7 @@ pub(crate) fn seal_password(key: &DataKey, hash: &str) -> Result<Sealed, Problem
     Ok(key.seal(AccountField::Password, hash.as_bytes())?)
 }
 
-/// Returns a keyed hash that is the same for all spellings of a new account's e-mail address. Returns
-/// `None` if the cluster is still at feature level 1, whose storage format has no such field. The leader
-/// adds the missing hashes after the upgrade.
-pub(crate) fn mailbox(call: &Call, email: &EmailAddress) -> Result<Option<Digest>, Problem> {
-    let is_kept = call.app.node.read(View::level)?.has(Feature::Admission);
-    let ring = call.ring()?;
-    Ok(is_kept.then(|| account::mailbox(&ring.own, email)))
+/// Returns a keyed hash that is the same for all spellings of a new account's e-mail address.
+pub(crate) fn mailbox(call: &Call, email: &EmailAddress) -> Result<Digest, Problem> {
+    Ok(account::mailbox(&call.ring()?.own, email))
 }

@@ -27,7 +27,6 @@ const REPEAT_MS: i64 = 5 * 60 * 1000;
 pub(super) async fn log_in(mut call: Call) -> Result<ApiResponse, Problem> {
     let body: LoginRequest = call.json()?;
     let (address, email) = lookup_email(&call, &body.email).await?;
-    call.require_features_of(|field| field == "code" && body.code.is_some()).await?;
     let from = (email, device::read(&call, (&address, email), body.device_token.as_deref())?);
     call.limit_email(from.0, from.1)?;
     let opened = open(&mut call, &address, from, body).await;

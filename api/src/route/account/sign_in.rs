@@ -10,7 +10,7 @@ use firstcome_domain::email_code::row::CODE_LIFE_MS;
 use firstcome_domain::email_code::{CodePurpose, is_repeat};
 use firstcome_domain::throttle::Device;
 use firstcome_domain::value::EmailIndex;
-use firstcome_domain::{Action, Actor, Feature, SessionId, UserId};
+use firstcome_domain::{Action, Actor, SessionId, UserId};
 use firstcome_secrets::account::{self, Profile};
 use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::seal::DataKey;
@@ -55,7 +55,7 @@ async fn request(call: Call) -> Result<ApiResponse, Problem> {
     let (code, mac) = CodeScope::sign_in(mailbox, (&address, email)).draw(&call)?;
     let template = Template::SignInCode { code: code.as_str().to_owned() };
     let (effect, letter) = sealed_letter(&call, &address, call.language(), template)?;
-    let extra = extra_for(&call, device);
+    let extra = SignInExtra { is_known_device: device == Device::Known };
     let counted = if extra.is_known_device {
         (CodePurpose::SignInAgain, email)
     } else {
@@ -71,14 +71,6 @@ async fn request(call: Call) -> Result<ApiResponse, Problem> {
         call.count_unused_codes(1);
     }
     call.wrote(&queued(&call), &reply)
-}
-
-/// Builds the sign-in command's extra fields, which say whether the user has signed in on this device
-/// before. The device always counts as unknown if the cluster's feature level lacks
-/// `Feature::DeviceCodes`.
-fn extra_for(call: &Call, device: Device) -> SignInExtra {
-    let has_feature = call.app.node.level().has(Feature::DeviceCodes);
-    SignInExtra { is_known_device: has_feature && device == Device::Known }
 }
 
 async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
@@ -102,7 +94,7 @@ async fn log_in(call: Call) -> Result<ApiResponse, Problem> {
         account: account::seal(keys, &key, (&address, email), &profile, "", call.language())?,
         data_key: key.wrapped,
         terms_version,
-        extra: extra_for(&call, device),
+        extra: SignInExtra { is_known_device: device == Device::Known },
     };
     let reply = call.propose_as(Actor::Anyone, &code.mailbox, Action::SignIn(ask)).await?;
     if reply.replayed && call.now() > reply.decided.now.plus(CODE_LIFE_MS) {

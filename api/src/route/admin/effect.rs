@@ -5,11 +5,10 @@ use firstcome_api_types::effect::{BreakerBody, EffectBody, EffectsBody, ResendBo
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::rfc3339;
-use firstcome_domain::Feature;
 use firstcome_domain::command::MailResend;
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Work, resendable};
 use firstcome_domain::payment::Provider;
-use firstcome_domain::{Action, Done, Outcome, View as _};
+use firstcome_domain::{Action, Done, Outcome};
 use firstcome_services::outbound::breaker::{BreakerState, BreakerView};
 
 use crate::openapi::spec::{Form, parameter};
@@ -120,9 +119,7 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let read = call.read(|rows| {
         let page = rows.effects(failed, direction, after, limit);
         let wanted = page.items.iter().filter(|it| lane.is_none_or(|lane| it.lane() == lane));
-        let can_resend =
-            |it| rows.level().has(Feature::MailResends) && resendable(rows, it, now).is_ok();
-        let items = wanted.map(|it| effect_body(it, can_resend(it)));
+        let items = wanted.map(|it| effect_body(it, resendable(rows, it, now).is_ok()));
         (items.collect(), page.next)
     });
     let Read { value: (items, next), revision } = read.await?;

@@ -4,7 +4,7 @@ use std::collections::BTreeSet;
 
 use firstcome_domain::command::{AddressExport, OrdersExport, OrdersPack};
 use firstcome_domain::order::Order;
-use firstcome_domain::{Action, Done, Feature, Millis, OrderId, Outcome, Revision};
+use firstcome_domain::{Action, Done, OrderId, Outcome, Revision};
 use firstcome_storage::query::Direction;
 
 use super::order_filter::OrderSearch;
@@ -15,20 +15,14 @@ use crate::problem::Problem;
 pub(super) struct Marks {
     /// The revision of the export's log entry. Orders placed after it are not in the file.
     pub(super) until: Revision,
-    /// The time of the export's log entry. Orders that were paid later are not in the file.
-    paid_by: Millis,
-    /// The ids of the orders that were marked as exported. It is `None` in a cluster below feature level
-    /// 7, which records the export's filters instead of marking each order.
-    orders: Option<BTreeSet<OrderId>>,
+    /// The ids of the orders that were marked as exported.
+    orders: BTreeSet<OrderId>,
 }
 
 impl Marks {
     /// Returns whether an order that matches the export's filters belongs in the file.
     pub(super) fn lists(&self, order: &Order) -> bool {
-        let is_marked = match &self.orders {
-            Some(ids) => ids.contains(&order.id) || !order.has_parcel_here(),
-            None => order.entered_at <= self.paid_by,
-        };
+        let is_marked = self.orders.contains(&order.id) || !order.has_parcel_here();
         is_marked && !order.waits_for_staff()
     }
 }
@@ -38,18 +32,12 @@ impl Marks {
 pub(super) async fn mark(
     call: &Call,
     search: OrderSearch,
-    mut audit: AddressExport,
+    audit: AddressExport,
 ) -> Result<Marks, Problem> {
-    let level = call.app.node.level();
-    let marks_each = level.has(Feature::ExactPacking);
-    if level.has(Feature::Labels) && !marks_each {
-        audit.extra.labels = search.label_scope();
-    }
     let reply = call.propose(Action::AddressExport(audit)).await?;
     call.await_applied(&reply).await?;
     let until = reply.decided.revision;
-    let orders = if marks_each { Some(mark_each(call, search, until).await?) } else { None };
-    Ok(Marks { until, paid_by: reply.decided.now, orders })
+    Ok(Marks { until, orders: mark_each(call, search, until).await? })
 }
 
 /// Marks the orders that match `search` and were placed up to log index `until` as exported, a page at a

@@ -11,13 +11,12 @@ use firstcome_domain::command::{
     ReturnReceiveExtra, ReturnReject, Settlement, SupplyExtra, TransferRecord,
 };
 use firstcome_domain::field;
-use firstcome_domain::id::OrderId;
 use firstcome_domain::order::Order;
 use firstcome_domain::order::actions::Reader;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::user::User;
 use firstcome_domain::value::NOTE_CHARS_MAX;
-use firstcome_domain::{Action, Feature, Permission, Refusal, Role, View as _};
+use firstcome_domain::{Action, Permission, Role, View as _};
 use firstcome_secrets::account::external_name;
 
 use super::order_filter::{FILTERS, OrderSearch};
@@ -231,7 +230,6 @@ async fn settle(call: Call) -> Result<ApiResponse, Problem> {
     fields.add(field::check().amount(amount));
     let received_at = received_at.map(|text| fields.instant("/received_at", &text));
     fields.finish()?;
-    refuse_free_order(&call, order).await?;
     let action = if amount.is_some() || received_at.is_some() || accept_difference || late {
         Action::TransferRecord(TransferRecord {
             order,
@@ -250,31 +248,16 @@ async fn settle(call: Call) -> Result<ApiResponse, Problem> {
     act(&call, action).await
 }
 
-/// Refuses to record a bank transfer for a free order if the cluster is below feature level 6. At those
-/// levels the state machine would record the transfer although there is nothing to pay.
-async fn refuse_free_order(call: &Call, id: OrderId) -> Result<(), Problem> {
-    if call.app.node.level().has(Feature::CheckedTransfers) {
-        return Ok(());
-    }
-    let order = call.read_current(|rows| rows.get::<Order>(id)).await?.value;
-    let free = order.filter(|it| it.total == 0 && it.awaits_commitment() && !it.lacks_address());
-    free.map_or(Ok(()), |it| {
-        let refusal = Refusal::OrderNotPayable { status: it.status };
-        Err(Problem::refused(&refusal, call.app.node.applied(), true))
-    })
-}
-
 async fn acknowledge(call: Call) -> Result<ApiResponse, Problem> {
     let Acknowledgement { order_ids } = call.json()?;
-    let ids = parse_ids(&order_ids, OrdersAcknowledge::MAX)?;
-    call.wrote(&(), &call.propose(Action::OrdersAcknowledge(OrdersAcknowledge { ids })).await?)
-}
-
-/// Parses the field `order_ids`, which must have from 1 to `most` ids.
-pub(super) fn parse_ids(order_ids: &[String], most: usize) -> Result<Vec<OrderId>, Problem> {
-    fields::require(field::check().range("/order_ids", order_ids.len(), 1..=most))?;
+    fields::require(field::check().range(
+        "/order_ids",
+        order_ids.len(),
+        1..=OrdersAcknowledge::MAX,
+    ))?;
     let ids = order_ids.iter().map(|id| id.parse()).collect::<Result<_, _>>();
-    ids.map_err(|_| Problem::field("/order_ids", "invalid", "must be ids of orders"))
+    let ids = ids.map_err(|_| Problem::field("/order_ids", "invalid", "must be ids of orders"))?;
+    call.wrote(&(), &call.propose(Action::OrdersAcknowledge(OrdersAcknowledge { ids })).await?)
 }
 
 async fn ship(call: Call) -> Result<ApiResponse, Problem> {

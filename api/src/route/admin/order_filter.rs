@@ -4,7 +4,6 @@ use std::str::FromStr;
 use std::sync::Arc;
 
 use firstcome_domain::kernel::date::Date;
-use firstcome_domain::label::LabelScope;
 use firstcome_domain::order::{Concern, Order, OrderNumber};
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::{Permission, Revision, UserId, View as _};
@@ -134,32 +133,6 @@ impl OrderSearch {
             filter.customer = account_of(call, email).await?;
         }
         Ok(Self { filter, number, is_unknown_email: email.is_some() && filter.customer.is_none() })
-    }
-
-    /// Converts an order search to a `LabelScope`, the stored record of which orders a shipping label
-    /// export covered. It omits three filters: status, needing staff attention, and pre-orders only.
-    /// Returns `None` if the search asks for orders without a parcel, or names an unknown e-mail
-    /// address.
-    pub(super) fn label_scope(&self) -> Option<LabelScope> {
-        let OrderFilter {
-            customer, pool, product, ticket_after, placed_after, placed_before, ..
-        } = self.filter;
-        let has_parcels = self.filter.has_parcel != Some(false)
-            && self.filter.is_reservation != Some(true)
-            && !self.is_unknown_email;
-        if !has_parcels {
-            return None;
-        }
-        Some(LabelScope {
-            pool,
-            product,
-            customer,
-            number: self.number.map(|it| (it.ticket, it.position)),
-            ticket_after,
-            placed_after,
-            placed_before,
-            due_by: self.filter.pre_order.filter(|(wanted, _)| !wanted).map(|(_, day)| day),
-        })
     }
 
     /// Returns one page of the orders that match this search.

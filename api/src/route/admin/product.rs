@@ -11,9 +11,9 @@ use firstcome_domain::command::{
     VariantCreateExtra,
 };
 use firstcome_domain::id::{ImageId, ProductId};
-use firstcome_domain::product::{Options, Product, ProductExtra, ProductImage};
+use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, IMAGES_MAX, Money};
-use firstcome_domain::{Action, Done, Feature, Outcome, Refusal, View as _};
+use firstcome_domain::{Action, Done, Outcome};
 use firstcome_raft::Reply;
 use serde_json::json;
 use uuid::Uuid;
@@ -186,30 +186,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     let order = "description image_url name price amount ships_from sku images alt id \
                  tax_basis_points options";
     fields.finish_with(command.check(), order)?;
-    if command.extra.images.is_some() {
-        require_own_images(&call, id).await?;
-    }
     answer(&call, &call.propose(Action::ProductUpdate(command)).await?)
-}
-
-/// Fails with `feature_unavailable` if the product is a variant and the cluster's feature level does not
-/// yet let variants have their own pictures. Without this check, the state machine would give a
-/// misleading error about an inherited field, and its behaviour at older levels cannot be changed.
-async fn require_own_images(call: &Call, id: ProductId) -> Result<(), Problem> {
-    const FEATURE: Feature = Feature::VariantImages;
-    let node = &call.app.node;
-    if node.level().has(FEATURE) {
-        return Ok(());
-    }
-    let read = call.read_current(|rows| {
-        let is_variant = rows.get::<Product>(id).is_some_and(|it| it.extra.parent.is_some());
-        is_variant && !rows.level().has(FEATURE)
-    });
-    if read.await?.value {
-        let refusal = Refusal::FeatureUnavailable { level: FEATURE.level().0 };
-        return Err(Problem::refused(&refusal, node.applied(), true));
-    }
-    Ok(())
 }
 
 async fn discontinue(call: Call) -> Result<ApiResponse, Problem> {

@@ -12,10 +12,10 @@ use firstcome_domain::command::{
 };
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::sale::admission::Admission;
-use firstcome_domain::sale::{Disclosure, Sale, Warning, advice};
+use firstcome_domain::sale::{Disclosure, Sale};
 use firstcome_domain::value::Money;
 use firstcome_domain::value::VARIANTS_MAX;
-use firstcome_domain::{Action, Done, Feature, Outcome, Permission, View as _};
+use firstcome_domain::{Action, Done, Outcome, Permission, View as _};
 use firstcome_raft::Reply;
 use http::header::IF_MATCH;
 use uuid::Uuid;
@@ -165,18 +165,8 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     product.ok_or_else(|| Problem::new(Code::NotFound).detail("There is no such product."))?;
     let reply = call.propose(Action::SaleCreate(command)).await?;
     let (sale, body) = decided(&reply)?;
-    let warnings = Some(warnings::bodies(&first_warnings(&call, &reply, sale).await));
+    let warnings = Some(warnings::bodies(&sale.extra.first_warnings));
     respond(&call, &reply, &SaleBody { warnings, ..body })
-}
-
-/// Returns the warnings about the settings of a sale that was just created. From feature level 6 on,
-/// they are stored with the sale. At lower levels they are computed from the current state, and omitted
-/// if that cannot be read.
-async fn first_warnings(call: &Call, reply: &Reply, sale: &Sale) -> Vec<Warning> {
-    if call.app.node.level().has(Feature::NextDrop) || call.await_applied(reply).await.is_err() {
-        return sale.extra.first_warnings.clone();
-    }
-    call.app.node.read(|rows| advice::warnings(rows, sale)).unwrap_or_default()
 }
 
 fn answer(call: &Call, reply: &Reply) -> Result<ApiResponse, Problem> {

@@ -166,8 +166,12 @@ async fn bootstrap(call: Call) -> Result<ApiResponse, Problem> {
     let keys = &call.app.keys;
     let key = DataKey::draw(keys, id)?;
     let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
-    let ask =
-        AdminBootstrap { id, data_key: key.wrapped, account, mailbox: mailbox(&call, &email)? };
+    let ask = AdminBootstrap {
+        id,
+        data_key: key.wrapped,
+        account,
+        mailbox: Some(mailbox(&call, &email)?),
+    };
     let reply = call.propose(Action::AdminBootstrap(ask)).await?;
     let user = call.decided_user(&reply).await?;
     let answer = call.wrote(&user_body(keys, &user)?, &reply)?;

@@ -6,8 +6,8 @@ use std::time::Duration;
 use firstcome_api_types::connection::{ConnectionBody, ConnectionChange, ConnectionTestBody};
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
+use firstcome_domain::Action;
 use firstcome_domain::connection::Service;
-use firstcome_domain::{Action, Feature};
 use firstcome_raft::Reply;
 use firstcome_services::connection::{ChangeError, Connections, Invalid, Prepared, TestFailure};
 
@@ -104,14 +104,6 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
     let service = service(&call)?;
     let change: ConnectionChange = call.json()?;
     let all = current(&call).await?;
-    // The state machine checks the feature level too. Checking it here first avoids testing the external
-    // service for a change that would be refused anyway.
-    let has_new_setting = service == Service::Stripe
-        && change.methods.as_ref().is_some_and(|it| it.trim() == "automatic");
-    let since = if has_new_setting { Feature::ProviderSetup.level() } else { service.since() };
-    if call.app.node.level() < since {
-        return Err(Problem::new(Code::FeatureUnavailable).member("level", since.0));
-    }
     let Prepared { command, left_behind, warnings, change_warnings } =
         Box::pin(all.prepare(service, &change)).await.map_err(refused)?;
     let reply = decide(&call, Action::ConnectionSet(command)).await?;

@@ -59,9 +59,7 @@ async fn diagnosis(call: Call) -> Result<ApiResponse, Problem> {
     }
     advice.extend(on_names.into_iter().chain(differences).chain(on_bucket));
     advice.extend(options.local_proxies.advice(&options.limits.trusted_proxies));
-    advice.extend(options.limits.advice());
     advice.extend(options.limits.advice_on_relay(&options.mail_in_use()));
-    advice.extend(options.cors.warnings());
     advice.extend(call.read_applied(|rows| options.payments.advice(rows))?.value);
     let is_production = options.production;
     advice.extend(call.read_applied(|rows| advice::on_shop(rows, is_production))?.value);

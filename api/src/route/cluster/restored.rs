@@ -11,7 +11,7 @@ use firstcome_api_types::reopening::{
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::{op, rfc3339};
 use firstcome_domain::command::{ClusterChange, ClusterRequest, EffectsRelease};
-use firstcome_domain::{Action, Feature, Role, SaleId};
+use firstcome_domain::{Action, Role, SaleId};
 use firstcome_raft::{Mode, Reply};
 use firstcome_services::backup;
 use firstcome_services::payment;
@@ -20,9 +20,9 @@ use firstcome_services::reopening::{
 };
 
 use super::{CHANGE, rejected};
-use crate::openapi::spec::{Form, IfMatch, Reads, parameter};
+use crate::openapi::spec::{IfMatch, Reads};
 use crate::pipeline::call::Call;
-use crate::problem::{Code, Problem};
+use crate::problem::Problem;
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 
@@ -39,15 +39,6 @@ routes! {
     /// Checks the payment providers and the backup bucket, and returns what reopening the restored shop
     /// would do. Changes nothing.
     get_reopening_plan { reads: Reads::None, codes: &[ClusterChangeRejected] } => plan;
-
-    /// Opens the shop after a restore or a recovery, and releases the payments, mail and webhooks that
-    /// were held back. Also checks the backup bucket and takes ownership of it. Unlike a full reopening,
-    /// this does not resume the sales and products that were stopped.
-    clear_restored_alarm {
-        if_match: IfMatch::Unused,
-        query: &[parameter("force", Form::Flag, "Open the shop in spite of the plan's obstacles.")],
-        codes: &[ClusterChangeRejected],
-    } => clear;
 
     with { tag: "cluster", permission: ClusterAdmin, budget: Admin }
 
@@ -84,18 +75,11 @@ fn require_current_data(call: &Call) -> Result<(), Problem> {
 /// Reopens a shop that was restored from a backup. Checks the shop, takes ownership of its backup
 /// bucket, applies the operator's `choices`, and lifts the pause on sales, mail and calls to payment
 /// providers.
-async fn open(
-    call: &Call,
-    choices: &Choices,
-    patience: Duration,
-) -> Result<(Prepared, Reply), Problem> {
+async fn open(call: &Call, choices: &Choices) -> Result<(Prepared, Reply), Problem> {
     require_current_data(call)?;
     let actor = call.caller()?.actor(Role::Admin);
     let was_on_hold = call.app.node.is_in(Mode::OnHold);
-    // Below feature level 7, this lock is the only guard against two requests reopening a restored shop
-    // at the same time.
-    let _turn = call.app.reopening_turn.lock().await;
-    let prepared = Box::pin(reopener(call).prepare(choices, actor, patience)).await;
+    let prepared = Box::pin(reopener(call).prepare(choices, actor, RECONCILE_TIME)).await;
     let mut prepared = prepared.map_err(|error| match error {
         ReopenError::Obstacles(all) => {
             rejected(all.into_iter().map(|it| it.detail).collect::<Vec<_>>().join("; "))
@@ -113,22 +97,10 @@ async fn open(
     Ok((prepared, call.propose(Action::EffectsRelease(release)).await?))
 }
 
-async fn clear(call: Call) -> Result<ApiResponse, Problem> {
-    let is_forced = call.query.typed("force", "true or false")?.unwrap_or(false);
-    let choices = Choices { is_forced, ..Choices::default() };
-    let (_, reply) = open(&call, &choices, Duration::ZERO).await?;
-    call.wrote(&(), &reply)
-}
-
 async fn reopen(call: Call) -> Result<ApiResponse, Problem> {
     let NewReopening { refund_unknown, provider_refs, force, draw_sale_ids } = call.json()?;
     if provider_refs.is_some() && !refund_unknown {
         return Err(Problem::field("/provider_refs", "invalid", "needs refund_unknown"));
-    }
-    if refund_unknown && !call.app.node.level().has(Feature::Reopening) {
-        return Err(
-            Problem::new(Code::FeatureUnavailable).member("level", Feature::Reopening.level().0)
-        );
     }
     let draws = draw_sale_ids.iter().map(|id| id.parse::<SaleId>()).collect::<Result<_, _>>();
     let draws =
@@ -140,7 +112,7 @@ async fn reopen(call: Call) -> Result<ApiResponse, Problem> {
         resumes: true,
         draws,
     };
-    let (done, reply) = open(&call, &choices, RECONCILE_TIME).await?;
+    let (done, reply) = open(&call, &choices).await?;
     call.await_applied(&reply).await?;
     let body = ReopeningBody {
         object: "reopening".into(),

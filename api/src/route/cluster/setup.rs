@@ -2,9 +2,8 @@
 
 use firstcome_api_types::op;
 use firstcome_api_types::setup::{SetupCheckRequest, SetupRequest};
-use firstcome_domain::Feature;
 use firstcome_domain::command::{AdminBootstrap, ShopUpdate};
-use firstcome_domain::{Action, Actor, Role, UserId, View as _};
+use firstcome_domain::{Action, Actor, Role, UserId, View};
 use firstcome_secrets::account;
 use firstcome_secrets::seal::DataKey;
 use uuid::Uuid;
@@ -56,8 +55,12 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     adopt_url(&call, actor).await?;
     let key = DataKey::draw(keys, id)?;
     let account = account::seal(keys, &key, (&email, index), &profile, &hash, call.language())?;
-    let bootstrap =
-        AdminBootstrap { id, data_key: key.wrapped, account, mailbox: mailbox(&call, &email)? };
+    let bootstrap = AdminBootstrap {
+        id,
+        data_key: key.wrapped,
+        account,
+        mailbox: Some(mailbox(&call, &email)?),
+    };
     let reply = call.propose_as(actor, &[], Action::AdminBootstrap(bootstrap)).await?;
     let user = call.decided_user(&reply).await?;
     Ok(call.wrote(&user_body(keys, &user)?, &reply)?.located(format!("/v1/admin/users/{id}")))
@@ -74,7 +77,7 @@ async fn require_usable(call: &Call, token: &str) -> Result<(), Problem> {
 
 /// Stores the shop's URL in its profile, if `setup.url` is configured and the profile has no URL yet.
 /// Prefers the URL under which the shop is currently served to `setup.url`, because its domain name may
-/// have changed. Does nothing at feature level 1, which has no shop profile.
+/// have changed.
 async fn adopt_url(call: &Call, actor: Actor) -> Result<(), Problem> {
     let options = &call.app.options;
     let Some(url) =
@@ -82,9 +85,10 @@ async fn adopt_url(call: &Call, actor: Actor) -> Result<(), Problem> {
     else {
         return Ok(());
     };
-    let read =
-        call.read_applied(|rows| (rows.level().has(Feature::ShopProfile)).then(|| rows.shop()))?;
-    let Some(shop) = read.value.filter(|shop| shop.profile.url.is_none()) else { return Ok(()) };
+    let shop = call.read_applied(View::shop)?.value;
+    if shop.profile.url.is_some() {
+        return Ok(());
+    }
     let mut update = ShopUpdate { if_version: shop.row.version, profile: shop.profile.clone() };
     update.profile.url = Some(url);
     match call.propose_as(actor, &[], Action::ShopUpdate(update)).await {

@@ -70,10 +70,7 @@ impl Delivery {
         let Some((address, owner)) = self.address.zip(owner) else {
             return Ok(self.is_later.then_some(ShipTo::Later));
         };
-        Ok(Some(ShipTo::sent(
-            seal_address(&owner, &address, "/address")?,
-            call.country_of(&address),
-        )))
+        Ok(Some(ShipTo::sent(seal_address(&owner, &address, "/address")?, address.country_code())))
     }
 }
 

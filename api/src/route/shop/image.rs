@@ -10,7 +10,7 @@ use firstcome_api_types::op;
 use firstcome_domain::image::row::SmallImage;
 use firstcome_domain::image::sizes::{ImageSizes, Size};
 use firstcome_domain::image::{CHUNK_BYTES, Image, ImageChunk, ImageFormat};
-use firstcome_domain::{Feature, ImageId, Millis, View as _};
+use firstcome_domain::{ImageId, Millis, View as _};
 use firstcome_storage::query::ReadView;
 use futures_util::stream;
 
@@ -94,8 +94,7 @@ fn find(rows: &ReadView, id: ImageId, wanted: Option<Size>, now: Millis) -> Opti
     let made =
         sizes.iter().flat_map(|it| &it.files).map(|it| (it.size, it.id, it.format, it.bytes));
     let best = uploaded.into_iter().chain(made).filter(|it| it.0 >= wanted).min_by_key(|it| it.0);
-    let is_pending = rows.level().has(Feature::PictureSizes)
-        && sizes.as_ref().is_none_or(|it| it.is_pending(now));
+    let is_pending = sizes.as_ref().is_none_or(|it| it.is_pending(now));
     let cache_control = match best {
         Some((size, ..)) if size == wanted => None,
         _ if is_pending => Some("public, max-age=1"),

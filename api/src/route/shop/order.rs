@@ -19,7 +19,6 @@ use firstcome_domain::shop::FormerSeller;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::LINES_MAX;
 use firstcome_domain::{Action, Done, Outcome, Role, UserId, View as _, field};
-use firstcome_domain::{Feature, Refusal, label};
 use firstcome_raft::Reply;
 use firstcome_secrets::buyer_text;
 use firstcome_secrets::keys::Keys;
@@ -238,24 +237,6 @@ async fn request_return(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn cancel(call: Call) -> Result<ApiResponse, Problem> {
-    // Buyers may not cancel an order that is being packed. In a cluster at feature level 6 the state
-    // machine does not enforce this and would refund the order, so check it here.
-    let level = call.app.node.level();
-    if level.has(Feature::Packing) && !level.has(Feature::ExactPacking) {
-        let id = call.id()?;
-        let caller = call.caller()?.id;
-        let read = call.read_current(|rows| {
-            let order = rows.get::<Order>(id).filter(|order| order.customer == caller)?;
-            label::packed_at(rows, &order).map(|_| order.status)
-        });
-        if let Some(status) = read.await?.value {
-            return Err(Problem::refused(
-                &Refusal::NotCancelable { status },
-                call.app.node.applied(),
-                true,
-            ));
-        }
-    }
     step(call, |id| Action::OrderCancel(OrderCancel { id })).await
 }
 

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderAddress, OrderBody};
 use firstcome_domain::command::{OrderAddressSet, OrderRedirect, PaymentReport, ProviderReport};
@@ -65,7 +66,7 @@ async fn set_any(
 fn previous(call: &Call, order: &Order) -> Option<(Sealed, CountryCode)> {
     let sealed = order.address.clone()?;
     let owner = call.data_key(order.customer).ok()??;
-    let country = call.country_of(&owner.open_address(&sealed)?)?;
+    let country = owner.open_address::<DeliveryAddress>(&sealed)?.country_code()?;
     Some((sealed, country))
 }
 

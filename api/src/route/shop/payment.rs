@@ -13,7 +13,7 @@ use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Money;
-use firstcome_domain::{Action, Command, Done, Feature, Outcome, Revision, View};
+use firstcome_domain::{Action, Command, Done, Outcome, Revision, View};
 use firstcome_raft::{Executed, Mode, Reply};
 use firstcome_secrets::account::UnlockedAccount;
 use firstcome_services::backup::keeps_history;
@@ -176,7 +176,6 @@ async fn replace_if_canceled(call: &Call, order: &Order) -> Result<(), Problem> 
         && let Some(reference) = order.unused_reference(provider)
         && order.customer == caller
         && !call.is_repeat(caller.to_string().as_bytes())?
-        && call.read_applied(View::level)?.value.has(Feature::ProviderIncidents)
         && call.app.options.payments.has_canceled(provider, reference).await
     {
         let report = ProviderReport::Canceled { reference: reference.to_owned() };

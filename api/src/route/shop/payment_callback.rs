@@ -14,7 +14,7 @@ use firstcome_domain::order::Order;
 use firstcome_domain::order::row::{OrdersByCharge, charge_key};
 use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::payment::{Call as ProviderCall, Provider};
-use firstcome_domain::{Action, Actor, Feature, View as _};
+use firstcome_domain::{Action, Actor, View as _};
 use firstcome_services::payment::{Callback, CallbackError, Claim};
 use firstcome_storage::query::ReadView;
 
@@ -88,24 +88,13 @@ fn action_for(rows: &ReadView, provider: Provider, event: Callback) -> Option<Ac
             None
         };
     }
-    if event.claim == Claim::Canceled
-        && order.unused_reference(provider) == Some(&event.name)
-        && rows.level().has(Feature::ProviderIncidents)
-    {
+    if event.claim == Claim::Canceled && order.unused_reference(provider) == Some(&event.name) {
         // The provider canceled a prepared payment that the buyer has not used. No money moved.
         let report = ProviderReport::Canceled { reference: event.name };
         return Some(Action::PaymentReport(PaymentReport { order: order.id, provider, report }));
     }
     if !event.claim.is_new(&order, provider, &event.name) {
         return None;
-    }
-    if !rows.level().has(Feature::ProviderReports) {
-        let is_wanted = !payment.has_news && event.claim != Claim::Authorized;
-        return if is_wanted {
-            Some(Action::PaymentLook(PaymentLook { order: order.id, reason: None }))
-        } else {
-            None
-        };
     }
     // Trust a callback's claim that the payment is authorised only before the first payment attempt. A
     // later claim may be stale, and would use up an attempt.

@@ -7,7 +7,6 @@ use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::{
     NewWaitlistEntry, POSITION_MAX, WaitlistEntryBody, WaitlistEntryChange,
 };
-use firstcome_domain::Feature;
 use firstcome_domain::address::Address;
 use firstcome_domain::command::{Reserve, WaitlistJoin, WaitlistLeave, WaitlistLower};
 use firstcome_domain::draw::tree::{self, Tree as _};
@@ -20,7 +19,7 @@ use firstcome_domain::value::Sealed;
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_domain::waitlist::position::{Ahead, ahead_in_draw, position};
 use firstcome_domain::waitlist::row::{EntryEnd, EntryRemoval};
-use firstcome_domain::{Action, Done, Outcome, SaleId, View, WaitlistEntryId};
+use firstcome_domain::{Action, Done, Outcome, SaleId, View as _, WaitlistEntryId};
 use firstcome_secrets::buyer_text::TextReader;
 use firstcome_secrets::fairness::Statement;
 use firstcome_storage::query::ReadView;
@@ -110,9 +109,7 @@ async fn join(call: Call, target: fn(&str) -> Option<PoolId>) -> Result<ApiRespo
         let pass = call.pass(access_code.as_deref())?;
         // An entry in a draw needs a random salt. Generate one for every sale, because this node's copy
         // of the sale may be too stale to show a draw that was just added.
-        let may_have_draw = matches!(target, PoolId::Sale(_))
-            && call.app.node.read(View::level)?.has(Feature::Admission);
-        let salt = may_have_draw.then(rand::random::<[u8; 32]>);
+        let salt = matches!(target, PoolId::Sale(_)).then(rand::random::<[u8; 32]>);
         let id = WaitlistEntryId::new(Uuid::now_v7().as_u128());
         let address = delivery.ship_to(&call, Customer::caller(&call)?)?;
         let join = WaitlistJoin { id, target, quantity, address, pass, salt };

@@ -129,8 +129,7 @@ codes! {
     SecondFactorRequired "second_factor_required" 401 final;
 
     /// An old refresh token was sent after its successor was used, or more than 5 minutes after
-    /// that was made (30 seconds at feature level 1). Someone may have copied it, so the session
-    /// has ended.
+    /// that was made. Someone may have copied it, so the session has ended.
     ///
     /// Log in again, and change the password if you do not know who sent it.
     SessionReuse "session_reuse" 401 final;
@@ -317,8 +316,7 @@ codes! {
     NotCancelable "not_cancelable" 409 final;
 
     /// An order can be returned from its shipment until its return window ends, if any of its
-    /// products is returnable. At feature level 1, it must be delivered. This one is in
-    /// `order_status`.
+    /// products is returnable. This one is in `order_status`.
     ///
     /// There is nothing to do. The order is confirmed when the window ends.
     NotReturnable "not_returnable" 409 final;

@@ -40,10 +40,6 @@ displayed!(words::ClusterKeyState, words::MasterKeyState, words::WaitlistEntryEn
 
 impl Cell for MoneyBody {
     fn cell(&self) -> String {
-        // An empty currency means that an older node did not send this amount.
-        if self.currency.is_empty() {
-            return "-".to_owned();
-        }
         format_price(self.amount, &self.currency)
     }
 }

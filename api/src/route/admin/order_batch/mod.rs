@@ -18,7 +18,7 @@ use firstcome_domain::command::{ExtensionTarget, OrderCancel, OrderExtend, Order
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::order::Status;
 use firstcome_domain::user::{User, UserStatus};
-use firstcome_domain::{Action, Feature, OrderId, Permission, Role, UserId, View as _};
+use firstcome_domain::{Action, OrderId, Permission, Role, UserId, View as _};
 use firstcome_storage::query::ReadView;
 use futures_util::future::try_join_all;
 
@@ -160,7 +160,6 @@ async fn act(
     entries: &mut [Entry],
     command: impl Fn(OrderId) -> Action + Sync,
 ) -> Result<(), Problem> {
-    let has_versions = call.app.node.level().has(Feature::OrderVersions);
     for group in entries.chunks_mut(AT_ONCE) {
         let decided = group.iter_mut().map(|entry| async {
             if request.dry_run {
@@ -169,7 +168,7 @@ async fn act(
             // The order's version differs from the one in the request, but an earlier attempt of this
             // same batch may have caused that. Propose the command anyway: if it has run before, its
             // stored result is returned.
-            if entry.is_changed() && has_versions {
+            if entry.is_changed() {
                 entry.result.left_out = None;
             }
             let key = call.key.as_deref().unwrap_or_default();

@@ -8,11 +8,11 @@ use std::borrow::Cow;
 
 use firstcome_api_types::audit::OrderCustomerBody;
 use firstcome_api_types::order_batch::{NewOrderBatch, Slip};
-use firstcome_domain::command::{OrdersExport, OrdersPack, OrdersReveal, SlipPrint};
+use firstcome_domain::command::{OrdersExport, OrdersReveal, SlipPrint};
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Done, Feature, Outcome, View as _, label};
+use firstcome_domain::{Action, Done, Outcome, View as _, label};
 use futures_util::future::try_join_all;
 
 use super::entry::{AT_ONCE, Entry};
@@ -82,16 +82,10 @@ async fn print_one(call: &Call, request: &NewOrderBatch, entry: &mut Entry) -> R
     let Some(order) = entry.included().cloned() else { return Ok(()) };
     let mut slip =
         Slip { order: shown(call, &order)?, customer: customer(call, &order)?, is_copy: false };
-    if call.app.node.level().has(Feature::OrderDesk) {
-        let print = SlipPrint { id: order.id, even_if_packed: request.include_packed };
-        entry.decide(call, series::fresh_key(), Action::SlipPrint(print)).await?;
-        let outcome = entry.reply.as_ref().map(|reply| &reply.outcome);
-        slip.is_copy =
-            matches!(outcome, Some(Outcome::Done(Done::Order(it))) if it.extra.slips > 1);
-    } else {
-        slip.is_copy = slip.order.packed_at.is_some();
-        mark_below_level_7(call, entry).await?;
-    }
+    let print = SlipPrint { id: order.id, even_if_packed: request.include_packed };
+    entry.decide(call, series::fresh_key(), Action::SlipPrint(print)).await?;
+    let outcome = entry.reply.as_ref().map(|reply| &reply.outcome);
+    slip.is_copy = matches!(outcome, Some(Outcome::Done(Done::Order(it))) if it.extra.slips > 1);
     if entry.included().is_some() {
         entry.result.slip = Some(Box::new(slip));
     }
@@ -142,21 +136,8 @@ fn write(lines: impl Iterator<Item = Vec<Cow<'static, str>>>) -> std::io::Result
 }
 
 async fn mark_exported(call: &Call, entry: &mut Entry) -> Result<(), Problem> {
-    if !call.app.node.level().has(Feature::ExactPacking) {
-        return mark_below_level_7(call, entry).await;
-    }
     let export = Action::OrdersExport(OrdersExport { ids: vec![entry.id] });
     entry.decide(call, series::fresh_key(), export).await
-}
-
-/// Marks an order as being packed, in a cluster below feature level 7. Does nothing if the level is too
-/// low for `Feature::Packing`.
-async fn mark_below_level_7(call: &Call, entry: &mut Entry) -> Result<(), Problem> {
-    if call.app.node.level().has(Feature::Packing) {
-        let pack = Action::OrdersPack(OrdersPack { ids: vec![entry.id] });
-        entry.decide(call, series::fresh_key(), pack).await?;
-    }
-    Ok(())
 }
 
 fn leave_out_packed(

@@ -18,7 +18,6 @@ use firstcome_api_types::op;
 use firstcome_api_types::operation::{Call, Document, JSON, Request, Verb};
 use firstcome_api_types::problem::ProblemBody;
 use firstcome_domain::Role;
-use firstcome_domain::kernel::version::Level;
 use firstcome_secrets::keys::Keys;
 use http::header::RETRY_AFTER;
 use http::{HeaderMap, StatusCode};
@@ -81,8 +80,6 @@ pub struct Response {
     is_write: bool,
     /// Whether the request was sent with a session.
     by_session: bool,
-    /// Whether the requested route is so new that a 404 means that the node runs an earlier release.
-    is_new_route: bool,
 }
 
 impl Response {
@@ -126,19 +123,8 @@ impl Response {
         if self.by_session && self.has_code(Code::StaleNode) {
             stop.message.push_str(outage::ADVICE);
         }
-        if self.is_new_route && self.has_code(Code::NotFound) {
-            stop.message.push_str(
-                "\n  the node runs an earlier release, which lacks this command: see `firstcome manual operate/upgrade`",
-            );
-        }
         stop
     }
-}
-
-/// Returns whether a 404 for this call can only mean that the node runs an earlier release. That holds
-/// if the route was added after release 0.4.0 and has no id in its path.
-fn is_new_route(Call { operation, .. }: &Call) -> bool {
-    operation.missing_feature(Level::FOURTH, |_| false).is_some() && !operation.path.contains('{')
 }
 
 impl Client {
@@ -334,7 +320,6 @@ impl Client {
                 body,
                 is_write,
                 by_session: false,
-                is_new_route: is_new_route(request),
             })
         };
         let timed = tokio::time::timeout(self.limit, work).await;
