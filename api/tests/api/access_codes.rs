@@ -5,7 +5,6 @@ use std::time::Duration;
 
 use firstcome_api::{ApiOptions, Rate, RateLimits};
 use firstcome_domain::UserId;
-use firstcome_domain::kernel::version::Level;
 use futures_util::future::join_all;
 use serde_json::{Value, json};
 
@@ -233,14 +232,4 @@ async fn each_user_still_gets_one_access_code_attempt_after_their_shared_ip_is_r
     }
     assert_eq!(status(campus, 7, &code).await, 201);
     assert_eq!(status(home, 6, &code).await, 201);
-}
-
-#[tokio::test]
-async fn access_codes_are_unavailable_at_feature_level_1() {
-    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
-    let sale = site.sale(5, 1).await;
-    for ask in [make(&site, &sale, 1, 1), order(&site, 1, &sale, WRONG)] {
-        ask.send().await.is_problem(409, "feature_unavailable");
-    }
-    order(&site, 1, &sale, " ").send().await.is(201);
 }

@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use firstcome_services::advice;
 use firstcome_services::payment::{PaymentOptions, Providers};
 use serde_json::{Value, json};
@@ -122,8 +121,8 @@ async fn the_setup_checklist_lists_each_missing_setting_until_it_is_configured()
 }
 
 #[tokio::test]
-async fn a_test_mail_reports_the_smtp_servers_reply_even_at_feature_level_1() {
-    let (site, relay) = crate::mail::start_at(Level::FIRST, |_| ()).await;
+async fn a_test_mail_reports_the_smtp_servers_reply() {
+    let (site, relay) = crate::mail::start_with(|_| ()).await;
     assert!(missing(&site).await.contains(&"mail: sender notices_per_day".to_owned()));
     let send = async |token: &str, to: &str| {
         site.post("/v1/admin/mail-tests").token(token).json(&json!({ "to": to })).send().await
@@ -144,7 +143,7 @@ async fn a_test_mail_reports_the_smtp_servers_reply_even_at_feature_level_1() {
 
 #[tokio::test]
 async fn the_setup_checklist_asks_for_spf_dkim_and_dmarc_records() {
-    let (site, _relay) = crate::mail::start_at(Level::KNOWN, |api| {
+    let (site, _relay) = crate::mail::start_with(|api| {
         api.mail.from = "shop@shop.example".parse().unwrap();
         api.mail.notices_per_day = 200;
     })

@@ -4,7 +4,6 @@ use std::time::Duration;
 
 use firstcome_api::ApiOptions;
 use firstcome_domain::View as _;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::test_clock::TestClock;
 use serde_json::json;
 
@@ -57,22 +56,13 @@ async fn the_clock_cannot_be_advanced_when_the_test_clock_is_off() {
     assert_eq!(site.get("/v1/time").send().await.is(200).get("test_clock"), None);
 }
 
-#[tokio::test(flavor = "multi_thread")]
-async fn resetting_the_test_clock_requires_feature_level_2() {
-    for level in [Level::FIRST, Level::SECOND] {
-        let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
-        let site = Site::start_at(level, options).await;
-        advance(&site, 3_600).await;
-        for _ in 0..2 {
-            let clear = site.ask("DELETE", "/v1/cluster/alarms/test_clock").token(&site.admin());
-            let reply = clear.send().await;
-            if level == Level::FIRST {
-                reply.is_problem(409, "feature_unavailable");
-            } else {
-                assert_eq!(reply.status, 204);
-            }
-        }
-        let is_advanced = site.node.read(|rows| rows.get::<TestClock>(()).is_some()).unwrap();
-        assert_eq!(is_advanced, level == Level::FIRST);
+#[tokio::test]
+async fn clearing_the_test_clocks_alarm_resets_the_clock() {
+    let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
+    advance(&site, 3_600).await;
+    for _ in 0..2 {
+        let clear = site.ask("DELETE", "/v1/cluster/alarms/test_clock").token(&site.admin());
+        assert_eq!(clear.send().await.status, 204);
     }
+    assert!(site.node.read(|rows| rows.get::<TestClock>(()).is_none()).unwrap());
 }

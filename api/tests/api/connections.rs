@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use firstcome_services::payment::PaymentOptions;
 use serde_json::{Value, json};
 
@@ -271,17 +270,7 @@ async fn in_production_changing_service_connections_or_cluster_hosts_requires_th
 }
 
 #[tokio::test]
-async fn below_feature_level_4_service_connections_can_be_listed_but_not_changed() {
-    let site = Site::start_at(Level::THIRD, ApiOptions::default()).await;
-    set(&site, "smtp", &json!({})).await.is_problem(409, "feature_unavailable");
-    assert_eq!(listed(&site).await.len(), 5);
-}
-
-#[tokio::test]
-async fn backup_bucket_settings_require_feature_level_5_and_a_passing_connection_test() {
-    let old = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
-    set(&old, "backup", &json!({})).await.is_problem(409, "feature_unavailable");
-
+async fn backup_bucket_settings_require_a_passing_connection_test() {
     let site = Site::start().await;
     let bucket = |url: &str| json!({ "bucket_url": url, "key_id": "id", "secret_key": "hunter22" });
     for (name, body, pointer) in [

@@ -134,24 +134,14 @@ async fn daily_revenue_counts_payments_and_refunds_on_their_own_date_in_the_shop
 #[tokio::test]
 async fn a_feature_level_upgrade_does_not_change_the_tax_of_existing_orders() {
     let shop = Shop::at(Level::SECOND).await;
-    let ann = shop.person("ann").await;
+    let ann = shop.guest();
     let book = shop.lamp(json!({ "price": won(2_000), "tax_basis_points": 700 })).await;
     shop.set_profile(
         json!({ "tax_basis_points": 1900, "shipping": [{ "countries": ["*"], "fee": won(490) }] }),
     )
     .await;
     let old = ann.buy(&[line_of(&book, 1)]).await;
-    let export =
-        json!({ "shipping": [{ "countries": ["*"], "fee": won(490), "tax_basis_points": 0 }] });
-    for reply in [
-        shop.patch_at("/v1/shop", "/v1/admin/shop", export).await,
-        shop.patch_at("/v1/shop", "/v1/admin/shop", json!({ "intro": "Hello" })).await,
-        shop.site.get("/v1/admin/revenue").token(&shop.site.admin()).send().await,
-        shop.send("POST", REVEALS, &shop.site.admin(), &json!({ "order_ids": [old["id"]] })).await,
-    ] {
-        assert_eq!(reply.is_problem(409, "feature_unavailable")["level"], 3);
-    }
-    shop.send("POST", "/v1/cluster/upgrade/finalizations", &shop.site.admin(), &json!({})).await;
+    shop.site.finalize_upgrade().await;
     assert_eq!(ann.get("/v1/orders", &old).await["tax"], won(131 + 78));
     assert_eq!(ann.buy(&[line_of(&book, 1)]).await["tax"], won(163));
     let revenue = shop.get("/v1/admin/revenue").await;

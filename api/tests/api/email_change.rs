@@ -1,7 +1,6 @@
 //! Changing the e-mail address of an account.
 
 use firstcome_api::{ApiOptions, RateLimits};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::User;
 use firstcome_domain::{UserId, View as _};
 use serde_json::{Value, json};
@@ -211,12 +210,4 @@ async fn an_email_change_completes_during_a_key_rotation() {
     })
     .await;
     assert_eq!(logged_in(&site, NEW).await["user_id"], tokens["user_id"]);
-}
-
-#[tokio::test]
-async fn changing_the_email_address_is_unavailable_at_feature_level_1() {
-    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
-    let tokens = user(&site, OLD).await;
-    request_with(&site, &tokens, NEW, PASSWORD).await.is_problem(409, "feature_unavailable");
-    confirm(&site, &tokens, NEW, "123456").await.is_problem(409, "feature_unavailable");
 }

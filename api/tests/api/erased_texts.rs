@@ -6,6 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use firstcome_domain::command::{SupplyExtra, Tick, TransferAdd};
+use firstcome_domain::{Action, Actor, BuyerText, Command, Role};
+
 use crate::scenario::*;
 use crate::site::written;
 use crate::support::sign_up::{PASSWORD, code, verified};
@@ -257,7 +260,7 @@ async fn write_orders(writer: &Writer<'_>, own: &str) {
     staff("set_any_order_address", &order, json!({})).await;
     staff("set_staff_note", &order, json!({})).await;
     staff("record_transfer", &order, json!({ "amount": 15_000 })).await;
-    staff("pack_orders", none, json!({ "order_ids": [order["id"]] })).await;
+    shop.pack(&order).await;
     writer.send("request_cancellation", own, &order, json!({})).await;
     staff("reject_cancellation", &order, json!({})).await;
     staff("ship_order", &order, json!({})).await;
@@ -268,7 +271,7 @@ async fn write_orders(writer: &Writer<'_>, own: &str) {
     staff("reject_return", &order, json!({})).await;
 
     let order = paid().await;
-    staff("pack_orders", none, json!({ "order_ids": [order["id"]] })).await;
+    shop.pack(&order).await;
     writer.send("withdraw_from_order", own, &order, json!({})).await;
     staff("decide_withdrawal", &order, json!({ "accept": true })).await;
     staff("record_withdrawal", &paid().await, json!({ "received_at": shop.site.instant(0) })).await;
@@ -338,16 +341,23 @@ async fn a_bank_reference_stored_before_a_feature_level_upgrade_is_erased_with_i
         let body = json!({ "amount": 5_000, "reference": reference });
         shop.act(ORDERS, &order, "/transfers", body).await
     };
-    transfer("zqxmark 1").await.is(201);
-    let before = transfer("zqxmark 1").await.json();
-    shop.send("POST", "/v1/cluster/upgrade/finalizations", &shop.site.admin(), &json!({})).await;
+    // Release 0.6.0 did not encrypt the reference.
+    let unencrypted = TransferAdd {
+        order: order["id"].as_str().unwrap().parse().unwrap(),
+        amount: 5_000,
+        received_at: None,
+        reference: Some(BuyerText::Plain("zqxmark 1".to_owned())),
+        reinstate_as: None,
+        extra: SupplyExtra { from_other_sale: false },
+    };
+    let admin = Actor::User { id: UserId::new(1), role: Role::Admin };
+    shop.site.propose(Command::new(admin, Action::TransferAdd(unencrypted))).await;
+    shop.site.finalize_upgrade().await;
 
     transfer("zqxmark 2").await.is(201);
-    for repeated in ["zqxmark 1", "zqxmark 2"] {
-        let refused = transfer(repeated).await;
-        assert!(refused.status >= 400);
-        assert_eq!(refused.json()["code"], before["code"], "{repeated}");
-    }
+    let (old, new) = (transfer("zqxmark 1").await, transfer("zqxmark 2").await);
+    assert!(old.status >= 400 && new.status >= 400);
+    assert_eq!(old.json()["code"], new.json()["code"]);
     let payment = path(&order["payment"], "/v1/admin/payments", "");
     let shown = shop.get(&payment).await.to_string();
     assert!(shown.contains("zqxmark 1") && shown.contains("zqxmark 2"), "{shown}");
@@ -360,8 +370,7 @@ async fn a_bank_reference_stored_before_a_feature_level_upgrade_is_erased_with_i
     // Idempotency receipts still hold a copy of the order, although no response shows it. Let them
     // expire before searching the snapshot.
     advance(&shop.site, 8 * DAY).await;
-    let tick = firstcome_domain::Action::Tick(firstcome_domain::command::Tick);
-    shop.site.node.propose(firstcome_domain::Command::by_node(tick)).await.unwrap();
+    shop.site.propose(Command::by_node(Action::Tick(Tick))).await;
     let files = written(&shop.site.stop().await.path().join("n1"));
     let (_, snapshot) = files.iter().find(|(name, _)| name == "snapshot").unwrap();
     assert!(!has_marker(snapshot));

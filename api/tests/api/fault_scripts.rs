@@ -7,7 +7,6 @@ use std::time::Duration;
 
 use firstcome_domain::View as _;
 use firstcome_domain::id::SaleId;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, PaymentStatus, Status};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_services::payment::{PaymentOptions, Providers, attempt_of};
@@ -24,7 +23,7 @@ use crate::clock::{advance, hurry};
 use crate::provider::stripe::{Stripe, intent_of};
 use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
-use crate::reconciliation::{morning_at, reconcile, report, seconds, text};
+use crate::reconciliation::{morning, reconcile, report, seconds, text};
 use crate::site::{Reply, Site};
 
 /// The faults to choose from. `Late` is listed several times, because it is the hardest to handle.
@@ -219,21 +218,12 @@ impl Shop {
 
 #[tokio::test]
 async fn money_and_stock_stay_consistent_under_random_provider_faults() {
-    settles(Level::KNOWN, 256).await;
-}
-
-#[tokio::test]
-async fn money_and_stock_stay_consistent_under_random_provider_faults_at_feature_level_1() {
-    settles(Level::FIRST, 96).await;
-}
-
-async fn settles(level: Level, scripts: u32) {
-    let scripts = std::env::var("PROPTEST_CASES").map_or(scripts, |count| count.parse().unwrap());
+    let scripts = std::env::var("PROPTEST_CASES").map_or(256_u32, |count| count.parse().unwrap());
     let toss = Provider::toss().await;
     let stripe = Provider::stripe().await;
     let options = PaymentOptions { stripe: stripe.options().stripe, ..toss.options() };
     let payments = Providers::new(&options).unwrap().pausing(Duration::from_millis(20));
-    let (site, day) = morning_at(level, payments).await;
+    let (site, day) = morning(payments).await;
     toss.stop_clock(seconds(day));
     stripe.stop_clock(seconds(day));
     // Not enough for everybody, so that units that come back are sold again.

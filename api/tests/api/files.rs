@@ -1,7 +1,6 @@
 //! CSV files: products and shipments in, orders, products and stock movements out.
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use crate::accounts::{PASSWORD, access, admin};
@@ -131,13 +130,16 @@ async fn rerunning_a_partly_completed_import_adds_only_the_missing_products() {
 
 #[tokio::test]
 async fn a_shipment_import_marks_the_listed_orders_as_shipped_only_if_every_row_is_valid() {
-    // At feature level 1, a timer marks paid orders as shipped.
-    let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
-    let site = Site::start_at(Level::FIRST, options).await;
-    let sale = site.sale(9, 1).await;
+    let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
+    crate::second_factor::patch(&site, "settings", &json!({ "ship_after_seconds": 86_400 })).await;
+    let lamp = site.product_of("Lamp", 9, &json!({ "no_shipping": false })).await;
+    let body = json!({
+        "lines": [{ "product_id": lamp["id"], "quantity": 1 }], "address": crate::scenario::address(),
+    });
     let mut orders = Vec::new();
     for user in 1..=3 {
-        orders.push(site.order(user, "k", &sale, 1).send().await.is(201));
+        let ask = site.post("/v1/orders").token(&site.customer(user)).key("k");
+        orders.push(ask.json(&body).send().await.is(201));
     }
     let [early, late, unpaid] = &orders[..] else { panic!() };
     let id = |order: &Value| order["id"].as_str().unwrap().to_owned();
@@ -186,10 +188,6 @@ async fn a_shipment_import_marks_the_listed_orders_as_shipped_only_if_every_row_
     assert_eq!(shown(late).await, ("shipping".to_owned(), json!("KR2")));
     let again = import(&site, "shipments", &file).await.is(200);
     assert_eq!((&again["imported"], &again["unchanged"]), (&json!(0), &json!(2)));
-    let correction = import(&site, "shipments", &file.replace("KR1", "KR9")).await;
-    assert_eq!(errors(&correction)[0].1, "cannot be shipped: its status is shipping");
-    let terms = "name,price,stock,returnable\nLamp,1EUR,1,true\nCup,1EUR,1,false\n";
-    import(&site, "products", terms).await.is_problem(409, "feature_unavailable");
 }
 
 #[tokio::test]

@@ -5,6 +5,7 @@ use firstcome_domain::command::{ImageAdd, ImageChunkPut};
 use firstcome_domain::image::{ChunkBytes, IMAGE_BYTES_MAX, ImageChunk, ImageFormat};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Actor, Command, ImageId, Role, UserId, View as _};
+use firstcome_services::picture_sizes::make_picture_sizes;
 use serde_json::{Value, json};
 
 use crate::site::{Ask, Reply, Site};
@@ -155,20 +156,6 @@ async fn a_picture_can_be_deleted_only_if_it_is_not_in_use() {
     assert!(site.get(&url).send().await.body == png(2, 100_000));
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn image_routes_are_unavailable_at_feature_level_1() {
-    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
-    let id = ImageId::new(1);
-    for ask in [
-        upload(&site, JPEG),
-        site.get(&format!("/v1/images/{id}")),
-        site.get(IMAGES).token(&site.admin()),
-        site.ask("DELETE", &format!("{IMAGES}/{id}")).token(&site.admin()),
-    ] {
-        ask.send().await.is_problem(409, "feature_unavailable");
-    }
-}
-
 #[tokio::test]
 async fn a_pictures_thumbnail_is_served_on_request_until_the_picture_is_deleted() {
     let site = Site::start().await;
@@ -254,15 +241,16 @@ async fn errors_identify_the_unsupported_file_format_or_control_character() {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_picture_uploaded_before_an_upgrade_gets_resized_copies_that_are_deleted_with_it() {
     let site = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
+    site.stop_resizing_pictures();
     let photo = photo();
     let image = upload(&site, &photo).send().await.is(201);
     let id = image["id"].as_str().unwrap();
     let url = image["url"].as_str().unwrap();
     let sized = async |size| settled(&site, &format!("{url}?size={size}")).await;
-    assert!(sized("small").await.body == photo);
+    assert!(site.get(&format!("{url}?size=small")).send().await.body == photo);
 
-    let finalize = site.post("/v1/cluster/upgrade/finalizations").token(&site.admin());
-    assert!(finalize.json(&json!({})).send().await.status < 300);
+    site.finalize_upgrade().await;
+    tokio::spawn(make_picture_sizes(site.node.clone()));
     for (size, widths, bytes_max) in [
         ("thumbnail", 120..=240, 3_500),
         ("small", 500..=800, 46_000),

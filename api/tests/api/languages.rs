@@ -2,8 +2,6 @@
 
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
-use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::User;
 use firstcome_domain::value::Language;
 use firstcome_domain::{UserId, View as _};
@@ -25,35 +23,32 @@ fn language_of(mail: &str) -> Option<String> {
 
 #[tokio::test]
 async fn accounts_and_mails_use_the_requested_language_if_supported_and_english_otherwise() {
-    for level in [Level::FIRST, Level::SECOND] {
-        for locale in Locale::all() {
-            let tag = locale.tag();
-            // The shop offers English and Korean.
-            let is_offered = ["en", "ko"].contains(&locale.base().tag());
-            let expected =
-                if is_offered && (level > Level::FIRST || tag == "ko") { tag } else { "en" };
-            let site = Site::start_at(level, ApiOptions::default()).await;
+    for locale in Locale::all() {
+        let tag = locale.tag();
+        // The shop offers English and Korean.
+        let is_offered = ["en", "ko"].contains(&locale.base().tag());
+        let expected = if is_offered { tag } else { "en" };
+        let site = Site::start().await;
 
-            let missing = site.get("/nothing").header("accept-language", tag).send().await;
-            let title = locale.format("problem-not_found-title", None);
-            assert_eq!(missing.is_problem(404, "not_found")["title"], title);
-            assert_eq!(missing.header("content-language"), Some(locale.base().tag()));
+        let missing = site.get("/nothing").header("accept-language", tag).send().await;
+        let title = locale.format("problem-not_found-title", None);
+        assert_eq!(missing.is_problem(404, "not_found")["title"], title);
+        assert_eq!(missing.header("content-language"), Some(locale.base().tag()));
 
-            let post = |path| site.post(path).header("accept-language", tag);
-            let body = json!({ "email": "ann@example.com" });
-            post("/v1/auth/email-verifications").json(&body).send().await.is(202);
-            assert_eq!(site.mailed(language_of).await, expected, "{tag} at {level:?}");
+        let post = |path| site.post(path).header("accept-language", tag);
+        let body = json!({ "email": "ann@example.com" });
+        post("/v1/auth/email-verifications").json(&body).send().await.is(202);
+        assert_eq!(site.mailed(language_of).await, expected, "{tag}");
 
-            let body = json!({
-                "email": "bo@example.com", "password": PASSWORD, "name": "Bo", "phone": "01012345678",
-            });
-            let user = post("/v1/admin/bootstrap").token(&site.admin()).json(&body).send().await;
-            let id: UserId = user.is(201)["id"].as_str().unwrap().parse().unwrap();
-            let user = site.node.read(|rows| rows.get::<User>(id)).unwrap().unwrap();
-            let stored = user.account.as_ref().unwrap().language;
-            assert_eq!(stored.tag(), expected, "{tag} at {level:?}");
-            site.stop().await;
-        }
+        let body = json!({
+            "email": "bo@example.com", "password": PASSWORD, "name": "Bo", "phone": "01012345678",
+        });
+        let user = post("/v1/admin/bootstrap").token(&site.admin()).json(&body).send().await;
+        let id: UserId = user.is(201)["id"].as_str().unwrap().parse().unwrap();
+        let user = site.node.read(|rows| rows.get::<User>(id)).unwrap().unwrap();
+        let stored = user.account.as_ref().unwrap().language;
+        assert_eq!(stored.tag(), expected, "{tag}");
+        site.stop().await;
     }
 }
 

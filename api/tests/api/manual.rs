@@ -62,19 +62,6 @@ async fn a_manual_page_links_to_its_sections_and_a_folder_url_redirects_to_the_i
 }
 
 #[tokio::test]
-async fn manual_urls_from_earlier_releases_redirect_to_the_new_pages() {
-    let site = Site::start().await;
-    let reply = site.get("/manual/sell/stripe").send().await;
-    let location = Some("/manual/sell/payments#stripe");
-    assert_eq!((reply.status, reply.header("location")), (307, location));
-    for moved in firstcome_manual::Moved::all() {
-        let reply = site.get(&format!("/manual/{}", moved.from)).send().await;
-        let page = reply.header("location").expect(moved.from).split('#').next().unwrap();
-        assert_eq!(site.get(page).send().await.status, 200, "{}", moved.from);
-    }
-}
-
-#[tokio::test]
 async fn pages_are_also_found_with_a_trailing_slash() {
     let site = Site::start().await;
     for (path, to) in

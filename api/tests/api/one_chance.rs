@@ -4,12 +4,16 @@
 use std::sync::Arc;
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::command::AdminBootstrap;
+use firstcome_domain::command::{AdminBootstrap, UserSignUp};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::user::User;
-use firstcome_domain::value::EmailIndex;
-use firstcome_domain::{Action, Actor, Command, Outcome, Role, UserId, View as _};
+use firstcome_domain::value::{EmailIndex, Language};
+use firstcome_domain::{Action, Actor, Command, Role, UserId, View as _};
+use firstcome_secrets::account::{Profile, email_indexes, seal};
+use firstcome_secrets::email::EmailAddress;
 use firstcome_secrets::keyring::KeyLoader;
+use firstcome_secrets::seal::DataKey;
+use firstcome_secrets::token::one_time::hash_of;
 use firstcome_services::leader_job;
 use firstcome_services::mailboxes::FillMailboxes;
 use serde_json::{Value, json};
@@ -20,10 +24,11 @@ use crate::clock::advance;
 use crate::issuers::{claims, issuers, token_of};
 use crate::site::{Reply, Site, path};
 use crate::support::shop::eventually;
+use crate::support::sign_up::verified;
 
-async fn start_at(level: Level) -> Site {
+async fn start() -> Site {
     let issuers = Arc::new(issuers());
-    Site::start_at(level, ApiOptions { issuers, test_clock: true, ..ApiOptions::default() }).await
+    Site::start_with(ApiOptions { issuers, test_clock: true, ..ApiOptions::default() }).await
 }
 
 fn id_of(text: &Value) -> UserId {
@@ -111,7 +116,7 @@ fn assert_refused(reply: &Reply) {
 
 #[tokio::test]
 async fn aliases_of_one_email_address_share_a_purchase_limit_if_the_limit_is_per_mailbox() {
-    let site = start_at(Level::KNOWN).await;
+    let site = start().await;
     let ann = account(&site, "annlee@gmail.com").await;
     let own = limited_by(&site, "mailbox").await;
     order(&site, &ann, &own).await.is(201);
@@ -144,7 +149,7 @@ async fn aliases_of_one_email_address_share_a_purchase_limit_if_the_limit_is_per
 
 #[tokio::test]
 async fn a_purchase_still_counts_against_the_mailbox_limit_after_its_buyer_is_erased() {
-    let site = start_at(Level::KNOWN).await;
+    let site = start().await;
     let sale = limited_by(&site, "mailbox").await;
     let ann = account(&site, "ann@example.com").await;
     let bought = order(&site, &ann, &sale).await.is(201);
@@ -160,7 +165,7 @@ async fn a_purchase_still_counts_against_the_mailbox_limit_after_its_buyer_is_er
 
 #[tokio::test]
 async fn an_order_still_counts_against_the_limit_of_the_old_mailbox_after_an_email_change() {
-    let site = start_at(Level::KNOWN).await;
+    let site = start().await;
     let sale = limited_by(&site, "mailbox").await;
     let ann = account(&site, "old@example.com").await;
     let old = account(&site, "old+2@example.com").await;
@@ -178,7 +183,7 @@ async fn an_order_still_counts_against_the_limit_of_the_old_mailbox_after_an_ema
 
 #[tokio::test]
 async fn a_mailbox_gets_one_draw_entry_even_if_the_entrant_changes_their_email_or_is_erased() {
-    let site = start_at(Level::KNOWN).await;
+    let site = start().await;
     let sale = draw(&site, "mailbox").await;
     let ann = account(&site, "ann@example.com").await;
     let alias = account(&site, "ann+2@example.com").await;
@@ -197,7 +202,7 @@ async fn a_mailbox_gets_one_draw_entry_even_if_the_entrant_changes_their_email_o
 
 #[tokio::test]
 async fn accounts_with_the_same_identity_claim_share_one_purchase_limit() {
-    let site = start_at(Level::KNOWN).await;
+    let site = start().await;
     let sale = limited_by(&site, "claim").await;
     let ann = external("ann", json!("4711"));
     let alias = external("alias", json!(4711));
@@ -241,13 +246,33 @@ async fn fill(site: &Site, users: &[UserId]) {
     }
 }
 
+/// Creates an account as release 0.1.0 did, without the hash of its mailbox.
+async fn sign_up_without_mailbox(site: &Site, email: &str) -> UserId {
+    let id = UserId::new(2);
+    let proof = hash_of(&verified(site, email).await);
+    let email = EmailAddress::parse(email).unwrap();
+    let (_, index) = email_indexes(&site.keys.ring().unwrap().own, &email).next().unwrap();
+    let key = DataKey::draw(&site.keys, id).unwrap();
+    let profile = Profile { name: "Ann".to_owned(), phone: String::new() };
+    let account = seal(&site.keys, &key, (&email, index), &profile, "", Language::English).unwrap();
+    let sign_up = UserSignUp {
+        id,
+        data_key: key.wrapped,
+        account,
+        proof,
+        address: None,
+        terms_version: None,
+        mailbox: None,
+    };
+    site.propose(Command::new(Actor::Anyone, Action::UserSignUp(sign_up))).await;
+    id
+}
+
 #[tokio::test]
 async fn the_mailbox_backfill_after_an_upgrade_skips_a_damaged_account_and_continues() {
-    let site = start_at(Level::FIRST).await;
-    let ann = id_of(&signed_up(&site, "ann@example.com").await["id"]);
+    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
+    let ann = sign_up_without_mailbox(&site, "ann@example.com").await;
     let before = row(&site, ann);
-    // At feature level 1, the identity claim is not stored.
-    order(&site, &external("bo", json!("4711")), &sale(&site, json!({})).await).await.is(201);
     // Damage the user with the lowest id: its key and address were encrypted for another user.
     let id = UserId::new(1);
     let mut copied = before.account.clone().unwrap();
@@ -256,10 +281,9 @@ async fn the_mailbox_backfill_after_an_upgrade_skips_a_damaged_account_and_conti
     let action =
         Action::AdminBootstrap(AdminBootstrap { id, data_key, account: copied, mailbox: None });
     let actor = Actor::User { id, role: Role::Admin };
-    let made = site.node.propose(Command::new(actor, action)).await;
-    assert!(matches!(made.unwrap().outcome, Outcome::Done(_)));
+    site.propose(Command::new(actor, action)).await;
 
-    site.post("/v1/cluster/upgrade/finalizations").token(&site.admin()).send().await.is(201);
+    site.finalize_upgrade().await;
     fill(&site, &[ann]).await;
     assert!(row(&site, id).lacks_mailbox());
     assert_eq!(row(&site, ann).row.version, before.row.version);
@@ -270,7 +294,7 @@ async fn the_mailbox_backfill_after_an_upgrade_skips_a_damaged_account_and_conti
 
 #[tokio::test]
 async fn the_per_mailbox_limit_also_applies_to_the_first_admin() {
-    let site = start_at(Level::KNOWN).await;
+    let site = start().await;
     let root = id_of(&admin(&site).await["user_id"]);
     fill(&site, &[root]).await;
     let sale = limited_by(&site, "mailbox").await;

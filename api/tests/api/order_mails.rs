@@ -5,7 +5,6 @@ use std::cell::{Cell, RefCell};
 use base64::Engine as _;
 use base64::engine::general_purpose::STANDARD;
 use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Role, UserId};
 use jiff::Timestamp;
 use jiff::tz::TimeZone;
@@ -315,21 +314,6 @@ async fn a_sandbox_order_is_marked_as_a_test() {
 }
 
 #[tokio::test]
-async fn at_feature_level_1_a_no_shipping_order_gets_no_shipping_or_delivery_mails() {
-    let mut options = ApiOptions { test_clock: true, ..ApiOptions::default() };
-    options.mail.reset_url = format!("{URL}/password/{{token}}").parse().unwrap();
-    let shop = Shop::at(Site::start_at(Level::FIRST, options).await).await;
-    let order = shop.order(json!({ "no_shipping": true })).await;
-    assert!(order["number"].is_null());
-    shop.settle(&order).await;
-    shop.mail(&order).await.says(&["within 1 day of delivery"]);
-    for _ in ["shipping", "delivered"] {
-        advance(&shop.site, DAY).await;
-        assert_eq!(shop.new_mails().await, [""; 0]);
-    }
-}
-
-#[tokio::test]
 async fn the_password_reset_link_uses_the_url_from_the_shop_profile() {
     let shop = Shop::start().await;
     let ask = shop.site.post("/v1/auth/password-resets");
@@ -339,7 +323,7 @@ async fn the_password_reset_link_uses_the_url_from_the_shop_profile() {
 
 #[tokio::test]
 async fn a_queued_mail_about_an_extended_payment_deadline_is_dropped_once_the_order_is_paid() {
-    let (site, relay) = crate::mail::start_at(Level::KNOWN, |it| it.mail.connections = 1).await;
+    let (site, relay) = crate::mail::start_with(|it| it.mail.connections = 1).await;
     let shop = Shop::at(site).await;
     // Block the only SMTP connection with a mail that carries a code, so that order mails stay
     // queued.

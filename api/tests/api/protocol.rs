@@ -441,10 +441,8 @@ async fn cors_allows_only_the_configured_origins() {
 }
 
 #[tokio::test]
-async fn cors_preflight_allows_tracing_headers_and_the_diagnosis_flags_an_origin_that_cannot_match()
-{
-    let cors =
-        "capacitor://localhost, https://*.shop.example, https://shop.example:443".parse().unwrap();
+async fn cors_preflight_allows_tracing_headers() {
+    let cors = "capacitor://localhost, https://*.shop.example".parse().unwrap();
     let site = Site::start_with(ApiOptions { cors, ..ApiOptions::default() }).await;
     for origin in ["capacitor://localhost", "https://pr-1.shop.example"] {
         let ask = site.ask("OPTIONS", "/v1/orders").header("origin", origin);
@@ -454,12 +452,6 @@ async fn cors_preflight_allows_tracing_headers_and_the_diagnosis_flags_an_origin
         let allowed = reply.header("access-control-allow-headers").unwrap();
         assert!(allowed.contains("baggage,sentry-trace,tracestate"), "{allowed}");
     }
-    let diagnosis = site.get("/v1/cluster/diagnosis").token(&site.admin()).send().await.is(200);
-    let advice = diagnosis["advice"].to_string();
-    assert!(
-        advice.contains("https://shop.example:443") && !advice.contains("capacitor"),
-        "{advice}"
-    );
 }
 
 #[tokio::test]

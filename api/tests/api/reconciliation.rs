@@ -5,7 +5,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::reconciliation::Reconciliation;
 use firstcome_services::payment::Providers;
 use serde_json::{Value, json};
@@ -15,19 +14,14 @@ use crate::provider::toss::Toss;
 use crate::provider::{Fault, Operation, Provider};
 use crate::site::Site;
 pub(crate) use crate::support::days::{LIST, next_morning, reconcile, report, text};
-use crate::toss::{LEVELS, becomes, cancel, choose, pay, read};
+use crate::toss::{becomes, cancel, choose, pay, read};
 
 /// Starts a shop at the beginning of a day, so that the test does not cross midnight. Also returns
 /// the day.
 pub(crate) async fn morning(payments: Providers) -> (Site, u32) {
-    morning_at(Level::KNOWN, payments).await
-}
-
-/// Like `morning`, at feature level `level`.
-pub(crate) async fn morning_at(level: Level, payments: Providers) -> (Site, u32) {
     let payments = Arc::new(payments);
     let options = ApiOptions { payments, test_clock: true, ..ApiOptions::default() };
-    let site = Site::start_at(level, options).await;
+    let site = Site::start_with(options).await;
     let day = next_morning(&site).await;
     (site, day)
 }
@@ -56,14 +50,8 @@ pub(crate) fn key_of(toss: &Toss, payment: &Value) -> String {
 
 #[tokio::test]
 async fn reconciliation_detects_every_kind_of_difference_between_provider_and_orders() {
-    for level in LEVELS {
-        finds_each_class(level).await;
-    }
-}
-
-async fn finds_each_class(level: Level) {
     let toss = Provider::toss().await;
-    let (site, day) = morning_at(level, Providers::new(&toss.options()).unwrap()).await;
+    let (site, day) = morning(Providers::new(&toss.options()).unwrap()).await;
     toss.follow_clock(&site);
     let sale = site.sale(10, 10).await;
     let mut orders = Vec::new();
@@ -128,9 +116,8 @@ async fn finds_each_class(level: Level) {
     assert_eq!(read(&site, unheard).await["status"], "paid");
     reconcile(&site, &text(day), "toss").send().await.is(201);
     let found = report(&site, day).await;
-    // From feature level 2 on, the refund made in Toss's dashboard is resolved too.
-    let settled = if level == Level::FIRST { 1 } else { 2 };
-    assert_eq!(findings(&found).len(), expected.len() - settled);
+    // The refund made in Toss's dashboard is resolved too.
+    assert_eq!(findings(&found).len(), expected.len() - 2);
 }
 
 #[tokio::test]

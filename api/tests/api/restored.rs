@@ -20,9 +20,8 @@ async fn hold(site: &Site) {
     site.node.propose(Command::new(actor, action)).await.unwrap();
 }
 
-async fn clear(site: &Site, token: &str, force: bool) -> Reply {
-    let path = format!("/v1/cluster/alarms/restored?force={force}");
-    site.ask("DELETE", &path).token(token).send().await
+async fn reopen(site: &Site, token: &str, force: bool) -> Reply {
+    site.post("/v1/cluster/reopenings").token(token).json(&json!({ "force": force })).send().await
 }
 
 #[tokio::test]
@@ -49,9 +48,9 @@ async fn a_shop_restored_from_backup_sends_no_refund_or_notification_until_an_ad
     let is_refunded = read(&site, &payment).await["status"] == "refunded";
     assert_eq!((is_refunded, site.mails().len(), receiver.got(0).await.len()), (false, 0, 0));
 
-    assert_eq!(clear(&site, &site.operator(), false).await.status, 403);
+    assert_eq!(reopen(&site, &site.operator(), false).await.status, 403);
     for _ in 0..2 {
-        assert_eq!(clear(&site, &site.admin(), false).await.status, 204);
+        assert_eq!(reopen(&site, &site.admin(), false).await.status, 200);
     }
     becomes(&site, &payment, "refunded").await;
     site.mailed(|_| Some(())).await;
@@ -73,7 +72,7 @@ async fn payment_confirmations_are_refused_after_a_restore_until_the_shop_is_reo
     let payment = choose(&site, &order, "c").await;
     hold(&site).await;
     pay(&site, &toss, &payment, "p").await.is_problem(409, "shop_closed");
-    assert_eq!(clear(&site, &site.admin(), true).await.status, 204);
+    assert_eq!(reopen(&site, &site.admin(), true).await.status, 200);
     pay(&site, &toss, &payment, "p").await.is(200);
 }
 
@@ -85,7 +84,7 @@ async fn a_restored_shop_that_cannot_reconcile_its_payments_can_only_be_reopened
     let payments = Arc::new(Providers::new(&unreachable).unwrap());
     let site = Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await;
     hold(&site).await;
-    clear(&site, &site.admin(), false).await.is_problem(409, "cluster_change_rejected");
-    assert_eq!(clear(&site, &site.admin(), true).await.status, 204);
+    reopen(&site, &site.admin(), false).await.is_problem(409, "cluster_change_rejected");
+    assert_eq!(reopen(&site, &site.admin(), true).await.status, 200);
     assert_eq!(site.node.poll_members().await.restored_to, None);
 }

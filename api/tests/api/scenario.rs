@@ -96,6 +96,20 @@ impl Shop {
         Person { shop: self, id, email }
     }
 
+    /// Returns a customer who has a token but no account, and so gets no mail.
+    pub(crate) fn guest(&self) -> Person<'_> {
+        Person { shop: self, id: UserId::new(1), email: String::new() }
+    }
+
+    /// Prints the packing slip of `order`, which marks it as being packed.
+    pub(crate) async fn pack(&self, order: &Value) {
+        let order = self.get(&path(order, ORDERS, "")).await;
+        let seen = json!({ "id": order["id"], "version": order["version"] });
+        let batch = json!({ "action": "print", "orders": [seen] });
+        let done = self.send("POST", "/v1/admin/order-batches", &self.site.admin(), &batch).await;
+        assert_eq!(done.is(200)["results"][0]["left_out"], Value::Null);
+    }
+
     pub(crate) async fn send(
         &self,
         method: &'static str,

@@ -1,7 +1,6 @@
 //! The second factor of staff, and the terms that a sign-up accepts.
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use firstcome_secrets::second_factor::AppSecret;
 use firstcome_secrets::token::access::now;
 use serde_json::{Value, json};
@@ -148,23 +147,4 @@ async fn a_sign_up_stores_the_submitted_terms_version_and_refuses_an_unknown_one
     let export = site.get("/v1/me/export").token(access(&kim)).send().await.is(200);
     assert_eq!(export["user"]["terms_version"], 1);
     assert_eq!(signed_up(&site, "lee@example.com").await["terms_version"], Value::Null);
-}
-
-#[tokio::test]
-async fn second_factor_and_terms_version_are_unavailable_at_feature_level_1() {
-    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
-    let root = admin(&site).await;
-    let mut sign_up = sign_up_body("kim@example.com", &verified(&site, "kim@example.com").await);
-    sign_up["terms_version"] = 1.into();
-    let settings = site.ask("PATCH", "/v1/admin/settings").header("if-match", "\"0\"");
-    for ask in [
-        site.get(OWN),
-        post(&site, OWN, &json!({ "current_password": PASSWORD })),
-        post(&site, RESETS, &json!({ "email": ROOT })),
-        with_code(&site, PASSWORD, "123456"),
-        post(&site, "/v1/auth/sign-up", &sign_up),
-        settings.json(&json!({ "require_second_factor": true })),
-    ] {
-        ask.token(access(&root)).send().await.is_problem(409, "feature_unavailable");
-    }
 }

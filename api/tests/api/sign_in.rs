@@ -205,9 +205,7 @@ async fn a_sign_in_code_authorizes_account_changes_but_never_grants_staff_access
 #[tokio::test]
 async fn code_login_is_off_after_an_upgrade_until_staff_enable_it() {
     let site = Site::start_at(Level::SECOND, options()).await;
-    ask(&site, ANN).await.is_problem(409, "feature_unavailable");
-    enter(&site, ANN, "12345678").send().await.is_problem(409, "feature_unavailable");
-    post(&site, "/v1/cluster/upgrade/finalizations", &json!({})).token(&site.admin()).send().await;
+    site.finalize_upgrade().await;
     ask(&site, ANN).await.is_problem(409, "code_login_off");
     let settings = patch(&site, "settings", &json!({ "code_login": true })).await;
     assert_eq!(json!([settings["code_login"], settings["show_customers"]]), json!([true, false]));

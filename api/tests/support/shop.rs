@@ -104,7 +104,7 @@ impl Shop {
         Self::open(Level::KNOWN, configure, |providers| providers).await
     }
 
-    /// Starts a shop at feature level 1, like a cluster whose upgrade has not been finalized.
+    /// Starts a shop at feature level 1. See [`Site::start_at`].
     pub(crate) async fn at_level_1() -> Self {
         Self::open(Level::FIRST, |_| {}, |providers| providers).await
     }
@@ -166,6 +166,11 @@ impl Shop {
                 "line1": "Sejong 1",
             },
         });
+        self.buyer_with(number, body).await
+    }
+
+    /// The user with this number sends the order `body`.
+    pub(crate) async fn buyer_with(&self, number: u128, body: Value) -> Buyer<'_> {
         let ask = self.site.post("/v1/orders").token(&self.site.customer(number));
         let order = ask.key(&self.next().to_string()).json(&body).send().await.is(201);
         let (checkout, reference, confirmation) = Default::default();

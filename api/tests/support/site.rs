@@ -6,7 +6,7 @@ use std::time::Duration;
 
 use firstcome_api::ApiOptions;
 use firstcome_domain::kernel::version::Level;
-use firstcome_domain::{Millis, Role, UserId, View as _, keyring};
+use firstcome_domain::{Command, Millis, Outcome, Role, UserId, View as _, keyring};
 use firstcome_raft::{Node, Options};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::{Keys, MasterKey};
@@ -155,13 +155,15 @@ impl Site {
         Self::start_at(Level::KNOWN, api).await
     }
 
-    /// A cluster at this feature level. At `Level::FIRST` it is one that was upgraded and not
-    /// finalized; `POST /v1/cluster/upgrade/finalizations` raises it.
+    /// Starts a cluster at this feature level, for a test that stores old data and then calls
+    /// [`Self::finalize_upgrade`]. The API and the workers still build today's commands, so propose those
+    /// that an old level refuses with [`Self::propose`].
     pub(crate) async fn start_at(level: Level, api: ApiOptions) -> Self {
         let dir = tempfile::tempdir().unwrap();
         let mut options = Options::new("n1", dir.path().join("n1"));
         options.bootstrap = true;
         options.first_level = level;
+        options.levels = level..=Level::KNOWN;
         options.heartbeat = Duration::from_millis(20);
         options.election_min = Duration::from_millis(100);
         options.election_max = Duration::from_millis(200);
@@ -169,6 +171,17 @@ impl Site {
         let site = Self::serving(node, dir, api).await;
         site.led().await;
         site
+    }
+
+    /// Raises the cluster to the newest feature level.
+    pub(crate) async fn finalize_upgrade(&self) {
+        self.post("/v1/cluster/upgrade/finalizations").token(&self.admin()).send().await.is(201);
+    }
+
+    /// Proposes a command directly on the node, and asserts that it is accepted.
+    pub(crate) async fn propose(&self, command: Command) {
+        let outcome = self.node.propose(command).await.unwrap().outcome;
+        assert!(matches!(outcome, Outcome::Done(_)), "{outcome:?}");
     }
 
     /// Serves the same node with a different master key, as if it had been restarted with that key.
@@ -256,6 +269,11 @@ impl Site {
     /// Stops the key rotation worker, so that users keep their current keys.
     pub(crate) fn keep_old_keys(&self) {
         self.workers.stop(|name| name == "key rotation");
+    }
+
+    /// Leaves all further pictures without their smaller sizes.
+    pub(crate) fn stop_resizing_pictures(&self) {
+        self.workers.stop(|name| name == "picture sizes");
     }
 
     /// Leaves all further mail in the queue.

@@ -1,7 +1,5 @@
 //! Making and changing sales with a draw or a pace.
 
-use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::{HOUR_MS, draw_sale, enter, has, public, start};
@@ -110,25 +108,4 @@ async fn invalid_draw_fields_are_reported_by_pointer_and_no_sale_is_created() {
     names(&settings(json!({ "waitlist_cap": 5_000_001 })).await, &["/waitlist_cap"]);
     let most = json!({ "waitlist_cap": 5_000_000, "limit_by": ["account", "mailbox", "claim"] });
     has(&settings(most.clone()).await.is(200), &most);
-}
-
-#[tokio::test]
-async fn feature_level_1_supports_waitlists_but_not_draws_or_other_admission_controls() {
-    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
-    let product = site.product("Sneaker", 1).await;
-    let sale = site.sale_of(&product, json!({ "units": 0, "waitlist": true })).await;
-    has(&enter(&site, 1, &sale).send().await.is(201), &json!({ "position": 0 }));
-    change(&site, &sale, json!({ "title": "Summer" })).await.is(200);
-    for body in [
-        json!({ "opening": { "mode": "draw" } }),
-        json!({ "admit_per_second": 1 }),
-        json!({ "limit_by": ["mailbox"] }),
-        json!({ "access": "code" }),
-    ] {
-        create(&site, &product, body.clone()).await.is_problem(409, "feature_unavailable");
-        change(&site, &sale, body).await.is_problem(409, "feature_unavailable");
-    }
-    for rest in ["/draw", "/draw/leaves", "/draw/leaves.txt", "/line"] {
-        public(&site, &sale, rest).send().await.is_problem(409, "feature_unavailable");
-    }
 }

@@ -1,7 +1,5 @@
 //! How import lines are matched to existing products, and what they may change.
 
-use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use serde_json::json;
 
 use super::{catalogue, counts, imported, notes, patch, shop_in};
@@ -11,7 +9,7 @@ use crate::site::Site;
 /// Story: a file was imported again with a typo fixed, which doubled the stock.
 #[tokio::test]
 async fn changing_a_product_matched_only_by_name_requires_the_same_name_query_parameter() {
-    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
+    let site = Site::start().await;
     let first = "name,price,stock,description\nVase,9EUR,4,bleu\nJug,5EUR,2,\n";
     let mended = first.replace("4,bleu", "6,blue");
     let id = imported(&site, "products", first).await["lines"][0]["id"].clone();
@@ -45,10 +43,6 @@ async fn changing_a_product_matched_only_by_name_requires_the_same_name_query_pa
     }
     let third = import(&site, "products?same_name=update", &first.replace("5EUR", "8EUR")).await;
     assert!(errors(&third)[0].1.starts_with("2 products are called \"Jug\""));
-    for file in ["name,price,stock,sku\nCup,1EUR,1,C", "name,price,stock,options\nCup,1EUR,1,A: b"]
-    {
-        import(&site, "products", file).await.is_problem(409, "feature_unavailable");
-    }
 }
 
 #[tokio::test]

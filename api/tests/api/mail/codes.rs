@@ -1,10 +1,9 @@
 //! E-mail codes when a slow relay delays their mails.
 
-use firstcome_domain::kernel::version::Level;
 use serde_json::json;
 
 use super::relay::Relay;
-use super::{none_waits, start, start_at, until};
+use super::{none_waits, start, start_with, until};
 use crate::accounts::{PASSWORD, post};
 use crate::clock::advance;
 use crate::site::{Reply, Site};
@@ -98,7 +97,7 @@ async fn each_code_works_once_and_a_wrong_guess_counts_against_all_outstanding_c
 
 #[tokio::test]
 async fn a_code_invalidated_by_wrong_guesses_is_not_sent_and_does_not_block_a_new_one() {
-    let (site, relay) = start_at(Level::KNOWN, |it| it.mail.connections = 1).await;
+    let (site, relay) = start_with(|it| it.mail.connections = 1).await;
     relay.stalls.send_replace(true);
     for email in ["bo@example.com", ANN] {
         ask(&site, email).await.is(202);
@@ -142,17 +141,4 @@ async fn requesting_codes_for_aliases_of_a_users_email_does_not_stop_that_user_f
     }
     assert_eq!(codes(&site, &relay, ANN).await.len(), 6, "she has five an hour of her own");
     assert!(codes(&site, &relay, "bo@example.com").await.is_empty());
-}
-
-#[tokio::test]
-async fn a_sign_in_code_mailed_before_a_feature_level_upgrade_still_works_after_it() {
-    let (site, relay) = start_at(Level::THIRD, |_| ()).await;
-    crate::second_factor::patch(&site, "settings", &json!({ "code_login": true })).await;
-    let voided = next_code(&site, &relay, ANN).await;
-    let kept = next_code(&site, &relay, ANN).await;
-    site.post("/v1/cluster/upgrade/finalizations").token(&site.admin()).send().await.is(201);
-    let new = next_code(&site, &relay, ANN).await;
-    for (code, status) in [(&voided, 400), (&kept, 200), (&kept, 400), (&new, 200)] {
-        assert_eq!(enter(&site, ANN, code).await, status);
-    }
 }

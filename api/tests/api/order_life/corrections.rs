@@ -1,6 +1,5 @@
 //! Addresses, tracking numbers, returns and expired orders can be put right.
 
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::{ANN, Lamps, address, invalid};
@@ -131,7 +130,7 @@ async fn withdrawing_or_rejecting_a_return_restores_the_orders_status_and_return
 
 #[tokio::test]
 async fn a_non_returnable_order_cannot_be_returned_but_staff_can_refund_it() {
-    let shop = Lamps::start_with(Level::KNOWN, json!({ "returnable": false })).await;
+    let shop = Lamps::start_with(json!({ "returnable": false })).await;
     let order = shop.order_in("delivered", 1).await;
     assert_eq!([&shop.product["returnable"], &order["lines"][0]["returnable"]], [false, false]);
     shop.own(&order, "/returns").await.is_problem(409, "not_returnable");

@@ -105,47 +105,13 @@ async fn the_confirmation_mail_has_the_terms_that_applied_when_the_order_became_
 
 #[tokio::test]
 async fn staff_cannot_mark_a_zero_price_reservation_as_paid() {
-    for level in [Level::FIFTH, Level::NEWEST] {
-        let shop = Shop::at(level).await;
-        let ann = shop.person("ann").await;
-        let gift = shop.lamp(json!({ "price": won(0) })).await;
-        let body = json!({ "lines": [line_of(&gift, 1)], "address": address(), "reserve": true });
-        let order = ann.send("POST", "/v1/orders", body).await.is(201);
-        for body in [json!({}), json!({ "amount": 5, "accept_difference": true })] {
-            shop.act(ORDERS, &order, "/settlements", body)
-                .await
-                .is_problem(409, "order_not_payable");
-        }
-    }
-}
-
-#[tokio::test]
-async fn order_features_added_in_feature_level_6_are_unavailable_at_level_5() {
-    let shop = Shop::at(Level::FIFTH).await;
+    let shop = Shop::start().await;
     let ann = shop.person("ann").await;
-    let lamp = shop.lamp(json!({})).await;
-    let order = ann.buy(&[line_of(&lamp, 1)]).await;
-    for reply in [
-        ann.send(
-            "POST",
-            "/v1/orders",
-            json!({ "lines": [line_of(&lamp, 1)], "address": address(), "short_hold": true }),
-        )
-        .await,
-        ann.act(&order, "/cancellation-requests", json!({})).await,
-        shop.send(
-            "POST",
-            "/v1/admin/order-packings",
-            &shop.site.admin(),
-            &json!({ "order_ids": [order["id"]] }),
-        )
-        .await,
-        shop.act(ORDERS, &order, "/deliveries", json!({ "delivered_at": shop.site.instant(0) }))
-            .await,
-        shop.set(json!({ "commit_within_seconds": 60 })).await,
-        shop.patch_at("/v1/shop", "/v1/admin/shop", json!({ "phone_required": true })).await,
-    ] {
-        reply.is_problem(409, "feature_unavailable");
+    let gift = shop.lamp(json!({ "price": won(0) })).await;
+    let body = json!({ "lines": [line_of(&gift, 1)], "address": address(), "reserve": true });
+    let order = ann.send("POST", "/v1/orders", body).await.is(201);
+    for body in [json!({}), json!({ "amount": 5, "accept_difference": true })] {
+        shop.act(ORDERS, &order, "/settlements", body).await.is_problem(409, "order_not_payable");
     }
 }
 

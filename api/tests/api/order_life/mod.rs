@@ -14,7 +14,6 @@ mod withdrawals;
 use std::cell::Cell;
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use crate::site::{Reply, Site, path};
@@ -47,12 +46,11 @@ fn invalid(reply: &Reply) -> String {
 
 impl Lamps {
     async fn start() -> Self {
-        Self::start_with(Level::KNOWN, json!({})).await
+        Self::start_with(json!({})).await
     }
 
-    async fn start_with(level: Level, mut product: Value) -> Self {
-        let site = Site::start_at(level, ApiOptions { test_clock: true, ..ApiOptions::default() });
-        let site = site.await;
+    async fn start_with(mut product: Value) -> Self {
+        let site = Site::start_with(ApiOptions { test_clock: true, ..ApiOptions::default() }).await;
         product.as_object_mut().unwrap().entry("no_shipping").or_insert(false.into());
         let product = site.product_of("Lamp", 5, &product).await;
         let terms = json!({ "units": 5, "per_customer_limit": 5, "waitlist": true });
@@ -144,33 +142,6 @@ impl Lamps {
         events.retain(|event| event["type"] == name);
         events
     }
-}
-
-#[tokio::test]
-async fn order_features_of_feature_level_2_are_unavailable_at_level_1() {
-    let shop = Lamps::start_with(Level::FIRST, json!({})).await;
-    let order = shop.order_in("paid", 2).await;
-    assert_eq!(order["number"], Value::Null);
-    let put = shop.site.ask("PUT", &path(&order, "/v1/orders", "/address"));
-    let put = put.token(&shop.site.customer(ANN)).json(&json!({ "address": address("Bo") }));
-    let product = ["/v1/products", "/v1/admin/products"].map(|list| path(&shop.product, list, ""));
-    for reply in [
-        put.send().await,
-        shop.order(json!({ "lines": shop.lines(1), "address_later": true })).await,
-        shop.staff(&order, "/refunds", json!({ "amount": 1 })).await,
-        shop.staff(&order, "/refunds", json!({ "reason": "Broken" })).await,
-        shop.staff(&order, "/shipments", json!({ "carrier": "DHL" })).await,
-        shop.staff(&order, "/return-rejections", json!({ "reason": "Used" })).await,
-        shop.staff(&order, "/reinstatements", json!({})).await,
-        shop.own(&order, "/return-withdrawals").await,
-        shop.set(json!({ "return_after_seconds": null })).await,
-        shop.set(json!({ "pay_within_seconds": 2 * DAY })).await,
-        shop.patch(&product[0], &product[1], json!({ "ships_from": "2030-01-01" })).await,
-        shop.site.get("/v1/shop").send().await,
-    ] {
-        reply.is_problem(409, "feature_unavailable");
-    }
-    assert_eq!(shop.staff(&order, "/refunds", json!({})).await.is(201)["status"], "canceled");
 }
 
 #[tokio::test]

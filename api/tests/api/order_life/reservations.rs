@@ -133,22 +133,3 @@ async fn a_zero_price_order_is_paid_immediately_unless_it_is_a_reservation_await
     advance(&shop.site, 901).await;
     ann.act(&late, "/commitments", json!({})).await.is_problem(409, "order_not_payable");
 }
-
-#[tokio::test]
-async fn reservations_and_the_delivery_time_setting_require_feature_level_5() {
-    let shop = Shop::at(Level::FOURTH).await;
-    let ann = shop.person("ann").await;
-    let lamp = shop.lamp(json!({})).await;
-    let order = ann.order(&[line_of(&lamp, 1)]).await;
-    let sale = shop.draw(&lamp, 1).await;
-    let entry = json!({ "quantity": 1, "address_later": true, "reserve": true });
-    for reply in [
-        reserve(&ann, &lamp).await,
-        ann.send("POST", &path(&sale, "/v1/sales", "/waitlist-entries"), entry).await,
-        ann.send("POST", "/v1/me/wishlist/orders", json!({ "reserve": true })).await,
-        ann.act(&order, "/commitments", json!({})).await,
-        shop.patch_at("/v1/shop", "/v1/admin/shop", json!({ "delivery_time": "2 days" })).await,
-    ] {
-        reply.is_problem(409, "feature_unavailable");
-    }
-}

@@ -1,6 +1,5 @@
 //! Which changes of an order's status timers make, and which they do not.
 
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::{DAY, Lamps, address, invalid};
@@ -38,7 +37,7 @@ async fn disabling_automatic_returns_also_applies_to_returns_that_were_already_r
 #[tokio::test]
 async fn automatic_shipping_does_not_mark_a_pre_order_as_shipped_before_its_shipping_date() {
     let day = (time::OffsetDateTime::now_utc().date() + time::Duration::days(10)).to_string();
-    let shop = Lamps::start_with(Level::KNOWN, json!({ "ships_from": day })).await;
+    let shop = Lamps::start_with(json!({ "ships_from": day })).await;
     shop.set(json!({ "ship_after_seconds": DAY })).await.is(200);
     let order = shop.order_in("paid", 1).await;
     assert_eq!(order["lines"][0]["ships_from"], day);
@@ -53,7 +52,7 @@ async fn automatic_shipping_does_not_mark_a_pre_order_as_shipped_before_its_ship
 
 #[tokio::test]
 async fn a_no_shipping_order_is_not_shipped_automatically_and_staff_mark_it_as_delivered() {
-    let shop = Lamps::start_with(Level::KNOWN, json!({ "no_shipping": true })).await;
+    let shop = Lamps::start_with(json!({ "no_shipping": true })).await;
     shop.set(json!({ "ship_after_seconds": DAY })).await.is(200);
     let order = shop.order_in("paid", 1).await;
     assert_eq!(shop.after(2, &order).await, "paid");
@@ -63,7 +62,7 @@ async fn a_no_shipping_order_is_not_shipped_automatically_and_staff_mark_it_as_d
 #[tokio::test]
 async fn a_free_order_is_paid_once_it_has_its_address() {
     let free = json!({ "price": { "amount": 0, "currency": "KRW" } });
-    let shop = Lamps::start_with(Level::KNOWN, free).await;
+    let shop = Lamps::start_with(free).await;
     let order = shop.unpaid(1).await;
     assert_eq!([&order["status"], &order["payment"]["status"]], ["paid", "paid"]);
     let canceled = shop.own(&order, "/cancellations").await.is(201);

@@ -280,7 +280,7 @@ async fn a_buyer_who_withdraws_after_the_parcel_has_left_is_told_so_and_gets_the
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
-    pack(&shop, &order).await;
+    shop.pack(&order).await;
     assert_eq!(ann.withdraw(&order).await.0, "with_staff");
     decide(&shop, &order, json!({ "accept": true, "shipped": true })).await.is(201);
     ann.mail().await.says(&["You are returning", "has already left us"]);
@@ -306,7 +306,7 @@ async fn a_shipment_import_warns_about_an_order_that_was_canceled_after_it_was_p
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
-    pack(&shop, &order).await;
+    shop.pack(&order).await;
     shop.act(ORDERS, &order, "/cancellations", json!({})).await.is(201);
     let file = format!("order_id,tracking_no\n{},12345678\n", order["id"].as_str().unwrap());
     let report = crate::imports::imported(&shop.site, "shipments", &file).await;
@@ -319,7 +319,7 @@ async fn a_buyer_with_two_pending_withdrawals_is_told_that_the_higher_quantity_a
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 4)]).await;
-    pack(&shop, &order).await;
+    shop.pack(&order).await;
     for units in [1, 2] {
         ann.mails().await;
         let part = json!({ "name": "Ann", "lines": [line_of(&lamp, units)] });
@@ -334,15 +334,9 @@ async fn a_shipment_import_warns_about_an_order_whose_buyer_has_asked_to_cancel(
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 1)]).await;
-    pack(&shop, &order).await;
+    shop.pack(&order).await;
     ann.act(&order, "/cancellation-requests", json!({})).await.is(201);
     let file = format!("order_id,tracking_no\n{},12345678\n", order["id"].as_str().unwrap());
     let report = crate::imports::imported(&shop.site, "shipments", &file).await;
     has(&report, &json!({ "notes": [{ "code": "asked_to_cancel" }] }));
-}
-
-/// Marks `order` as being packed.
-async fn pack(shop: &Shop, order: &Value) {
-    let request = shop.site.post("/v1/admin/order-packings").token(&shop.site.admin());
-    assert_eq!(request.json(&json!({ "order_ids": [order["id"]] })).send().await.status, 204);
 }

@@ -39,7 +39,7 @@ async fn start() -> (Pair, Arc<Mutex<Bridge>>) {
     let url = format!("http://{}/", listener.local_addr().unwrap());
     let router = Router::new().route("/", post(answer)).with_state(Arc::clone(&bridge));
     tokio::spawn(async { axum::serve(listener, router).await });
-    (Pair::start_at(Level::KNOWN, Some(&url)).await, bridge)
+    (Pair::start_with(Some(&url)).await, bridge)
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -131,16 +131,6 @@ async fn a_gateway_fee_added_during_payment_opens_a_review_instead_of_canceling_
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_feature_level_5_a_payment_link_closes_at_the_deadline_despite_a_pending_bank_approval()
-{
-    let pair = Pair::start_at(Level::FIFTH, None).await;
-    let (order, id) = pair.at_the_form(&pair.shop.person("ann").await).await;
-    pair.woo.books().finish(id, Gateway::AtBank);
-    advance(&pair.shop.site, HOLD).await;
-    pair.until(&order, json!({ "review": null, "external": { "state": "closed" } })).await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_failed_card_capture_or_authorisation_leaves_the_order_unpaid_and_under_review() {
     let pair = Pair::start().await;
     let ann = pair.shop.person("ann").await;

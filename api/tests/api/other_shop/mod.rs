@@ -32,12 +32,12 @@ fn euros(amount: i64) -> Value {
 
 impl Pair {
     pub(super) async fn start() -> Self {
-        Self::start_at(Level::KNOWN, None).await
+        Self::start_with(None).await
     }
 
-    /// Starts a shop at feature level `level` and a WooCommerce stand-in. The shop is connected
-    /// to the URL `bridge` if there is one, and otherwise to the stand-in.
-    async fn start_at(level: Level, bridge: Option<&str>) -> Self {
+    /// Starts a shop and a WooCommerce stand-in. The shop is connected to the URL `bridge` if there is
+    /// one, and otherwise to the stand-in.
+    async fn start_with(bridge: Option<&str>) -> Self {
         let woo = WooCommerce::start().unwrap();
         let file = tempfile::NamedTempFile::new().unwrap();
         let secret =
@@ -55,11 +55,9 @@ impl Pair {
         let payments = Arc::new(
             Providers::new(&options).unwrap().pausing(std::time::Duration::from_millis(20)),
         );
-        let site = Site::start_at(
-            level,
-            ApiOptions { payments, test_clock: true, ..ApiOptions::default() },
-        )
-        .await;
+        let site =
+            Site::start_with(ApiOptions { payments, test_clock: true, ..ApiOptions::default() })
+                .await;
         let shop = Shop { site, keys: Cell::new(0), read: RefCell::default() };
         shop.set(json!({ "checkout": "external" })).await.is(200);
         let fee = json!([{ "countries": ["KR", "DE", "US"], "fee": euros(490) }]);
@@ -415,33 +413,10 @@ async fn cancellations_in_the_external_shop_are_counted_in_the_draw_report() {
 }
 
 #[tokio::test]
-async fn the_checkout_setting_needs_feature_level_4_and_a_valid_value() {
-    Shop::at(Level::THIRD)
-        .await
-        .set(json!({ "checkout": "external" }))
-        .await
-        .is_problem(409, "feature_unavailable");
+async fn the_checkout_setting_needs_a_valid_value() {
     is_invalid(
         &Shop::start().await.set(json!({ "checkout": "woo" })).await,
         "/checkout",
         "invalid",
     );
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_feature_level_4_external_checkout_works_but_cannot_wait_for_bank_transfers() {
-    let pair = Pair::start_at(Level::FOURTH, None).await;
-    let shop = &pair.shop;
-    let ann = pair.shop.person("ann").await;
-    shop.set(json!({ "external_transfer_seconds": DAY }))
-        .await
-        .is_problem(409, "feature_unavailable");
-    let [(sold, first), (closed, second)] =
-        [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
-    pair.woo.books().finish(first, Gateway::Transfer);
-    pair.reads(&sold, json!({ "external": { "state": "open", "awaiting_transfer": false } })).await;
-    pair.woo.books().finish(first, Gateway::Card("pre-ordered"));
-    pair.reads(&sold, json!({ "order_status": "paid" })).await;
-    pair.woo.books().set(second, "cancelled");
-    pair.reads(&closed, json!({ "order_status": "canceled" })).await;
 }

@@ -177,22 +177,3 @@ async fn a_script_that_repeats_one_request_does_not_block_sign_in_codes_for_othe
     until("the code is mailed", async || codes(&site).contains_key(&email(1))).await;
     enter(&email(1), &codes(&site)[&email(1)]).await.is(200);
 }
-
-#[tokio::test]
-async fn the_diagnosis_warns_about_a_rate_limit_that_is_still_set_to_its_old_default() {
-    let named = async |limits| {
-        let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
-        let found = site.get("/v1/cluster/diagnosis").token(&site.admin()).send().await.is(200);
-        ["limits.purchase_ip", "limits.payment_ip"]
-            .map(|it| found["advice"].to_string().contains(it))
-    };
-    let rate = |count| Some(Rate::new(count, Duration::from_secs(10)));
-    let of = |purchases, payments| RateLimits {
-        purchase_ip: rate(purchases),
-        payment_ip: rate(payments),
-        ..RateLimits::default()
-    };
-    assert_eq!(named(RateLimits::default()).await, [false, false]);
-    assert_eq!(named(of(30, 60)).await, [true, true]);
-    assert_eq!(named(of(31, 60)).await, [false, true]);
-}

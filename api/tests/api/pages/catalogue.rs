@@ -1,8 +1,6 @@
 //! Products, sales and orders for the tests of pages, made through the API.
 
-pub(super) use firstcome_api::ApiOptions;
 pub(super) use firstcome_domain::Role;
-pub(super) use firstcome_domain::kernel::version::Level;
 pub(super) use serde_json::{Value, json};
 
 pub(super) use super::Browser;

@@ -1,7 +1,6 @@
 //! The console without script.
 
 use firstcome_domain::Role;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::permission::Needs;
 use firstcome_i18n::Locale;
 use firstcome_testing::samples;
@@ -243,7 +242,7 @@ async fn the_console_offers_no_button_to_remove_a_cluster_member_that_cannot_be_
 
 #[tokio::test]
 async fn a_failed_mail_is_resent_from_the_outbox() {
-    let (site, relay) = mail::start_at(Level::KNOWN, |_| ()).await;
+    let (site, relay) = mail::start_with(|_| ()).await;
     relay.refuse(|step, _| (step == "RCPT").then_some("550 5.1.1 unknown"));
     mail::ask_for_code(&site, "ann").await;
     mail::none_waits(&site).await;

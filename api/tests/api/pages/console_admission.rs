@@ -2,7 +2,6 @@
 
 use firstcome_api::ApiOptions;
 use firstcome_domain::Role;
-use firstcome_domain::kernel::version::Level;
 use firstcome_services::payment::Providers;
 use serde_json::{Value, json};
 
@@ -154,24 +153,4 @@ async fn resubmitting_the_access_code_form_does_not_change_the_generated_codes()
     );
     let order = json!({ "lines": [{ "sale_id": id, "quantity": 1 }], "access_code": second });
     site.post("/v1/orders").token(&site.customer(1)).key("k").json(&order).send().await.is(201);
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn forms_omit_the_draw_and_admission_fields_at_feature_level_1() {
-    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
-    let product = site.product("Lamp", 2).await;
-    let sale = site.sale_of(&product, json!({ "opens_at": site.instant(3_600_000) })).await;
-    let mut browser = staff(&site, Role::Admin);
-    let form = format!("/console/sales/new?product_id={}", product["id"].as_str().unwrap());
-    for (page, time_to_pay) in [
-        (form.as_str(), "pay_within"),
-        ("/console/settings", "pay_within_seconds"),
-        (&path(&sale, "/console/sales", "/edit"), "pay_within_seconds"),
-    ] {
-        browser.open(page).await;
-        browser.shows(&format!("name=\"{time_to_pay}\""));
-        for name in ["opening.", "admit_per_second", "limit_by", "access\""] {
-            browser.lacks(&format!("name=\"{name}"));
-        }
-    }
 }

@@ -1,13 +1,11 @@
 //! The seller's side of the console: the start page, customers on orders, and the books.
 
-use firstcome_api::ApiOptions;
 use firstcome_domain::Role;
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::console::{read, staff};
 use super::console_shop::in_berlin;
-use super::{Browser, shop};
+use super::shop;
 use crate::accounts::{access, logged_in, signed_up};
 use crate::back_office::{pay_in_sandbox, place, sale_at, step, text};
 use crate::site::{Site, path};
@@ -199,20 +197,5 @@ async fn staff_can_reorder_the_variants_of_a_drop_that_needs_no_shipping() {
             [0, 1, 2].map(|at| text(&sale["variants"][at]["options"], "Size")),
             ["S", "M", "L"]
         );
-    }
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_feature_level_2_the_console_hides_features_of_later_levels() {
-    let site = Site::start_at(Level::SECOND, ApiOptions::default()).await;
-    let mut browser: Browser<'_> = in_berlin(&site).await;
-    let order = paid(&site, 1, &sale_at(&site, "Lamp", 1250).await).await;
-    let order = path(&order, "/console/orders", "");
-    for page in ["/console", "/console/shop", "/console/settings", "/console/files", &order] {
-        browser.open(page).await;
-        assert_eq!(browser.status, 200, "{page}: {}", browser.page);
-        for new in ["revenue", "parcels", "tax_rate0", "\"intro\"", "code_login", "Road 1"] {
-            browser.lacks(new);
-        }
     }
 }

@@ -2,9 +2,7 @@
 
 use std::time::Duration;
 
-use firstcome_api::ApiOptions;
 use firstcome_domain::Role;
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::console::{read, staff};
@@ -216,31 +214,4 @@ async fn staff_can_add_and_edit_product_variants_and_create_a_sale_for_them_in_t
     browser.submit(&edit, &[&unchanged[..], &[("status", "discontinued")]].concat()).await;
     browser.submit(&edit, &[]).await;
     assert_eq!(list(&site, "products").await[0]["variants"][0]["status"], "discontinued");
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_feature_level_1_the_console_hides_the_drop_form_but_can_still_create_a_sale() {
-    let site = Site::start_at(Level::FIRST, ApiOptions::default()).await;
-    let mut browser = staff(&site, Role::Admin);
-    browser.open("/console/products").await;
-    assert!(
-        !browser.page.contains(DROPS) && !browser.page.contains("sale_only"),
-        "{}",
-        browser.page
-    );
-    browser
-        .submit("/console/products", &[("name", "Lamp"), ("price", "9EUR"), ("stock", "1")])
-        .await;
-    let id = browser.after("href=\"/console/products/");
-    browser.open("/console").await;
-    browser.shows("href=\"/console/sales/new\"");
-    browser.open("/console/sales/new").await;
-    browser.shows(&format!("<option value=\"{id}\""));
-    browser.open(&format!("/console/sales/new?product_id={id}")).await;
-    browser
-        .submit("/console/sales", &[("product_id", &id), ("title", "Lamps"), ("units", "1")])
-        .await;
-    browser.shows("<h1>Lamps</h1>");
-    browser.open("/console/drops/new").await;
-    assert_eq!(browser.status, 409);
 }

@@ -21,7 +21,6 @@ mod console_refunds;
 mod console_shop;
 mod forms;
 mod guesses;
-mod level_2;
 mod losers;
 mod orders;
 mod outcome;

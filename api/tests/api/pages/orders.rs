@@ -3,7 +3,6 @@
 use std::sync::Arc;
 
 use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use firstcome_services::payment::{PaymentOptions, Providers};
 use serde_json::{Value, json};
 
@@ -14,14 +13,10 @@ const ADDRESS: [(&str, &str); 3] =
     [("recipient", "Kim"), ("phone", "010-1234-5678"), ("line1", "Sejong-daero 110")];
 const DAY: i64 = 24 * 60 * 60;
 
-pub(super) async fn shop_at(level: Level) -> Site {
+pub(super) async fn shop() -> Site {
     let options = PaymentOptions { sandbox: true, ..PaymentOptions::default() };
     let payments = Arc::new(Providers::new(&options).unwrap());
-    Site::start_at(level, ApiOptions { payments, test_clock: true, ..ApiOptions::default() }).await
-}
-
-pub(super) async fn shop() -> Site {
-    shop_at(Level::KNOWN).await
+    Site::start_with(ApiOptions { payments, test_clock: true, ..ApiOptions::default() }).await
 }
 
 async fn lamp(site: &Site) -> Value {
@@ -114,27 +109,6 @@ async fn clicking_buy_reserves_the_unit_before_the_buyer_enters_an_address() {
     second.open(&format!("/orders/{}", second.after("href=\"/orders/"))).await;
     second.shows("<h1>Enter your address</h1>");
     second.pay().await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_feature_level_1_the_address_is_required_before_ordering() {
-    let site = shop_at(Level::FIRST).await;
-    let lamp = lamp(&site).await;
-    let mut browser = Browser::of_customer(&site, 1);
-    browser.buy(&site.product("Ticket", 1).await, "1").await;
-    browser.open(&path(&lamp, "/products", "")).await;
-    browser.submit("/orders", &[]).await;
-    browser.shows("Where should it go?");
-    browser.submit("/account/addresses", &ADDRESS).await;
-    assert_eq!(browser.path, path(&lamp, "/products", ""));
-    browser.submit("/orders", &[("quantity", "2")]).await;
-    browser.shows("Sejong-daero 110");
-    let order = browser.path.clone();
-    browser.pay().await;
-
-    // Feature level 1 does not record that a timer, and not staff, marked the order as shipped.
-    staff(&site, "/test-clock/advances", json!({ "seconds": DAY + 1 })).await;
-    Browser::of_customer(&site, 1).open_until(&order, "<h1>Probably on its way</h1>").await;
 }
 
 /// Regression test: a page that showed a price of 15,000 placed an order at the new price of

@@ -412,6 +412,7 @@ async fn the_draw_page_explains_why_no_report_is_available() {
     let options = ApiOptions { test_clock: true, ..ApiOptions::default() };
     let old = Site::start_at(Level::SECOND, options).await;
     let mut draw = Draw::drawn(&old).await;
+    old.finalize_upgrade().await;
     draw.says("This draw has no outcome").await.lacks(NONE);
     assert_eq!(read(&old, &path(&draw.sale, "/v1/sales", "/draw")).await["state"], "drawn");
 }

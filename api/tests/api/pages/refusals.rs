@@ -157,7 +157,8 @@ async fn an_invalid_form_is_shown_again_with_its_values_and_an_error_in_the_visi
     let product = site.product_of("Lamp", 9, &json!({ "no_shipping": false })).await;
     let product = text(&product, "id");
     post(&mut buyer, "/account/addresses", &pairs(&format!("{ADDRESS}|phone=01012345678"))).await;
-    post(&mut buyer, "/orders", &[("target", product), ("quantity", "2")]).await;
+    let form = [("target", product), ("quantity", "2"), ("price", "15000"), ("currency", "KRW")];
+    post(&mut buyer, "/orders", &form).await;
     let order = read(&site, &format!("/v1/admin{}", buyer.path)).await;
     step(&site, &order, "settlements", json!({})).await;
     post(&mut buyer, "/wishlist", &[("target", product)]).await;
@@ -209,7 +210,8 @@ async fn forms_accept_local_number_and_date_formats_and_pasted_whitespace() {
     let details =
         format!("code={left} {right}|name=Kim|phone=+33 6 12 34 56 78|password={PASSWORD}");
     buyer.submit("/sign-up", &pairs(&details)).await;
-    post(&mut buyer, "/orders", &[("target", text(&mug, "id")), ("quantity", " ２ ")]).await;
+    let form = format!("target={}|quantity= ２ |price=550|currency=EUR", text(&mug, "id"));
+    post(&mut buyer, "/orders", &pairs(&form)).await;
     buyer.shows("€11.00");
 
     let order = place(&site, &site.customer(1), &[(&sale_at(&site, "Lamp", 1250).await, 1)]).await;

@@ -1,7 +1,6 @@
 //! The link that creates the first admin, and the checklist that it leads to.
 
 use firstcome_api::{ApiOptions, setup_token};
-use firstcome_domain::kernel::version::Level;
 use serde_json::json;
 
 use super::Browser;
@@ -23,7 +22,7 @@ async fn create(site: &Site, token: &str, email: &str) -> Reply {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_setup_link_creates_only_one_admin_and_redirects_to_the_checklist() {
     let url = |options: &mut ApiOptions| options.setup_url = Some("https://shop.example".into());
-    let (site, relay) = crate::mail::start_at(Level::KNOWN, url).await;
+    let (site, relay) = crate::mail::start_with(url).await;
     let link = format!("/setup?token={}", token(&site));
     let page = site.get(&link).send().await;
     assert_eq!(page.header("referrer-policy"), Some("strict-origin"));
@@ -68,7 +67,7 @@ async fn creating_the_first_admin_requires_an_unexpired_setup_token_from_this_cl
         setup_url: Some("https://shop.example".into()),
         ..ApiOptions::default()
     };
-    let site = Site::start_at(Level::FIRST, options).await;
+    let site = Site::start_with(options).await;
     let other = Site::start().await;
     let old = token(&site);
     let same_key = setup_token(&other.node, &site.keys).unwrap();

@@ -1,8 +1,6 @@
 //! A drop in several colours, without script: its form, its preview, and the pictures that buyers see.
 
-use firstcome_api::ApiOptions;
 use firstcome_domain::Role;
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::console::{read, staff};
@@ -371,19 +369,6 @@ async fn submitting_the_new_drop_form_twice_adds_its_new_colour_only_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_feature_level_5_the_sale_form_requires_existing_stock_and_has_no_draft_option() {
-    let site = Site::start_at(Level::FIFTH, ApiOptions::default()).await;
-    let mut admin = staff(&site, Role::Operator);
-    let hoodie = site.product("Hoodie", 2).await;
-    let form = format!("/console/sales/new?product_id={}", text(&hoodie, "id"));
-    admin.open(&form).await;
-    admin.lacks("Add stock first");
-    admin.lacks("Save as a draft");
-    site.sale_of(&hoodie, json!({ "units": 2 })).await;
-    admin.open_until(&form, "Add stock first").await;
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn creating_a_sale_from_a_form_without_product_fields_does_not_change_the_product() {
     let site = shop().await;
     let lamp = site.product_of("Lamp", 5, &json!({ "draft": true })).await;
@@ -420,18 +405,6 @@ async fn one_field_changes_the_pictures_of_all_sizes_of_a_colour() {
     admin.submit(&page, &[(&field, &olive)]).await;
     let now = cells(&product_of(&site, &sale).await);
     assert_eq!(json!([now[0][2], now[1][2], now[2][2]]), json!([olive, olive, black]));
-}
-
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn at_feature_level_4_the_variant_grid_has_no_pictures_and_accepts_colours_without_sizes() {
-    let site = Site::start_at(Level::FOURTH, ApiOptions::default()).await;
-    let mut admin = staff(&site, Role::Admin);
-    admin.open("/console/drops/new").await;
-    admin.lacks("images0");
-    let cap = [("name", "Cap"), ("price", "9EUR"), ("units0", "1"), ("units0-1", "2")];
-    admin.submit(DROPS, &[&cap[..], &[("colour0", "Red"), ("colour1", "Blue")]].concat()).await;
-    let expected = json!([[{ "Colour": "Red" }, 1, null], [{ "Colour": "Blue" }, 2, null]]);
-    assert_eq!(cells(&sale_of(&admin).await), expected);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

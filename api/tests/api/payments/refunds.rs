@@ -3,6 +3,9 @@
 
 use std::time::Duration;
 
+use firstcome_domain::command::{PaymentSettle, Settlement};
+use firstcome_domain::payment::Provider;
+use firstcome_domain::{Action, Command};
 use serde_json::{Value, json};
 
 use crate::buying::settle;
@@ -434,13 +437,29 @@ async fn an_already_processing_error_from_toss_does_not_fail_a_refund() {
 async fn a_refund_pending_at_feature_level_1_is_not_repeated_after_the_upgrade() {
     let shop = Shop::at_level_1().await;
     shop.stripe.books(|books| books.refund_status = "pending");
-    let buyer = shop.paid("stripe").await;
+    let ticket = shop.site.product("Ticket", 1).await;
+    let lines = json!([{ "product_id": ticket["id"], "quantity": 1 }]);
+    let mut buyer = shop.buyer_with(1, json!({ "lines": lines })).await;
+    buyer.choose("stripe").await.is(201);
+    buyer.authorize();
+    buyer.confirm_and_leave().await;
+    let captures =
+        || shop.stripe.books(|books| books.intents.values().filter(|it| it.received > 0).count());
+    reaches(1, captures).await;
+    // Feature level 1 refuses the worker's report, so record the capture as release 0.1.0 did.
+    let settlement = Settlement::Captured {
+        provider: Provider::Stripe,
+        provider_ref: buyer.reference.clone(),
+        amount: PRICE,
+    };
+    let order = buyer.order["id"].as_str().unwrap().parse().unwrap();
+    let settle = Action::PaymentSettle(PaymentSettle { order, settlement });
+    shop.site.propose(Command::by_node(settle)).await;
     buyer.cancel().await;
     reaches(1, || shop.stripe.books(|books| books.refunds.len())).await;
     buyer.is(&json!({ "status": "refund_pending" })).await;
 
-    let finalize = shop.site.post("/v1/cluster/upgrade/finalizations").token(&shop.site.admin());
-    assert!(finalize.send().await.status < 300);
+    shop.site.finalize_upgrade().await;
     shop.stripe.books(|books| books.end_refund(0, "succeeded"));
     shop.deliver().await;
     advance(&shop.site, 60).await;

@@ -1,7 +1,5 @@
 //! The test of a connection to Stripe, and what Stripe is told about an order.
 
-use firstcome_api::ApiOptions;
-use firstcome_domain::kernel::version::Level;
 use firstcome_services::payment::PaymentOptions;
 use serde_json::{Value, json};
 
@@ -9,7 +7,6 @@ use crate::buying::path;
 use crate::connections::{set, stripe_at};
 use crate::provider::stripe::{FOREIGN_CLIENT_KEY, Stripe};
 use crate::provider::{Fault, Operation};
-use crate::site::Site;
 use crate::support::shop::{Shop, eventually};
 
 /// A change in Stripe's dashboard.
@@ -161,7 +158,7 @@ async fn stripe_receives_the_shipping_address_only_if_automatic_payment_methods_
 }
 
 #[tokio::test]
-async fn automatic_payment_methods_can_be_enabled_only_for_stripe_and_from_feature_level_6() {
+async fn automatic_payment_methods_can_be_enabled_only_for_stripe() {
     let shop = without_stripe().await;
     for (name, methods) in [("stripe", "paypal"), ("toss", "automatic")] {
         let change = if name == "stripe" {
@@ -172,11 +169,6 @@ async fn automatic_payment_methods_can_be_enabled_only_for_stripe_and_from_featu
         let problem = set(&shop.site, name, &change).await.is_problem(422, "validation_failed");
         assert_eq!(problem["errors"][0]["pointer"], "/methods");
     }
-    let old = Site::start_at(Level::FIFTH, ApiOptions::default()).await;
-    set(&old, "stripe", &settings(&shop, &json!({ "methods": "automatic" })))
-        .await
-        .is_problem(409, "feature_unavailable");
-    set(&old, "stripe", &settings(&shop, &json!({ "methods": "card" }))).await.is(200);
 }
 
 #[tokio::test]

@@ -73,7 +73,6 @@ impl Fixture {
             | "reverse_transfer"
             | "exchange_units"
             | "acknowledge_orders"
-            | "pack_orders"
             | "run_order_batch"
             | "reject_cancellation" => 1,
             "deliver_order" | "redirect_order" => 2,
@@ -90,10 +89,7 @@ impl Fixture {
                 ("/v1/orders", "/payments", json!({ "provider": "sandbox" }))
             }
             "reject_cancellation" => {
-                let packing = json!({ "order_ids": [order["id"]] });
-                let packed =
-                    self.shop.send("POST", "/v1/admin/order-packings", &self.token, &packing).await;
-                assert_eq!(packed.status, 204);
+                self.shop.pack(&order).await;
                 ("/v1/orders", "/cancellation-requests", json!({}))
             }
             "reinstate_order" => {
@@ -200,7 +196,7 @@ impl Fixture {
                 shop.send("PUT", &item, &self.token, &json!({ "quantity": 1 })).await.is(200);
                 body = json!({ "address": address() });
             }
-            "acknowledge_orders" | "pack_orders" => {
+            "acknowledge_orders" => {
                 body["order_ids"][0] = self.order_for(operation).await["id"].take();
             }
             "run_order_batch" => {

@@ -1,7 +1,6 @@
 //! Changing and repeating a sale, and what its buyers are told.
 
 mod hoarding;
-mod level_2;
 pub(crate) mod line;
 mod line_mails;
 mod messages;

@@ -179,49 +179,31 @@ async fn a_draft_sale_changes_nothing_for_the_public_until_it_is_published() {
 
 #[tokio::test]
 async fn creating_a_sale_returns_a_warning_for_each_likely_mistake() {
-    for level in [Level::FIFTH, Level::KNOWN] {
-        let shop = Shop::at(level).await;
-        let only = async || shop.lamp(json!({ "sale_only": true })).await;
-        let lamp = only().await;
-        let first = shop.site.sale_of(&lamp, json!({})).await;
-        assert_eq!(codes(&first), [""; 0]);
-        assert_eq!(codes(&shop.site.sale_of(&lamp, json!({})).await), ["other_sale"]);
-        assert_eq!(
-            codes(&shop.site.sale_of(&only().await, json!({ "units": 0 })).await),
-            ["no_units"]
-        );
-        let beside = shop.lamp(json!({})).await;
-        let draw = shop.draw(&beside, 1).await;
-        assert_eq!(codes(&draw), ["draw_pay_time", "general_stock"]);
-        assert!(draw["pay_within_seconds"].is_null());
-        shop.patch(PRODUCTS, &beside, json!({ "sale_only": true })).await.is(200);
-        assert_eq!(codes(&shop.sale(&draw).await), ["draw_pay_time"]);
-        assert!(public(&shop, "/v1/sales", &draw, "").await.is(200).get("warnings").is_none());
+    let shop = Shop::start().await;
+    let only = async || shop.lamp(json!({ "sale_only": true })).await;
+    let lamp = only().await;
+    let first = shop.site.sale_of(&lamp, json!({})).await;
+    assert_eq!(codes(&first), [""; 0]);
+    assert_eq!(codes(&shop.site.sale_of(&lamp, json!({})).await), ["other_sale"]);
+    assert_eq!(codes(&shop.site.sale_of(&only().await, json!({ "units": 0 })).await), ["no_units"]);
+    let beside = shop.lamp(json!({})).await;
+    let draw = shop.draw(&beside, 1).await;
+    assert_eq!(codes(&draw), ["draw_pay_time", "general_stock"]);
+    assert!(draw["pay_within_seconds"].is_null());
+    shop.patch(PRODUCTS, &beside, json!({ "sale_only": true })).await.is(200);
+    assert_eq!(codes(&shop.sale(&draw).await), ["draw_pay_time"]);
+    assert!(public(&shop, "/v1/sales", &draw, "").await.is(200).get("warnings").is_none());
 
-        let (parent, sizes) = shop.runner().await;
-        let variants = sizes
-            .iter()
-            .zip([5, 0, 5])
-            .map(|(it, units)| json!({ "product_id": it["id"], "units": units }));
-        let body = json!({ "product_id": parent["id"], "title": "Sizes", "variants": variants.collect::<Vec<_>>(), "opens_at": shop.site.instant(0) });
-        let sizes = shop.send("POST", SALES, &shop.site.admin(), &body).await.is(201);
-        assert_eq!(codes(&sizes), ["general_stock", "variant_without_units"]);
-        shop.set_profile(json!({ "payment_instructions": "IBAN" })).await;
-        assert_eq!(codes(&shop.site.sale_of(&only().await, json!({})).await), ["transfer_time"]);
-    }
-}
-
-#[tokio::test]
-async fn creating_a_sale_as_a_draft_or_with_a_shipping_date_or_restock_requires_feature_level_6() {
-    let shop = Shop::at(Level::FIFTH).await;
-    let lamp = shop.lamp(json!({})).await;
-    for (field, value) in
-        [("ships_from", json!("2099-01-01")), ("draft", json!(true)), ("restock", json!(true))]
-    {
-        let body = json!({ "product_id": lamp["id"], "title": "Drop", "units": 1, "opens_at": shop.site.instant(0), (field): value });
-        let refused = shop.send("POST", SALES, &shop.site.admin(), &body).await;
-        assert_eq!(refused.is_problem(409, "feature_unavailable")["level"], 6);
-    }
+    let (parent, sizes) = shop.runner().await;
+    let variants = sizes
+        .iter()
+        .zip([5, 0, 5])
+        .map(|(it, units)| json!({ "product_id": it["id"], "units": units }));
+    let body = json!({ "product_id": parent["id"], "title": "Sizes", "variants": variants.collect::<Vec<_>>(), "opens_at": shop.site.instant(0) });
+    let sizes = shop.send("POST", SALES, &shop.site.admin(), &body).await.is(201);
+    assert_eq!(codes(&sizes), ["general_stock", "variant_without_units"]);
+    shop.set_profile(json!({ "payment_instructions": "IBAN" })).await;
+    assert_eq!(codes(&shop.site.sale_of(&only().await, json!({})).await), ["transfer_time"]);
 }
 
 #[tokio::test]

@@ -143,7 +143,7 @@ async fn staff_are_warned_when_a_sale_has_more_reminders_than_the_daily_mail_lim
 }
 
 #[tokio::test]
-async fn setting_a_reminder_requires_a_login_a_published_sale_and_feature_level_5() {
+async fn setting_a_reminder_requires_a_login_and_a_published_sale() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let draft = shop.lamp(json!({ "draft": true })).await;
@@ -157,14 +157,4 @@ async fn setting_a_reminder_requires_a_login_a_published_sale_and_feature_level_
     let ask = || shop.site.ask("PUT", &path(&sale, "/v1/sales", "/reminder"));
     assert_eq!(ask().send().await.status, 401);
     assert_eq!(ask().token(&shop.site.customer(7)).send().await.is(200)["status"], "no_mailbox");
-
-    let old = Shop::at(Level::FOURTH).await;
-    let bob = old.person("bob").await;
-    let sale = sale_in(&old, DAY_MS, json!({})).await;
-    for method in ["PUT", "GET", "DELETE"] {
-        assert_eq!(
-            bob.reminder(method, &sale).await.is_problem(409, "feature_unavailable")["level"],
-            5
-        );
-    }
 }

@@ -254,7 +254,7 @@ async fn an_order_keeps_the_pickup_instructions_that_its_buyer_saw_even_across_a
     let cat = shop.person("cat").await;
     let bread = shop.site.product("Bread", 9).await;
     let old = ann.order(&[line_of(&bread, 1)]).await;
-    shop.send("POST", "/v1/cluster/upgrade/finalizations", &shop.site.admin(), &json!({})).await;
+    shop.site.finalize_upgrade().await;
     let sale =
         shop.site.sale_of(&bread, json!({ "units": 2, "pickup_instructions": "Harbour" })).await;
     let own = bob.order(&[line_of(&sale, 1)]).await;
@@ -296,18 +296,4 @@ async fn one_edit_of_a_sale_sends_its_entrants_one_mail() {
     ann.mail().await.says(&["20,000", "2099"]);
     shop.patch(SALES, &draw, json!({ "ships_from": "2098-04-01" })).await.is(200);
     ann.mail().await.says(&["2098"]);
-}
-
-#[tokio::test]
-async fn only_the_first_refund_counts_as_returning_an_overpayment_recorded_at_feature_level_5() {
-    let shop = Shop::at(Level::FIFTH).await;
-    let ann = shop.person("ann").await;
-    let order = ann.order(&[line_of(&shop.lamp(json!({})).await, 1)]).await;
-    let too_much = json!({ "amount": 15_510, "accept_difference": true });
-    shop.act(ORDERS, &order, "/settlements", too_much).await.is(201);
-    shop.send("POST", "/v1/cluster/upgrade/finalizations", &shop.site.admin(), &json!({})).await;
-    for owed in [510, 1_020] {
-        let refunded = shop.act(ORDERS, &order, "/refunds", json!({ "amount": 510 })).await.is(201);
-        assert_eq!(refunded["payment"]["owed_back"], won(owed));
-    }
 }

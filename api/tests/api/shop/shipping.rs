@@ -1,9 +1,16 @@
 //! The shipping fee and the tax, from the order to the refund.
 
-use firstcome_domain::View as _;
 use firstcome_domain::address::Address;
+use firstcome_domain::command::{AddressAdd, NewCustomer, ShipTo, WaitlistJoin};
+use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::stock::PoolId;
+use firstcome_domain::value::Sealed;
 use firstcome_domain::waitlist::WaitlistEntry;
+use firstcome_domain::{
+    Action, Actor, AddressId, Command, Role, UserId, View as _, WaitlistEntryId,
+};
+use firstcome_secrets::seal::DataKey;
 use serde_json::{Value, json};
 
 use super::{ANN, BO, Sneakers, address, eur, has};
@@ -11,6 +18,22 @@ use crate::site::{Reply, path};
 use crate::support::shop::{Shop, eventually, won};
 
 impl Sneakers {
+    /// Encrypts an address in `country` for a new customer, and proposes the action that `make` builds
+    /// from it.
+    async fn propose_with_address(
+        &self,
+        user: u128,
+        country: &str,
+        make: impl FnOnce(Sealed) -> Action,
+    ) {
+        let id = UserId::new(user);
+        let key = DataKey::draw(&self.site.keys, id).unwrap();
+        let action = make(key.seal_address(&address(country)).unwrap());
+        let newcomer = Some(Box::new(NewCustomer { id, data_key: key.wrapped, external: None }));
+        let actor = Actor::User { id, role: Role::Customer };
+        self.site.propose(Command { newcomer, ..Command::new(actor, action) }).await;
+    }
+
     async fn set_rules(&self) {
         let shipping = json!([
             { "countries": ["DE"], "fee": eur(490), "free_from": eur(20_000) },
@@ -138,21 +161,30 @@ async fn an_upgrade_backfills_the_country_of_saved_addresses_without_changing_th
     let shop = Sneakers::start_at(Level::FIRST).await;
     let runner = shop.shoe(5).await;
     let last = shop.shoe(1).await;
-    let saved = shop.buyer(ANN, "/v1/me/addresses", address("FR")).await.is(201);
-    let held = shop.order(&last, 1, to("DE")).await.is(201);
-    let line = path(&last, "/v1/products", "/waitlist-entries");
-    let entry = shop.buyer(BO, &line, json!({ "quantity": 1, "address": address("AT") })).await;
-    let entry = entry.is(201)["id"].as_str().unwrap().parse().unwrap();
-    shop.site
-        .post("/v1/cluster/upgrade/finalizations")
-        .token(&shop.site.admin())
-        .send()
-        .await
-        .is(201);
+    // Release 0.1.0 stored the country only inside the encrypted address.
+    let id = AddressId::new(1);
+    let add = |body| Action::AddressAdd(AddressAdd { id, body, country: None });
+    shop.propose_with_address(ANN, "FR", add).await;
+    let saved = format!("/v1/me/addresses/{id}");
+    let saved = shop.site.get(&saved).token(&shop.site.customer(ANN)).send().await.is(200);
+    let held = shop.order(&last, 1, json!({ "address_id": saved["id"] })).await.is(201);
+    let entry = WaitlistEntryId::new(1);
+    let join = |sealed| {
+        Action::WaitlistJoin(WaitlistJoin {
+            id: entry,
+            target: PoolId::Product(last["id"].as_str().unwrap().parse().unwrap()),
+            quantity: 1,
+            address: Some(ShipTo::Sent(sealed)),
+            pass: Pass::default(),
+            salt: None,
+        })
+    };
+    shop.propose_with_address(BO, "AT", join).await;
+    shop.site.finalize_upgrade().await;
     shop.set_rules().await;
     eventually(async || {
         let known = shop.site.node.read(|rows| {
-            let key = (firstcome_domain::UserId::new(ANN), saved["id"].as_str()?.parse().ok()?);
+            let key = (UserId::new(ANN), id);
             rows.get::<Address>(key)?.country.and(rows.get::<WaitlistEntry>(entry)?.country)
         });
         known.unwrap().ok_or_else(|| "no countries".to_owned())

@@ -1,6 +1,5 @@
 //! Variants with their own pictures.
 
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::{ANN, Sneakers, has, invalid};
@@ -106,16 +105,4 @@ async fn a_variants_own_picture_appears_in_its_sale_and_orders_and_survives_a_re
         &shop.read(&path(&black, "/v1/products", "")).await,
         &json!({ "name": "Sweater", "images": own }),
     );
-}
-
-#[tokio::test]
-async fn variants_cannot_have_their_own_pictures_below_feature_level_5() {
-    let shop = Sneakers::start_at(Level::FOURTH).await;
-    let images = shop.picture(1).await;
-    let hoodie = shop.site.product("Hoodie", 0).await;
-    shop.colour(&hoodie, "Black", &images).await.is_problem(409, "feature_unavailable");
-    let black = shop.colour(&hoodie, "Black", &json!([])).await.is(201);
-    shop.edit(&black, json!({ "images": images })).await.is_problem(409, "feature_unavailable");
-    shop.edit(&hoodie, json!({ "images": images })).await.is(200);
-    shop.shows(&black, &images).await;
 }

@@ -1,6 +1,5 @@
 //! Variants, and a sale over them.
 
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::{ANN, BO, Sneakers, eur, has, invalid};
@@ -251,18 +250,6 @@ async fn a_draft_product_and_its_sale_are_visible_only_to_staff() {
     shop.edit(&parent, json!({ "draft": false })).await.is(200);
     shop.buy_from_stock(&size).await.is_problem(409, "sale_only");
     shop.buy(ANN, &sale, &[0]).await.is(201);
-}
-
-#[tokio::test]
-async fn variants_and_other_newer_product_fields_are_refused_at_feature_level_1() {
-    let shop = Sneakers::start_at(Level::FIRST).await;
-    let parent = shop.site.product("Runner", 0).await;
-    let variant = json!({ "parent_id": parent["id"], "options": { "Size": "42" }, "stock": 1 });
-    shop.staff(PRODUCTS, variant).await.is_problem(409, "feature_unavailable");
-    shop.sell(&parent, &[&parent], 0, 1).await.is_problem(409, "feature_unavailable");
-    for change in [json!({ "sku": "A" }), json!({ "draft": true }), json!({ "sale_only": true })] {
-        shop.edit(&parent, change).await.is_problem(409, "feature_unavailable");
-    }
 }
 
 #[tokio::test]

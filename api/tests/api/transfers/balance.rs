@@ -166,30 +166,28 @@ async fn undoing_a_mistaken_transfer_removes_it_from_the_monthly_summary_and_can
 
 #[tokio::test]
 async fn every_endpoint_that_changes_an_order_supports_if_match_with_the_orders_etag() {
-    for level in [Level::FOURTH, Level::KNOWN] {
-        let shop = Shop::at(level).await;
-        let ann = shop.person("ann").await;
-        let lamp = shop.lamp(json!({})).await;
-        let order = ann.buy(&[line_of(&lamp, 1)]).await;
-        let admin = shop.site.admin();
-        let seen = shop.site.get(&path(&order, ORDERS, "")).token(&admin).send().await;
-        let refund = async |key: &str| {
-            let ask = shop.site.post(&path(&order, ORDERS, "/refunds")).token(&admin).key(key);
-            ask.header("if-match", seen.header("etag").unwrap())
-                .json(&json!({ "amount": 500 }))
-                .send()
-                .await
-        };
-        let first = refund("first").await.is(201);
-        refund("second").await.is_problem(412, "version_mismatch");
-        assert_eq!(refund("first").await.is(201)["version"], first["version"]);
-        assert_eq!(refunded(&shop, &order).await, 500);
+    let shop = Shop::start().await;
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
+    let order = ann.buy(&[line_of(&lamp, 1)]).await;
+    let admin = shop.site.admin();
+    let seen = shop.site.get(&path(&order, ORDERS, "")).token(&admin).send().await;
+    let refund = async |key: &str| {
+        let ask = shop.site.post(&path(&order, ORDERS, "/refunds")).token(&admin).key(key);
+        ask.header("if-match", seen.header("etag").unwrap())
+            .json(&json!({ "amount": 500 }))
+            .send()
+            .await
+    };
+    let first = refund("first").await.is(201);
+    refund("second").await.is_problem(412, "version_mismatch");
+    assert_eq!(refund("first").await.is(201)["version"], first["version"]);
+    assert_eq!(refunded(&shop, &order).await, 500);
 
-        let document = shop.get("/openapi.json").await;
-        for (route, item) in document["paths"].as_object().unwrap() {
-            let changes = route.contains("/orders/{id}/") && !route.ends_with("/reveals");
-            assert!(!changes || item.to_string().contains("If-Match"), "{route}");
-        }
+    let document = shop.get("/openapi.json").await;
+    for (route, item) in document["paths"].as_object().unwrap() {
+        let changes = route.contains("/orders/{id}/") && !route.ends_with("/reveals");
+        assert!(!changes || item.to_string().contains("If-Match"), "{route}");
     }
 }
 
@@ -207,7 +205,7 @@ async fn the_monthly_summary_matches_the_transactions_from_before_and_after_an_u
     let lamp = shop.lamp(json!({ "tax_basis_points": 2_000 })).await;
     let book = shop.lamp(json!({ "tax_basis_points": 0 })).await;
     let early = ann.buy(&[line_of(&lamp, 2), line_of(&book, 1)]).await;
-    shop.send("POST", "/v1/cluster/upgrade/finalizations", &shop.site.admin(), &json!({})).await;
+    shop.site.finalize_upgrade().await;
     shop.act(ORDERS, &early, "/refunds", json!({ "lines": [line_of(&lamp, 1)] })).await.is(201);
     let later = ann.order(&[line_of(&lamp, 1)]).await;
     transfer(&shop, &later, json!({ "amount": 15_700 })).await.is(201);

@@ -160,20 +160,11 @@ async fn each_exported_payment_and_refund_has_its_date_and_tax_country() {
 #[tokio::test]
 async fn the_transaction_export_includes_payments_and_refunds_from_before_feature_level_4() {
     let shop = Shop::at(Level::THIRD).await;
-    let ann = shop.person("ann").await;
+    let ann = shop.guest();
     let lamp = shop.lamp(json!({})).await;
     let order = ann.buy(&[line_of(&lamp, 2)]).await;
-    for (list, step, body) in [
-        (ORDERS, "/settlements", json!({ "late": true })),
-        (ORDERS, "/withdrawal-decisions", json!({ "accept": true })),
-    ] {
-        assert_eq!(
-            shop.act(list, &order, step, body).await.is_problem(409, "feature_unavailable")["level"],
-            4
-        );
-    }
     shop.act(ORDERS, &order, "/refunds", json!({ "amount": 1_000 })).await.is(201);
-    shop.send("POST", "/v1/cluster/upgrade/finalizations", &shop.site.admin(), &json!({})).await;
+    shop.site.finalize_upgrade().await;
     advance(&shop.site, 1).await;
     shop.act(ORDERS, &order, "/refunds", json!({ "amount": 2_000 })).await.is(201);
     has(

@@ -1,16 +1,14 @@
 //! Sign-in by code, and the accounts that it makes.
 
-use firstcome_domain::kernel::version::Level;
 use serde_json::{Value, json};
 
 use super::{BERLIN, nordkick, runner, set_profile, shop};
 use crate::accounts::{PASSWORD, code, login};
 use crate::clock::advance;
 use crate::mail::codes::{ask, codes};
-use crate::mail::{start_at, until};
+use crate::mail::{start_with, until};
 use crate::order_mails::Mail;
 use crate::pages::Browser;
-use crate::pages::orders::shop_at;
 use crate::site::{Site, path};
 
 const EMAIL: &str = "ann@example.com";
@@ -151,9 +149,6 @@ async fn the_login_page_offers_only_a_password_where_code_login_is_unavailable()
         browser.shows("name=\"password\"");
         browser.page.contains("action=\"/login/code\"")
     };
-    let old = shop_at(Level::SECOND).await;
-    assert!(!asks_for_code(&mut Browser::new(&old), "/login").await);
-
     let site = shop().await;
     let mut ann = Browser::new(&site);
     assert!(!asks_for_code(&mut ann, "/console").await);
@@ -171,7 +166,7 @@ async fn the_login_page_offers_only_a_password_where_code_login_is_unavailable()
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn the_login_page_warns_of_a_mail_delay_and_accepts_the_code_that_arrives_late() {
-    let (site, relay) = start_at(Level::KNOWN, |_| ()).await;
+    let (site, relay) = start_with(|_| ()).await;
     relay.stalls.send_replace(true);
     ask(&site, "bo@example.com").await.is(202);
     advance(&site, 150).await;

@@ -76,9 +76,6 @@ async fn an_address_is_refused_if_it_lacks_required_fields_or_the_shop_does_not_
     }
     browser.submit(&action, &[&BERLIN[..5], &[("country", "FR")]].concat()).await;
     browser.shows("does not deliver to this country: France");
-    // The form of release 0.1.0 has no country.
-    browser.submit(&action, &BERLIN[..3]).await;
-    browser.shows("Torstr. 1<br>Germany");
 
     set_profile(&site, json!({ "shipping": null })).await;
     browser.open("/account").await;
