@@ -105,13 +105,8 @@ async fn reopen(call: Call) -> Result<ApiResponse, Problem> {
     let draws = draw_sale_ids.iter().map(|id| id.parse::<SaleId>()).collect::<Result<_, _>>();
     let draws =
         draws.map_err(|_| Problem::field("/draw_sale_ids", "invalid", "must be ids of sales"))?;
-    let choices = Choices {
-        is_forced: force,
-        refunds_unknown: refund_unknown,
-        provider_refs,
-        resumes: true,
-        draws,
-    };
+    let choices =
+        Choices { is_forced: force, refunds_unknown: refund_unknown, provider_refs, draws };
     let (done, reply) = open(&call, &choices).await?;
     call.await_applied(&reply).await?;
     let body = ReopeningBody {
