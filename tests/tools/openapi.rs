@@ -240,7 +240,7 @@ fn client_buys(here: &Path, client: &str, generate: &[&str], buy: &str) {
 #[test]
 fn a_generated_python_client_completes_a_purchase_and_runs_the_manuals_mirror_script() {
     let here = tempfile::tempdir().expect("a directory");
-    from_pypi(here.path(), &["openapi-python-client==0.29.1", "ruff==0.14.0"]);
+    from_pypi(here.path(), &["openapi-python-client==0.29.1", "ruff==0.17.9"]);
     let settings = r#"{"content_type_overrides": {
         "text/csv": "application/octet-stream", "image/*": "application/octet-stream"
     }}"#;

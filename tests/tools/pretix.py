@@ -22,7 +22,7 @@ import uuid
 from datetime import datetime
 from pathlib import Path
 
-VERSION = "2026.8.0"
+VERSION = "2026.10.2"
 PROGRAM, FOLDER = os.path.realpath(sys.argv[1]), Path(sys.argv[2]).resolve()
 PYTHON = FOLDER / "bin/python"
 BRIDGE = Path(__file__).resolve().parents[2] / "docs/integrate/pretix-bridge.py"
