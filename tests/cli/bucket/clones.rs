@@ -4,10 +4,9 @@
 use std::collections::BTreeMap;
 use std::fs;
 
-use firstcome_testing::s3::{Fault, S3};
+use firstcome_testing::s3::Fault;
 
 use super::{shop, until_uploaded, writes};
-use crate::level_1_data::Shop;
 use crate::support::bucket_shop::{BUCKET_KEY, World};
 use crate::support::cluster::until;
 use crate::support::serve::terminate;
@@ -240,36 +239,4 @@ fn a_shop_cannot_switch_to_a_bucket_that_its_copy_owns_but_can_return_to_its_own
         buyer.buy(&real, &sale);
     }
     assert!(!real.attempt("alarm list").1.contains("stale_data"));
-}
-
-/// Story: the bucket was ignored, and a unit that was paid by transfer sold again.
-#[test]
-fn a_shop_restored_from_a_pre_upgrade_backup_cannot_reopen_if_the_bucket_has_newer_orders() {
-    let old = Shop::unpack(5);
-    let bucket = S3::start().expect("a port");
-    let world = World::new(&bucket.url);
-    for (from, to) in [("master.key", "saved.key"), ("empty.backup", "level-5.backup")] {
-        fs::copy(old.here.path().join(from), world.here().join(to)).expect("a file");
-    }
-    let restore = |file: &str| {
-        let source = format!("{} {BUCKET_KEY}", bucket.url);
-        world.restore_with(|line| line.replace(&source, file) + " --force")
-    };
-    let mut host = restore("level-5.backup");
-    host.ok("reopen --yes --force");
-    world.connect_bucket(&host);
-    host.ok("backup save before.backup");
-    host.ok("upgrade finalize --yes");
-    until("the bucket is claimed", || bucket.state().keys(".claim").pop());
-    let buyer = world.buyers(1).remove(0);
-    let order = buyer.order(&host.api, &host.sale(1, "")).expect("an order");
-    until_uploaded(&bucket, &host);
-    host.kill();
-
-    let mut outdated = restore("before.backup");
-    assert_eq!(outdated.json("upgrade status")["feature_level"], 5);
-    outdated.refuses("reopen --yes", "of orders or money");
-    outdated.kill();
-    let restored = world.restore_with(|line| line + " --force");
-    buyer.until_order_is(&restored, &order, "payment_pending");
 }

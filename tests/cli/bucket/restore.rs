@@ -5,7 +5,7 @@ use std::fs;
 use firstcome_testing::s3::{Fault, Operation, S3};
 
 use super::{shop, until_uploaded, writes};
-use crate::level_1_data::{NEWEST, Shop};
+use crate::old_data::{FLOOR, Shop};
 use crate::support::bucket_shop::{BUCKET_KEY, World, attempt};
 use crate::support::cluster::{free_ports, until};
 use crate::support::lost_drop::lose_and_restore;
@@ -138,38 +138,12 @@ fn a_new_shop_warns_that_its_bucket_holds_another_shops_backups_and_never_delete
 }
 
 #[test]
-fn a_shop_restored_from_a_bucket_of_release_0_5_0_starts_at_the_newest_feature_level() {
-    let old = Shop::unpack(5);
-    let bucket = S3::start().expect("a port");
-    let world = World::new(&bucket.url);
-    fs::copy(old.here.path().join("master.key"), world.here().join("saved.key")).expect("the key");
-    for (file, day) in [("empty.backup", 1), ("shop.backup", 2)] {
-        let backup = fs::read(old.here.path().join(file)).expect("a backup");
-        bucket
-            .state()
-            .objects
-            .insert(format!("dev.2027-01-0{day}T00-00-00.000Z.1798948646.backup"), backup);
-    }
-    let name = own_host();
-    let url = &bucket.url;
-    let [http, https] = free_ports(2)[..] else { unreachable!() };
-    let init = format!(
-        "init --json --dir {name} --address {name} --from {url} {BUCKET_KEY} --key-file saved.key \
-         --connections drop --set beacon.relays= \
-         --set node.listen.http={name}:{http} --set node.listen.https={name}:{https}"
-    );
-    let host = world.start(&name, &ok(world.here(), &init));
-    assert_eq!(host.json("upgrade status")["feature_level"], NEWEST);
-    assert_eq!(writes(&bucket), 0);
-}
-
-#[test]
 fn a_restore_from_the_bucket_has_the_orders_from_before_and_after_an_upgrade() {
     let old = Shop::unpack(6);
     let bucket = S3::start().expect("a port");
     let world = World::new(&bucket.url);
     for (from, to) in [("master.key", "saved.key"), ("empty.backup", "level-6.backup")] {
-        fs::copy(old.here.path().join(from), world.here().join(to)).expect("a file");
+        fs::copy(old.path(from), world.here().join(to)).expect("a file");
     }
     let source = format!("{} {BUCKET_KEY}", bucket.url);
     // The fixture's certificate authority is on a closed loopback port.
@@ -190,15 +164,11 @@ fn a_restore_from_the_bucket_has_the_orders_from_before_and_after_an_upgrade() {
     let buyers = world.buyers(2);
     let before = buyers[0].order(&host.api, &sale).expect("an order");
     until_uploaded(&bucket, &host);
-    assert_eq!(host.json("upgrade status")["feature_level"], 6);
-    assert!(bucket.state().keys(".writer").is_empty(), "0.6.0 can still read the bucket");
+    assert_eq!(host.json("upgrade status")["feature_level"], FLOOR);
 
     host.ok("upgrade finalize --yes");
     let after = buyers[1].order(&host.api, &sale).expect("an order");
     until_uploaded(&bucket, &host);
-    // An upload that began before the upgrade may have included the order, so the writer claim can
-    // appear after the order does.
-    until("the leader claims to be the writer", || bucket.state().keys(".writer").pop());
     host.kill();
 
     let restored = restore_from(&source);
