@@ -7,12 +7,15 @@ use firstcome_api_types::import::{
     ImportBody, ImportNote, ImportedFile, ImportedLine, RefusedLine, UNREAD_VALUES,
 };
 use firstcome_i18n::Locale;
+use strum::IntoStaticStr;
 
 use super::unread::Unread;
 use crate::problem::Code;
 
 /// A note in the import report about a valid line. Its text is the message `word-import-note-CODE` in
 /// the translation catalogue.
+#[derive(IntoStaticStr)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub(super) enum Note {
     NotForSale,
@@ -57,48 +60,8 @@ pub(super) enum Note {
 }
 
 impl Note {
-    const fn code(self) -> &'static str {
-        match self {
-            Self::NotForSale => "not_for_sale",
-            Self::PictureOnly => "picture_only",
-            Self::NoTrackingNo => "no_tracking_no",
-            Self::StockIgnored => "stock_ignored",
-            Self::StockUnknown => "stock_unknown",
-            Self::StockOfParent => "stock_of_parent",
-            Self::SalePrice => "sale_price",
-            Self::EditedSince => "edited_since",
-            Self::EmptyCell => "empty_cell",
-            Self::SameName => "same_name",
-            Self::SharedSku => "shared_sku",
-            Self::Inherited => "inherited",
-            Self::AnyOption => "any_option",
-            Self::MixedShipping => "mixed_shipping",
-            Self::Shortened => "shortened",
-            Self::BadPicture => "bad_picture",
-            Self::MorePictures => "more_pictures",
-            Self::RowOfSums => "row_of_sums",
-            Self::OptionList => "option_list",
-            Self::Cleaned => "cleaned",
-            Self::LeftOut => "left_out",
-            Self::UnclearStatus => "unclear_status",
-            Self::MayHide => "may_hide",
-            Self::MayPrice => "may_price",
-            Self::MayVary => "may_vary",
-            Self::OtherPrice => "other_price",
-            Self::Free => "free",
-            Self::NoPrice => "no_price",
-            Self::NotOurs => "not_ours",
-            Self::NoParcel => "no_parcel",
-            Self::WasCanceled => "was_canceled",
-            Self::AskedToCancel => "asked_to_cancel",
-            Self::LabelOutdated => "label_outdated",
-            Self::NotDue => "not_due",
-            Self::UnreadColumn => "unread_column",
-            Self::SaleDates => "sale_dates",
-            Self::PriceKept => "price_kept",
-            Self::StillDraft => "still_draft",
-            Self::TaxIncluded => "tax_included",
-        }
+    fn code(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use firstcome_domain::Millis;
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::interface::vitals::{LeaderChange, Link, Vitals};
 
@@ -202,6 +203,8 @@ pub struct CertificateInfo {
 }
 
 /// What a certificate is for.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum CertificateUsage {
     /// A certificate that the node presents to its peers.
@@ -212,21 +215,14 @@ pub enum CertificateUsage {
     Api,
     /// A certificate authority that signs the certificates of API clients.
     ClientCa,
-    /// A certificate that is presented to browsers, and that the cluster renews itself. This variant is
-    /// used only from feature level 4 on, because earlier releases cannot decode it.
+    /// A certificate that is presented to browsers, and that the cluster renews itself.
     Acme,
 }
 
 impl CertificateUsage {
     /// Returns the usage's name in responses and metrics.
-    pub const fn word(self) -> &'static str {
-        match self {
-            Self::Node => "node",
-            Self::Ca => "ca",
-            Self::Api => "api",
-            Self::ClientCa => "client_ca",
-            Self::Acme => "acme",
-        }
+    pub fn word(self) -> &'static str {
+        self.into()
     }
 
     /// Returns the name of the setting that configures this kind of certificate, such as

@@ -5,6 +5,7 @@ use std::time::Duration;
 
 use firstcome_domain::Millis;
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 /// A member's health report: its progress in the Raft log, and the state of its network links. It is
 /// part of the peer protocol, and small enough to get through a network that drops large packets.
@@ -40,6 +41,8 @@ pub struct Link {
 }
 
 /// Which traffic gets through a link.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
 pub enum LinkState {
     /// All traffic gets through, as far as is known.
@@ -55,13 +58,8 @@ pub enum LinkState {
 
 impl LinkState {
     /// Returns the link state's name as it appears in API responses.
-    pub const fn word(self) -> &'static str {
-        match self {
-            Self::Up => "up",
-            Self::NoNewConnections => "no_new_connections",
-            Self::DropsLargePackets => "drops_large_packets",
-            Self::Blocked => "blocked",
-        }
+    pub fn word(self) -> &'static str {
+        self.into()
     }
 }
 

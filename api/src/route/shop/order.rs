@@ -6,6 +6,7 @@ use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewCommitment, NewLine, NewOrder, NewReturn, OrderBody};
 use firstcome_api_types::shop::SellerBody;
+use firstcome_api_types::words::OrderStatus;
 use firstcome_domain::command::{
     CancellationAsk, OrderCancel, OrderCommit, OrderConfirm, OrderCreate, OrderReturn,
     OrderReturnLines, RequestedLine, Reserve, ReturnWithdraw,
@@ -68,16 +69,7 @@ pub(crate) const PLACE_ORDER: Spec = Spec {
     ..Spec::POST
 };
 /// The order status values that filters accept.
-pub(crate) const STATUS: Form = Form::Words(&STATUS_WORDS);
-const STATUS_WORDS: [&str; Status::ALL.len()] = {
-    let mut words = [""; Status::ALL.len()];
-    let mut at = 0;
-    while at < words.len() {
-        words[at] = Status::ALL[at].as_str();
-        at += 1;
-    }
-    words
-};
+pub(crate) const STATUS: Form = Form::Words(OrderStatus::WORDS);
 
 routes! {
     with { ..PLACE_ORDER }

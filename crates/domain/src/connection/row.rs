@@ -1,6 +1,7 @@
 //! The row that stores the settings for connecting to an external service.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::feature::Feature;
 use crate::kernel::row::{Row, TableId, stamped};
@@ -9,6 +10,8 @@ use crate::kernel::version::{Level, Versioned};
 use crate::payment::row::Provider;
 
 /// The external service that a connection is for.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Service {
     /// Stripe.
@@ -39,14 +42,8 @@ impl Service {
     }
 
     /// Returns the name in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Stripe => "stripe",
-            Self::Toss => "toss",
-            Self::Smtp => "smtp",
-            Self::External => "external",
-            Self::Backup => "backup",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 
     /// Returns the service as a payment provider, or `None` for the mail relay and the backup

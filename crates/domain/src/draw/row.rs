@@ -4,6 +4,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use super::shuffle::{self, Shuffle};
 use super::tree::{self, Hash, Tree};
@@ -13,6 +14,8 @@ use crate::kernel::value::Revision;
 use crate::kernel::version::Versioned;
 
 /// The state of a draw.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum DrawState {
     /// Buyers can enter.
@@ -25,12 +28,8 @@ pub enum DrawState {
 
 impl DrawState {
     /// Returns the name in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Collecting => "collecting",
-            Self::Frozen => "frozen",
-            Self::Drawn => "drawn",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

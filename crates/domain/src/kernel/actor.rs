@@ -1,10 +1,13 @@
 //! Actors, roles and permissions.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use super::id::{ApiKeyId, SessionId, UserId};
 
 /// A caller's role, which limits what they may do.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Role {
     /// A customer, who buys from the shop.
@@ -19,13 +22,8 @@ pub enum Role {
 
 impl Role {
     /// Returns the role's name in tokens and in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Customer => "customer",
-            Self::Support => "support",
-            Self::Operator => "operator",
-            Self::Admin => "admin",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 
     /// Parses a role's name, such as `admin`. Returns `None` for an unknown name.

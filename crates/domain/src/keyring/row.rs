@@ -1,6 +1,7 @@
 //! The keyring's row. It is absent until the cluster's first start has completed.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::email_code::row::PROOF_LIFE_MS;
 use crate::kernel::row::{Row, TableId, stamped};
@@ -13,6 +14,8 @@ pub(crate) const MASTER_VERSIONS_MAX: usize = 256;
 pub(crate) const CLUSTER_KEYS_MAX: usize = 64;
 
 /// What a version of the master key is used for.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum MasterState {
     /// The version is used only to verify and decrypt.
@@ -25,12 +28,8 @@ pub enum MasterState {
 
 impl MasterState {
     /// Returns the name in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Known => "known",
-            Self::Active => "active",
-            Self::Retired => "retired",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 
@@ -55,6 +54,8 @@ pub fn short_check(check: &[u8; 32]) -> String {
 }
 
 /// What a key of the cluster is for.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Purpose {
     /// Hashes requests, so that a retry can be compared with the first request under its
@@ -89,16 +90,8 @@ impl Purpose {
     ];
 
     /// Returns the name that identifies the purpose when a key is wrapped.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::RequestFingerprint => "request_fingerprint",
-            Self::AccessToken => "access_token",
-            Self::RefreshToken => "refresh_token",
-            Self::EmailCode => "email_code",
-            Self::EmailIndex => "email_index",
-            Self::AuditReason => "audit_reason",
-            Self::WebhookSecret => "webhook_secret",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 
     /// Returns whether keys for this purpose are ever rotated.
@@ -139,6 +132,8 @@ pub struct ClusterKey {
 }
 
 /// The state of a cluster key. A key goes through these in order, and is then removed.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum KeyState {
     /// The key is not used yet, so that every node has time to learn it.
@@ -151,12 +146,8 @@ pub enum KeyState {
 
 impl KeyState {
     /// Returns the name in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Next => "next",
-            Self::Active => "active",
-            Self::Retiring => "retiring",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -1,6 +1,7 @@
 //! An order: units set aside for one customer until they are paid for or the order expires.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use super::number::OrderNumber;
 use super::statement::{CancellationRequest, Withdrawal, WithdrawalPeriod};
@@ -21,6 +22,8 @@ use crate::seeded::values as seeded;
 use crate::stock::row::PoolId;
 
 /// The status of an order.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Debug, Serialize, Deserialize)]
 pub enum Status {
     /// The order awaits payment, and its units are set aside until `pay_by`.
@@ -62,19 +65,8 @@ impl Status {
     ];
 
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::PaymentPending => "payment_pending",
-            Self::Paid => "paid",
-            Self::Shipping => "shipping",
-            Self::Delivered => "delivered",
-            Self::ReturnRequested => "return_requested",
-            Self::PaymentFailed => "payment_failed",
-            Self::Expired => "expired",
-            Self::Confirmed => "confirmed",
-            Self::Canceled => "canceled",
-            Self::Returned => "returned",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 
     /// Returns whether the order has ended. Only a `Confirmed` order can be reopened, which happens when
@@ -438,6 +430,8 @@ optional_fields! {
 }
 
 /// Why an order needs the attention of staff. From level 4 on.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Concern {
     /// Staff must accept or reject the buyer's withdrawal from the contract.
@@ -481,15 +475,8 @@ impl Concern {
     }
 
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Withdrawal => "withdrawal",
-            Self::LabelOutdated => "label_outdated",
-            Self::CalledOff => "called_off",
-            Self::RefundHeld => "refund_held",
-            Self::CancellationRequested => "cancellation_requested",
-            Self::Postponed => "postponed",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -1,6 +1,7 @@
 //! A buyer's withdrawals from the contract and their request to cancel, as stored in the order.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::text::BuyerText;
 use crate::kernel::value::{Millis, Sealed};
@@ -37,6 +38,8 @@ pub struct Withdrawal {
 }
 
 /// The immediate effect of a withdrawal on its order.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum WithdrawalEffect {
     /// The withdrawal canceled the order, which was unpaid.
@@ -51,13 +54,8 @@ pub enum WithdrawalEffect {
 
 impl WithdrawalEffect {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Canceled => "canceled",
-            Self::Refunded => "refunded",
-            Self::ReturnRequested => "return_requested",
-            Self::WithStaff => "with_staff",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -5,6 +5,7 @@
 //! recorded as a capture that is owed back to the buyer.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::text::BuyerText;
 use crate::kernel::value::Millis;
@@ -44,6 +45,8 @@ pub struct Transfer {
 }
 
 /// The status of a transfer.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum TransferStatus {
     /// Staff recorded the bank transfer as received.
@@ -56,12 +59,8 @@ pub enum TransferStatus {
 
 impl TransferStatus {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Received => "received",
-            Self::Reversed => "reversed",
-            Self::CarriedOver => "carried_over",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -1,6 +1,7 @@
 //! Refunds, disputes, reviews, and charges as a provider reports them.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::id::RefundId;
 use crate::kernel::text::BuyerText;
@@ -51,6 +52,8 @@ impl RefundEntry {
 
 /// The status of a refund. It only moves forward, in the order of these variants. Even a refund that has
 /// succeeded may fail later.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum RefundStatus {
     /// Neither the provider nor staff have confirmed the refund yet.
@@ -63,12 +66,8 @@ pub enum RefundStatus {
 
 impl RefundStatus {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Pending => "pending",
-            Self::Succeeded => "succeeded",
-            Self::Failed => "failed",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 
@@ -136,6 +135,8 @@ impl From<Dispute> for DisputeCase {
 }
 
 /// The status of a dispute, from the shop's point of view.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum DisputeStatus {
     /// The dispute has not been decided yet.
@@ -148,16 +149,14 @@ pub enum DisputeStatus {
 
 impl DisputeStatus {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Open => "open",
-            Self::Won => "won",
-            Self::Lost => "lost",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 
 /// Why staff must review a payment before its order is shipped.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Review {
     /// A refund failed.
@@ -189,23 +188,14 @@ pub enum Review {
 
 impl Review {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::RefundFailed => "refund_failed",
-            Self::RefundedAtProvider => "refunded_at_provider",
-            Self::Disputed => "disputed",
-            Self::PaidLate => "paid_late",
-            Self::ClosedElsewhere => "closed_elsewhere",
-            Self::AddressDiffers => "address_differs",
-            Self::TotalDiffers => "total_differs",
-            Self::UnpaidElsewhere => "unpaid_elsewhere",
-            Self::AwaitingCapture => "awaiting_capture",
-            Self::PaymentInterrupted => "payment_interrupted",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 
 /// Why a provider will never take a payment.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Unpayable {
     /// The amount is below the provider's minimum.
@@ -218,12 +208,8 @@ pub enum Unpayable {
 
 impl Unpayable {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::AmountTooSmall => "amount_too_small",
-            Self::AmountTooLarge => "amount_too_large",
-            Self::CurrencyNotSupported => "currency_not_supported",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use super::balance::Balance;
 use super::facts::{
@@ -53,6 +54,8 @@ pub enum PaymentStatus {
 }
 
 /// A payment provider.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Provider {
     /// Built in, for development and tests: no money moves.
@@ -80,13 +83,8 @@ impl Provider {
     }
 
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Sandbox => "sandbox",
-            Self::Toss => "toss",
-            Self::Stripe => "stripe",
-            Self::External => "external",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 
     /// Returns whether `provider_ref` is acceptable as this provider's id for money that it has taken.

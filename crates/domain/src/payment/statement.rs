@@ -8,6 +8,7 @@
 use std::sync::Arc;
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use super::command::TransferAdd;
 use super::statement_line::StatementLine;
@@ -75,6 +76,8 @@ pub enum Purpose {
 }
 
 /// Why a bank statement's line cannot be applied to an order in the requested way.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug)]
 pub enum Obstacle {
     /// The order is in another currency.
@@ -100,17 +103,8 @@ pub enum Obstacle {
 
 impl Obstacle {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::OtherCurrency => "other_currency",
-            Self::SameAmount => "same_amount",
-            Self::SimilarLine => "similar_line",
-            Self::Paid => "paid",
-            Self::Ended => "ended",
-            Self::Unpaid => "unpaid",
-            Self::NoAddress => "no_address",
-            Self::AmountDiffers => "amount_differs",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

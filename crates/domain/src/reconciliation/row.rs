@@ -1,6 +1,7 @@
 //! The reconciliation of one day with one provider.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::id::PaymentId;
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes, stamped};
@@ -13,6 +14,8 @@ pub const FINDINGS_MAX: usize = 100;
 const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
 
 /// How the transaction list of a provider differs from an order.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Difference {
     /// The provider took money that the order had no record of. The capture has been recorded, so
@@ -32,15 +35,8 @@ pub enum Difference {
 
 impl Difference {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::CaptureMissingHere => "capture_missing_here",
-            Self::CaptureMissingThere => "capture_missing_there",
-            Self::AmountDiffers => "amount_differs",
-            Self::RefundedThere => "refunded_there",
-            Self::RefundMissingThere => "refund_missing_there",
-            Self::UnknownOrder => "unknown_order",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -1,6 +1,7 @@
 //! Transactions: each movement of money that counts towards the shop's revenue, from level 4 on.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::id::{OrderId, RefundId};
 use crate::kernel::row::{Row, TableId};
@@ -41,6 +42,8 @@ pub struct Transaction {
 }
 
 /// The kind of a transaction.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum TransactionKind {
     /// Money was received.
@@ -59,14 +62,8 @@ pub enum TransactionKind {
 
 impl TransactionKind {
     /// Returns the string that stands for this kind of transaction in exports.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Payment => "payment",
-            Self::Refund => "refund",
-            Self::Chargeback => "chargeback",
-            Self::Reversal => "reversal",
-            Self::Correction => "correction",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

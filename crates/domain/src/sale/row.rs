@@ -2,6 +2,7 @@
 //! limit.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use super::admission::Admission;
 use crate::kernel::date::Date;
@@ -120,6 +121,8 @@ optional_fields! {
 }
 
 /// Something about a sale that its seller has probably not intended.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Warning {
     /// The winners of the sale's draw have less than an hour to pay.
@@ -146,18 +149,8 @@ pub enum Warning {
 
 impl Warning {
     /// Returns the string that stands for this warning in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::DrawPayTime => "draw_pay_time",
-            Self::TransferTime => "transfer_time",
-            Self::GeneralStock => "general_stock",
-            Self::OtherSale => "other_sale",
-            Self::VariantWithoutUnits => "variant_without_units",
-            Self::NoUnits => "no_units",
-            Self::DrawWithoutEntries => "draw_without_entries",
-            Self::ShipsFromPast => "ships_from_past",
-            Self::LastSalePreOrder => "last_sale_pre_order",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -1,6 +1,7 @@
 //! The unit counts of a stock pool (a product's or a sale's units), and the movements that change them.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId};
 use crate::kernel::key::{Key, KeyPart};
@@ -103,6 +104,8 @@ pub enum UnitState {
 }
 
 /// Why units moved.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum Reason {
     /// Staff add available units to the stock.
@@ -153,21 +156,8 @@ impl Reason {
     }
 
     /// Returns this reason's name in listings of the stock ledger, such as `stock_in`.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::StockIn => "stock_in",
-            Self::StockOut => "stock_out",
-            Self::Scrap => "scrap",
-            Self::Unscrap => "unscrap",
-            Self::Allot => "allot",
-            Self::Leftover => "leftover",
-            Self::Hold => "hold",
-            Self::Pay => "pay",
-            Self::Release => "release",
-            Self::Cancel => "cancel",
-            Self::Restock => "restock",
-            Self::ReturnScrap => "return_scrap",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

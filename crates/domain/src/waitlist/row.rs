@@ -1,6 +1,7 @@
 //! A waitlist entry.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::draw::row::Lot;
 use crate::kernel::id::{AddressId, OrderId, SaleId, UserId, WaitlistEntryId};
@@ -41,6 +42,8 @@ impl EntryStatus {
 }
 
 /// Why a waitlist entry ended without becoming an order.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum EntryEnd {
     /// The customer left the waitlist.
@@ -66,18 +69,8 @@ pub enum EntryEnd {
 
 impl EntryEnd {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::ByCustomer => "by_customer",
-            Self::Bought => "bought",
-            Self::SaleClosed => "sale_closed",
-            Self::UserBlocked => "user_blocked",
-            Self::AlreadyHolding => "already_holding",
-            Self::TooManyPendingOrders => "too_many_pending_orders",
-            Self::LimitReached => "limit_reached",
-            Self::NotOrderable => "not_orderable",
-            Self::RemovedByShop => "removed_by_shop",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -4,6 +4,7 @@
 //! the row's version, and edits by staff would fail their version check.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::journal::event::EventPosition;
 use crate::kernel::id::{EventId, WebhookId};
@@ -34,6 +35,8 @@ pub struct Webhook {
 }
 
 /// Who or what disabled a webhook.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum DisabledBy {
     /// Staff disabled the webhook.
@@ -46,12 +49,8 @@ pub enum DisabledBy {
 
 impl DisabledBy {
     /// Returns the string that stands for this variant in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Staff => "staff",
-            Self::Failures => "failures",
-            Self::Gone => "gone",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -107,3 +107,4 @@ mod waitlist_turns;
 mod webhooks;
 mod wishlist;
 mod withdrawal_by_code;
+mod words;

@@ -37,7 +37,7 @@ pub(crate) fn unwrap(keys: &Keys, key: &ClusterKey) -> Option<[u8; 32]> {
 }
 
 /// Returns the associated data that binds a wrapped cluster key to its purpose and number.
-const fn cluster_key(purpose: Purpose, number: &[u8; 4]) -> [&[u8]; 3] {
+fn cluster_key(purpose: Purpose, number: &[u8; 4]) -> [&[u8]; 3] {
     [b"cluster_key", purpose.as_str().as_bytes(), number]
 }
 

@@ -3,6 +3,7 @@
 //! calls them acts.
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::id::SaleId;
 use crate::kernel::row::{Row, TableId};
@@ -15,6 +16,8 @@ use crate::kernel::version::Versioned;
 const ACTS_MAX: usize = 100;
 
 /// The kind of a staff intervention in a draw. `docs/reference/draws.md` defines each kind.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Serialize, Deserialize)]
 pub enum ActKind {
     /// The sale was paused at its opening or later, or its product was not on offer.
@@ -45,20 +48,8 @@ pub enum ActKind {
 
 impl ActKind {
     /// Returns the name in the API.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Pause => "pause",
-            Self::Closing => "closing",
-            Self::UnitsWithdrawn => "units_withdrawn",
-            Self::UnitsHeldBack => "units_held_back",
-            Self::UnitsTakenBack => "units_taken_back",
-            Self::Terms => "terms",
-            Self::Item => "item",
-            Self::Shipping => "shipping",
-            Self::Settings => "settings",
-            Self::Order => "order",
-            Self::Account => "account",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 

@@ -23,8 +23,6 @@ use crate::view::RowSource;
 use crate::view::View as _;
 use crate::waitlist::queue;
 
-const REMOVED: &str = PlaceStatus::RemovedByShop.as_str();
-
 /// Dry-runs a command to predict whether draw reports would show it as a staff intervention, either now
 /// or when the affected entrant's turn comes. Returns each affected sale together with the field of its
 /// report that would show the intervention.
@@ -51,7 +49,10 @@ pub fn interventions(
         let undoes_orders = grows(|it| (it.state == ReportState::CalledOff).into())
             && (now.count(PlaceStatus::Holding), now.count(PlaceStatus::Paid)) != (0, 0);
         let fields = [
-            (REMOVED, undoes_orders || grows(|it| it.count(PlaceStatus::RemovedByShop).into())),
+            (
+                PlaceStatus::RemovedByShop.as_str(),
+                undoes_orders || grows(|it| it.count(PlaceStatus::RemovedByShop).into()),
+            ),
             ("past_entrants", grows(|it| it.units.past_entrants)),
             ("changes", before.map_or(0, |it| it.changes.len()) < now.changes.len()),
         ];
@@ -63,14 +64,14 @@ pub fn interventions(
     let blocked = written::<DrawPlace>(&changes).filter(|(before, now)| {
         now.is_blocked_by_staff && !before.is_some_and(|it| it.is_blocked_by_staff)
     });
-    found.extend(blocked.map(|(_, place)| (place.sale, REMOVED)));
+    found.extend(blocked.map(|(_, place)| (place.sale, PlaceStatus::RemovedByShop.as_str())));
     let early = written::<EarlyStatus>(&changes).filter(|(_, now)| now.fate != PlaceStatus::Left);
-    found.extend(early.map(|(_, early)| (early.sale, REMOVED)));
+    found.extend(early.map(|(_, early)| (early.sale, PlaceStatus::RemovedByShop.as_str())));
     for (before, user) in written::<User>(&changes) {
         if user.status == UserStatus::Blocked && before.is_none_or(User::is_active) {
             for entry in queue::own(&mut Draft::new(view, stamp), user.id) {
                 if let (PoolId::Sale(sale), Some(_)) = (entry.pool, entry.lot) {
-                    found.insert((sale, REMOVED));
+                    found.insert((sale, PlaceStatus::RemovedByShop.as_str()));
                 }
             }
         }

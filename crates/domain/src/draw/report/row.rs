@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 
 use serde::{Deserialize, Serialize};
+use strum::{IntoStaticStr, VariantNames};
 
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::row::{IndexKind, IndexRows, Row, TableId, indexes};
@@ -115,6 +116,8 @@ impl Units {
 }
 
 /// What became of one entrant of a draw, after their turn came.
+#[derive(IntoStaticStr, VariantNames)]
+#[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum PlaceStatus {
     /// The entrant has an unpaid order.
@@ -147,16 +150,8 @@ impl PlaceStatus {
 
     /// Returns the status's name in the API. The name is also hashed into the Merkle root of the draw's
     /// results.
-    pub const fn as_str(self) -> &'static str {
-        match self {
-            Self::Holding => "holding",
-            Self::Paid => "paid",
-            Self::Unpaid => "unpaid",
-            Self::Left => "left",
-            Self::OverLimit => "over_limit",
-            Self::Waiting => "waiting",
-            Self::RemovedByShop => "removed_by_shop",
-        }
+    pub fn as_str(self) -> &'static str {
+        self.into()
     }
 }
 
