@@ -261,6 +261,9 @@ impl From<Failure> for Problem {
             FailureReason::Overloaded => Self::new(Code::Overloaded),
             FailureReason::HashMismatch => Self::new(Code::NoQuorum)
                 .detail("Writes are stopped, because the data of the nodes differs."),
+            FailureReason::BelowFloor(why) => {
+                Self::new(Code::NoQuorum).detail(format!("Writes are stopped, because {why}."))
+            }
             FailureReason::RuleFailed => {
                 Self::new(Code::Internal).detail("The request ran into a bug, and was skipped.")
             }

@@ -3,8 +3,6 @@
 
 use std::sync::{Arc, OnceLock};
 
-use firstcome_domain::Feature;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::{RowSource, View as _};
 use firstcome_storage::cipher::{Cipher, Encryption};
@@ -31,17 +29,8 @@ impl CipherSlot {
     /// Returns the cipher and active key version for encrypting backups and log archive files. Fails if
     /// encryption is required but no cipher is set yet.
     ///
-    /// Returns `None` if the files are to stay unencrypted, which has two causes. While the cluster uses
-    /// feature level 1, the previous release must be able to read them. And a new shop's state (`rows`)
-    /// has no encryption keys until it stores its keyring, which is its first write.
-    pub(crate) fn encryption(
-        &self,
-        rows: &dyn RowSource,
-        level: Level,
-    ) -> Result<Option<Encryption>, NoKeysYet> {
-        if !level.has(Feature::EncryptedBackups) {
-            return Ok(None);
-        }
+    /// Returns `None` for a new shop, which has no keys until its first write stores the keyring.
+    pub(crate) fn encryption(&self, rows: &dyn RowSource) -> Result<Option<Encryption>, NoKeysYet> {
         let keyring = rows.get::<Keyring>(());
         let Some(version) = keyring.and_then(|it| Some(it.active()?.number)) else {
             return Ok(None);

@@ -64,14 +64,14 @@ impl Links {
     }
 
     /// Records that a member was just heard from, and stores the health report (`vitals`) that it
-    /// sent. `None` clears its previous report.
-    pub(crate) fn record_contact(&self, id: u64, vitals: Option<Vitals>) {
+    /// sent.
+    pub(crate) fn record_contact(&self, id: u64, vitals: Vitals) {
         let now = Instant::now();
         let mut peers = self.peers.lock();
         let peer = peers.entry(id).or_default();
         let unbroken = peer.heard.filter(|(_, last)| now - *last < self.silence_max);
         peer.heard = Some((unbroken.map_or(now, |(first, _)| first), now));
-        peer.vitals = vitals;
+        peer.vitals = Some(vitals);
     }
 
     /// Records an answered ping: marks this channel to the member as unblocked, and stores the
@@ -250,7 +250,7 @@ mod tests {
         assert_eq!(links.record_pong(2, PingChannel::Control, Duration::ZERO), None);
         let mut heard = Vec::new();
         for _ in 0..4 {
-            links.record_contact(2, Some(Vitals::default()));
+            links.record_contact(2, Vitals::default());
             heard.push(links.own()[&2].is_heard);
             tokio::time::advance(PATIENCE / 4).await;
         }

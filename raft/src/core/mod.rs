@@ -228,6 +228,17 @@ impl Core {
         self.wait_index(index, limit).await
     }
 
+    /// Waits until this node has applied a feature level at which it sells.
+    pub(crate) async fn floor_reached(&self) {
+        loop {
+            let advanced = self.applied.advanced();
+            if !self.is_below_floor() {
+                return;
+            }
+            advanced.await;
+        }
+    }
+
     /// Sleeps until the node's uptime is the next multiple of `period`. Periodic tasks that use this
     /// wake up together, which matters because wake-ups are most of an idle node's CPU use.
     pub(crate) async fn next_period(&self, period: Duration) {

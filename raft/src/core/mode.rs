@@ -47,6 +47,14 @@ impl Core {
                 self.awaits_first_level.load(Ordering::Acquire)
                     && self.leadership.leader().is_some()
             }
+            // Stale data stays at its level, and admins must still reach the shop. A new cluster and
+            // an empty node have other modes.
+            Mode::BelowFloor => {
+                self.is_below_floor()
+                    && !self.health.is_stale()
+                    && !self.awaits_first_level.load(Ordering::Acquire)
+                    && self.applied.get() > 0
+            }
             Mode::Repairing => self.health.awaits_vote() && !self.has_vote(),
             Mode::Stale => self.health.is_stale(),
             Mode::OnHold => self.read(|rows| self.application.is_on_hold(rows)).unwrap_or(true),
@@ -70,6 +78,12 @@ impl Core {
             Mode::Lagging => &format!("{} decided entries are not applied yet", self.unapplied()),
             Mode::CatchingUp => "it has not caught up with the leader yet",
             Mode::Forming => "a new cluster starts once all its nodes answer",
+            Mode::BelowFloor => &format!(
+                "the shop is at feature level {}, and this release sells only from level {} on{}",
+                self.state.level().0,
+                self.options.levels.start().0,
+                self.health.raise_waits_for.lock().as_ref().map_or_default(|it| format!(": {it}")),
+            ),
             Mode::Repairing if self.health.awaited_vote() == Some(AwaitedVote::First) => {
                 "it is not a voter yet"
             }
@@ -81,6 +95,11 @@ impl Core {
             Mode::Unconfirmed => "the bucket has not answered yet",
         };
         text.to_owned()
+    }
+
+    /// Returns whether the feature level that this node has applied is too old for it to sell.
+    pub(crate) fn is_below_floor(&self) -> bool {
+        self.state.level() < *self.options.levels.start()
     }
 
     /// Builds the health report that this node sends with its pings: readiness, log indexes and

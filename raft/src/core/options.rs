@@ -1,6 +1,7 @@
 //! The options of a node.
 
 use std::net::SocketAddr;
+use std::ops::RangeInclusive;
 use std::path::PathBuf;
 use std::sync::Arc;
 use std::time::Duration;
@@ -113,6 +114,8 @@ pub struct Options {
     pub forms_or_joins: bool,
     /// The feature level at which a new cluster starts, provided that all its nodes support that level.
     pub first_level: Level,
+    /// The feature levels at which this node sells. Tests change it to stand in for another release.
+    pub levels: RangeInclusive<Level>,
     /// Whether a node that is its cluster's only member waits at startup until the application has
     /// checked that the node is not a clone of a host that is still running. See
     /// [`crate::Node::end_original_search`].
@@ -215,6 +218,7 @@ impl Options {
             bootstrap: false,
             forms_or_joins: false,
             first_level: Level::KNOWN,
+            levels: Level::FLOOR..=Level::KNOWN,
             awaits_original_search: false,
             join: None,
             promote_after: Duration::from_secs(10),

@@ -15,7 +15,6 @@ use tokio::time::Instant;
 
 use super::situation::{Fault, Situation};
 use crate::core::Core;
-use crate::interface::vitals::{Link, Vitals};
 use crate::membership::admin;
 use crate::monitor::progress::PERIOD;
 use crate::network::protocol::{Request, TransferRequest};
@@ -105,13 +104,7 @@ fn situation(core: &Core) -> Situation {
     let seen = core.membership();
     let mut vitals = BTreeMap::from([(core.id(), core.vitals())]);
     for id in seen.voter_ids().filter(|id| core.links.is_heard(*id)) {
-        // A member on an older release sends no health report (vitals). Assume that it can lead and that
-        // it hears every voter.
-        let mut told = core.links.vitals(id).unwrap_or_else(|| {
-            let heard = Link { is_heard: true, ..Link::default() };
-            let links = seen.voter_ids().map(|to| (to, heard)).collect();
-            Vitals { may_lead: true, links, ..Vitals::default() }
-        });
+        let Some(mut told) = core.links.vitals(id) else { continue };
         // A follower's reported last log index arrives only with pings, so on a busy leader it always
         // lags behind the commit index, and no follower would qualify as a successor. Use the index that
         // the follower has acknowledged through replication if that is higher.

@@ -36,7 +36,7 @@ pub(crate) fn forwarded(command: Bytes) -> Bytes {
         return command;
     }
     match codec::decode_command(&command) {
-        Ok(decoded) => codec::encode_command(&Command { receipt: None, ..decoded }, Level::FIRST),
+        Ok(decoded) => codec::encode_command(&Command { receipt: None, ..decoded }, Level::FLOOR),
         Err(_) => command,
     }
 }

@@ -56,8 +56,8 @@ async fn record_failure(core: &Core) -> bool {
         // Save the damage record first. Unlike a corrupt file, the other kinds of damage may leave no
         // trace that the next start could detect.
         save(&core.options, &record);
-        // Also mark the node as diverged in its identity file. That keeps earlier releases from
-        // restarting it, since they do not read the damage record.
+        // Also mark the node as diverged in its identity file. It then stays out even if the
+        // damage record could not be saved.
         core.forbid_restart(IdentityState::Diverged);
     }
     core.quarantine().await;

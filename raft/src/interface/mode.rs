@@ -29,6 +29,8 @@ pub enum Mode {
     CatchingUp,
     /// The node belongs to a new cluster that is still waiting for some of its nodes.
     Forming,
+    /// The data's feature level is too old for this release to sell, and has yet to be raised.
+    BelowFloor,
     /// The node has joined, for the first time or after a repair, and is waiting to become a voter.
     Repairing,
     /// The node has found that newer data of the shop exists elsewhere.
@@ -71,7 +73,7 @@ pub enum Activity {
 
 impl Mode {
     /// Every mode, in the order in which `/readyz` names them.
-    pub const ALL: [Self; 14] = [
+    pub const ALL: [Self; 15] = [
         Self::Stopping,
         Self::Drained,
         Self::Quarantined,
@@ -80,6 +82,7 @@ impl Mode {
         Self::Lagging,
         Self::CatchingUp,
         Self::Forming,
+        Self::BelowFloor,
         Self::Repairing,
         Self::Stale,
         Self::OnHold,
@@ -115,6 +118,7 @@ impl Mode {
             // pauses sales and timers instead, so that every node gets the same result from applying a
             // log entry.
             Self::OnHold => &[RunEffects, DeleteBackups],
+            Self::BelowFloor => &[TakeTraffic, Write, RunTimers, RunEffects, DeleteBackups],
             Self::Disputed => &[Write],
             Self::Comparing => &[RunTimers, RunEffects],
             Self::Unconfirmed => &[RefundUnasked],

@@ -22,6 +22,8 @@ pub enum FailureReason {
     DiskLow,
     /// The state hashes of the voters differ, and none has a majority.
     HashMismatch,
+    /// The shop's feature level is too old for this release. The text says for whom the raise waits.
+    BelowFloor(String),
     /// The command ran into a bug in the business logic, and was skipped.
     RuleFailed,
     /// This node is shutting down or draining.

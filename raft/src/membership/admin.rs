@@ -91,7 +91,7 @@ async fn forward(core: &Core, leader: u64, request: AdminRequest) -> Result<u64,
         Ok(Response::Admin(value)) => Ok(value),
         Ok(Response::Failed(failed)) => Err(failed),
         Ok(_) | Err(CallError::Lost) => Err(PeerError::Unknown),
-        Err(CallError::NotSent | CallError::Unsupported) => Err(PeerError::NotLeader),
+        Err(CallError::NotSent) => Err(PeerError::NotLeader),
     }
 }
 
@@ -136,8 +136,11 @@ enum Initiator {
 /// Records an automatic membership change in the audit log. This happens before the change is made, so
 /// that the audit log misses none.
 pub(crate) async fn audit(core: &Arc<Core>, change: AutomaticChange) -> Result<(), PeerError> {
-    let is_available = |it: &_| command::unavailable(it, core.state.level()).is_none();
-    let Some(command) = core.application.audit(change).filter(is_available) else { return Ok(()) };
+    let Some(command) = core.application.audit(change) else { return Ok(()) };
+    // Members also change below the floor, where the audit log may lack this kind of entry.
+    if command::unavailable(&command, core.state.level()).is_some() {
+        return Ok(());
+    }
     propose::propose_with_retries(core, &command).await.map(drop).map_err(|_| PeerError::NoQuorum)
 }
 

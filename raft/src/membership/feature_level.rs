@@ -4,8 +4,8 @@
 //! The level is raised by ordinary log entries, so a node of an earlier release that is added later
 //! stops when it reaches them. Each initial member has the target level in its `node.json`, so whichever
 //! of them leads after a crash can finish raising it, and accepts no other command until then. A data
-//! directory created by an earlier release or by a restore has no target level, and only an operator can
-//! raise the level of such a cluster.
+//! directory created by an earlier release or by a restore has no target level. Such a cluster is raised
+//! only [to the floor](super::floor), and an operator does the rest.
 
 use std::sync::Arc;
 use std::sync::atomic::Ordering;

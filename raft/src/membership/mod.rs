@@ -6,5 +6,6 @@ pub(crate) mod bootstrap;
 pub(crate) mod clone_check;
 pub(crate) mod discovery;
 pub(crate) mod feature_level;
+pub(crate) mod floor;
 pub(crate) mod founders;
 pub(crate) mod promotion;

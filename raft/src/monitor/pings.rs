@@ -17,7 +17,7 @@ use crate::core::Core;
 use crate::core::links::PingChannel;
 use crate::interface::vitals::LinkState;
 use crate::network::protocol::{Request, Response};
-use crate::network::rpc::{CallError, RpcClient};
+use crate::network::rpc::RpcClient;
 
 const PING_PERIOD: Duration = Duration::from_millis(500);
 const PROBE_PERIOD: Duration = Duration::from_secs(2);
@@ -113,8 +113,7 @@ async fn probe(core: &Core, id: u64) -> Option<()> {
 }
 
 /// Pings a member to exchange health reports, and returns whether it responded within `limit`. `padding`
-/// enlarges the request. On a response, records the contact and the member's report in `core.links`. If
-/// the member runs an older release that does not support pings, sends it a clock request instead.
+/// enlarges the request. On a response, records the contact and the member's report in `core.links`.
 pub(crate) async fn ping(
     core: &Core,
     id: u64,
@@ -123,12 +122,7 @@ pub(crate) async fn ping(
     limit: Duration,
 ) -> bool {
     let request = Request::Ping { vitals: core.vitals(), padding: Bytes::from_static(padding) };
-    let vitals = match client.call(request, limit).await {
-        Ok(Response::Pong(vitals)) => Some(vitals),
-        // The peer's release is too old to support pings, so test the link with a clock request.
-        Err(CallError::Unsupported) if client.call(Request::Clock, limit).await.is_ok() => None,
-        Ok(_) | Err(_) => return false,
-    };
+    let Ok(Response::Pong(vitals)) = client.call(request, limit).await else { return false };
     core.links.record_contact(id, vitals);
     true
 }

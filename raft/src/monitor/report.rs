@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::collections::BTreeSet;
 use std::time::Duration;
 
-use firstcome_domain::kernel::version::{Level, RELEASE};
+use firstcome_domain::kernel::version::RELEASE;
 use futures_util::future::join_all;
 use openraft::Instant as _;
 use openraft::async_runtime::WatchReceiver as _;
@@ -45,7 +45,7 @@ pub(crate) fn local(core: &Core) -> NodeReport {
     let sync_time = core.health.sync_time();
     NodeReport {
         release: RELEASE.to_owned(),
-        level_max: Level::KNOWN.0,
+        level_max: core.options.levels.end().0,
         applied: core.applied.get(),
         last,
         heard,

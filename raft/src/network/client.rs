@@ -101,9 +101,7 @@ impl PeerNetwork {
     fn failed(&self, error: CallError, action: RPCTypes) -> RpcError {
         match error {
             CallError::Lost => self.timeout(action),
-            CallError::NotSent | CallError::Unsupported => {
-                unreachable(&io::ErrorKind::NotConnected.into())
-            }
+            CallError::NotSent => unreachable(&io::ErrorKind::NotConnected.into()),
         }
     }
 
@@ -112,16 +110,12 @@ impl PeerNetwork {
         control.call(request, self.rpc_timeout).await.map_err(|error| self.failed(error, action))
     }
 
-    /// Sends a heartbeat over the control connection. Returns `None` if the peer's release accepts
-    /// heartbeats only on an append connection.
-    async fn heartbeat(&self, append: &AppendRequest) -> Option<Result<AppendResult, RpcError>> {
-        let control = self.pool.control(self.target, &self.node);
+    /// Sends a heartbeat over the control connection.
+    async fn heartbeat(&self, append: &AppendRequest) -> Result<AppendResult, RpcError> {
         let request = Request::Heartbeat(AppendHeader::of(append));
-        match control.call(request, self.rpc_timeout).await {
-            Ok(Response::Heartbeat(reply)) => Some(reply.into_raft().ok_or_else(unexpected)),
-            Ok(_) => Some(Err(unexpected())),
-            Err(CallError::Unsupported) => None,
-            Err(error) => Some(Err(self.failed(error, RPCTypes::AppendEntries))),
+        match self.call(request, RPCTypes::AppendEntries).await? {
+            Response::Heartbeat(reply) => reply.into_raft().ok_or_else(unexpected),
+            _ => Err(unexpected()),
         }
     }
 
@@ -233,11 +227,11 @@ impl RaftNetworkV2<TypeConfig> for PeerNetwork {
             // Connect only once the first request arrives. openraft applies its retry backoff by
             // delaying the `input` stream, so connecting earlier would bypass the backoff.
             let Some(first) = input.next().await else { return Ok(stream::empty().boxed()) };
-            if self.is_for_heartbeats
-                && let Some(result) = self.heartbeat(&first).await
-                && (result.is_ok() || !armed(Bug::CommitWithoutQuorum))
-            {
-                return Ok(stream::iter([result]).boxed());
+            if self.is_for_heartbeats {
+                let result = self.heartbeat(&first).await;
+                if result.is_ok() || !armed(Bug::CommitWithoutQuorum) {
+                    return Ok(stream::iter([result]).boxed());
+                }
             }
             let vote = first.vote;
             let target = self.target;

@@ -17,7 +17,7 @@ use serde::de::DeserializeOwned;
 
 use super::frame::Frame;
 use super::incompatible::Incompatibility;
-use crate::network::protocol::{PROTOCOL, PROTOCOL_OLDEST};
+use crate::network::protocol::PROTOCOL;
 
 /// A node's software release, and the range of peer protocol versions that it supports.
 #[derive(Clone, PartialEq, Eq, Debug)]
@@ -31,7 +31,7 @@ impl PeerVersion {
     /// Returns this build's release and the range of protocol versions that it speaks.
     fn own() -> Self {
         let release = codec::RELEASE.to_owned();
-        Self { oldest: PROTOCOL_OLDEST, newest: PROTOCOL, release }
+        Self { oldest: PROTOCOL, newest: PROTOCOL, release }
     }
 
     const fn is_compatible_with(&self, other: &Self) -> bool {
@@ -64,11 +64,6 @@ impl<T> Handshake<T> {
         Self { version: PeerVersion::own(), value: Some(value) }
     }
 
-    /// Returns the newest protocol version that both this node and the handshake's sender support.
-    pub(crate) fn protocol(&self) -> u16 {
-        self.version.newest.min(PROTOCOL)
-    }
-
     /// Returns the payload if the two releases share a protocol; otherwise the incompatibility.
     pub(crate) fn into_payload(self) -> Result<T, Incompatibility> {
         let own = PeerVersion::own();
@@ -76,12 +71,6 @@ impl<T> Handshake<T> {
         self.value.ok_or_else(|| {
             Incompatibility::Release(format!("the peer is {version}, but this node is {own}"))
         })
-    }
-
-    /// Builds the handshake of a release that supports only version 1 of the peer protocol.
-    #[cfg(test)]
-    pub(crate) fn of_first_protocol(value: T) -> Self {
-        Self { value: Some(value), ..Self::foreign("0.3.0", 1) }
     }
 
     /// Builds a handshake without a payload, as from a `release` that speaks only `protocol`.
@@ -146,12 +135,19 @@ mod tests {
     }
 
     #[test]
+    fn a_handshake_of_release_0_5_0_is_refused() {
+        let mut older = Handshake::own(Welcome::Yes);
+        older.version = PeerVersion { oldest: 1, newest: 3, release: "0.5.0".to_owned() };
+        assert!(sent(&older).into_payload().is_err());
+    }
+
+    #[test]
     fn the_error_for_incompatible_protocols_names_both_releases() {
         let why = sent(&Handshake::foreign("7.8.9", 9)).into_payload().unwrap_err();
         let own = codec::RELEASE;
         let expected = format!(
             "the peer is release 7.8.9 (peer protocol 9), but this node is release {own} (peer \
-             protocols 1 to 4)"
+             protocol 4)"
         );
         assert_eq!(why.to_string(), expected);
     }

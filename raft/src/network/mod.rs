@@ -165,7 +165,6 @@ pub(crate) async fn send_hello(
     // In TLS 1.3, the connecting side learns only on this first read that the peer rejected its
     // certificate.
     let handshake: Handshake<Welcome> = reader.expect(limit).await.map_err(certificate::explain)?;
-    reader.protocol = handshake.protocol();
     Ok(handshake.into_payload()?)
 }
 
@@ -177,7 +176,6 @@ pub(crate) async fn accept_hello(
     limit: Duration,
 ) -> io::Result<Hello> {
     let handshake: Handshake<Hello> = reader.expect(limit).await?;
-    reader.protocol = handshake.protocol();
     match handshake.into_payload() {
         Ok(hello) => Ok(hello),
         Err(why) => {

@@ -19,18 +19,11 @@ use crate::interface::plan::MembershipChange;
 use crate::interface::status::{DiskReport, NodeReport};
 use crate::interface::vitals::Vitals;
 
-/// The newest peer protocol that this release speaks. Two nodes need one in common.
-///
-/// Protocol 2 adds [`Request::Heartbeat`], [`Request::Ping`], [`Request::Settings`] and
-/// [`AppendReply::ConflictWithHint`]. Protocol 3 adds [`Request::Conditions`]. Protocol 4 adds
-/// [`Welcome::Remembers`], [`Request::Position`], [`Request::Disk`] and [`BootstrapRequest::Repair`].
+/// The version of the peer protocol. The previous release speaks it too.
 pub(crate) const PROTOCOL: u16 = 4;
 
-/// The oldest protocol version that this release still supports.
-pub(crate) const PROTOCOL_OLDEST: u16 = 1;
-
 /// The text of [`BootstrapReply::Refused`] that ends a repair for good. After any other refusal, the
-/// damaged node retries. Release 0.6.0 retries after this one too.
+/// damaged node retries.
 pub(crate) const REMOVED_BY_OPERATOR: &str = "an operator has removed this node";
 
 /// The purpose of a peer connection. Each kind of traffic has its own connection, so that one kind never
@@ -164,15 +157,6 @@ impl From<type_config::AppendResult> for AppendReply {
 }
 
 impl AppendReply {
-    /// Downgrades the reply for a peer that speaks this protocol version: below version 2, a
-    /// conflict loses its hint.
-    pub(crate) fn for_protocol(self, protocol: u16) -> Self {
-        match self {
-            Self::ConflictWithHint(id, _) if protocol < 2 => Self::Conflict(id),
-            other => other,
-        }
-    }
-
     /// Converts the reply to openraft's append result; `None` if it says that the peer has stopped.
     pub(crate) fn into_raft(self) -> Option<type_config::AppendResult> {
         match self {
@@ -262,18 +246,6 @@ pub(crate) enum Request {
     /// [`crate::network::frame`].
     #[serde(skip)]
     Propose(Bytes),
-}
-
-impl Request {
-    /// Returns the lowest peer protocol version that supports this request.
-    pub(crate) const fn protocol(&self) -> u16 {
-        match self {
-            Self::Position(_) | Self::Disk => 4,
-            Self::Conditions => 3,
-            Self::Heartbeat(_) | Self::Ping { .. } | Self::Settings => 2,
-            _ => 1,
-        }
-    }
 }
 
 /// Membership and leadership requests, carried to the leader.

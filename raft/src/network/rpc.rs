@@ -36,8 +36,6 @@ pub(crate) enum CallError {
     NotSent,
     /// The request was sent, but it is unknown whether the peer executed it.
     Lost,
-    /// The request was never sent, because the peer's release does not support this kind of request.
-    Unsupported,
 }
 
 struct Call {
@@ -141,11 +139,10 @@ impl ConnectionTask {
         };
         let queue = &mut self.queue;
         let waiting = &mut self.waiting;
-        let protocol = reader.protocol;
         let silence_max = self.dialer.silence_max;
         let exchanging = async move {
             let gone = || io::Error::from(io::ErrorKind::BrokenPipe);
-            frames.try_send(batch(first, queue, waiting, next_id, protocol)).map_err(|_| gone())?;
+            frames.try_send(batch(first, queue, waiting, next_id)).map_err(|_| gone())?;
             let mut heard = Instant::now();
             loop {
                 let may_send = frames.capacity() > 0;
@@ -165,7 +162,7 @@ impl ConnectionTask {
                         if waiting.is_empty() {
                             heard = Instant::now();
                         }
-                        let frame = batch(call, queue, waiting, next_id, protocol);
+                        let frame = batch(call, queue, waiting, next_id);
                         frames.try_send(frame).map_err(|_| gone())?;
                     }
                     room = frames.reserve(), if !may_send => {
@@ -185,22 +182,19 @@ impl ConnectionTask {
 }
 
 /// Takes `first` and further queued calls, as many as fit in one frame, numbers their requests, and
-/// registers them in `waiting`. A call fails if the peer's protocol version does not support it. Calls
-/// that have timed out are dropped, so that a command whose caller has given up does not run later.
+/// registers them in `waiting`. Calls that have timed out are dropped, so that a command whose caller
+/// has given up does not run later.
 fn batch(
     first: Call,
     queue: &mut mpsc::UnboundedReceiver<Call>,
     waiting: &mut PendingCalls,
     next_id: &mut u64,
-    protocol: u16,
 ) -> Vec<(u64, Request)> {
     let mut batch = Vec::new();
     let mut bytes = 0;
     let mut next = Some(first);
     while let Some(call) = next.take() {
-        if call.request.protocol() > protocol {
-            drop(call.answer.send(Err(CallError::Unsupported)));
-        } else if !call.answer.is_closed() {
+        if !call.answer.is_closed() {
             *next_id += 1;
             bytes += if let Request::Propose(command) = &call.request { command.len() } else { 64 };
             waiting.insert(*next_id, call.answer);

@@ -11,7 +11,6 @@ use tokio_rustls::TlsStream;
 
 use super::frame::Frame;
 use super::invited;
-use super::protocol::PROTOCOL_OLDEST;
 use super::socket::TcpStream;
 use super::tls::{Authenticated, InvitationKey, MemberKey, PeerKeys};
 
@@ -74,8 +73,6 @@ pub(crate) struct FrameReader {
     /// The node id in the peer's certificate; `None` if the peer authenticated with the master key
     /// instead.
     pub(crate) certified: Option<u64>,
-    /// The newest protocol version that both ends support. It is known after the handshake.
-    pub(crate) protocol: u16,
 }
 
 /// The writing half of a connection.
@@ -87,12 +84,7 @@ pub(crate) struct FrameWriter {
 fn split((stream, certified): Authenticated) -> Connection {
     let (read, write) = tokio::io::split(stream);
     (
-        FrameReader {
-            half: read,
-            buffer: BytesMut::with_capacity(64 << 10),
-            certified,
-            protocol: PROTOCOL_OLDEST,
-        },
+        FrameReader { half: read, buffer: BytesMut::with_capacity(64 << 10), certified },
         FrameWriter { half: write, buffer: Vec::with_capacity(64 << 10) },
     )
 }

@@ -427,7 +427,7 @@ async fn a_flood_of_idle_connections_from_one_ip_address_does_not_block_other_ad
 
 /// A snapshot written by the `next` build, which simulates a later release, at a feature level that
 /// this release does not know.
-const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/level-8.hex");
+const LATER_SNAPSHOT: &str = include_str!("../../../storage/tests/golden/next/raised.hex");
 
 /// The node can never follow this leader, so it must not keep asking for the same snapshot.
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
@@ -449,7 +449,7 @@ async fn a_node_exits_when_it_receives_a_snapshot_from_a_newer_release() {
     writer.write_bytes(&chunk).await.unwrap();
     let (code, why) = tokio::time::timeout(DEADLINE, node.failed()).await.expect("it ends");
     assert_eq!(code, exit::IDENTITY, "{why}");
-    assert!(why.contains("0.7.0-next") && why.contains(codec::RELEASE), "{why}");
+    assert!(why.contains("-next") && why.contains(codec::RELEASE), "{why}");
     assert!(reader.read_bytes().await.unwrap().is_none(), "the connection is closed");
     node.shutdown().await;
 }

@@ -41,7 +41,6 @@ impl Node {
             else {
                 return Ok(None);
             };
-            // Release 0.6.0 knows neither writers nor digests, and would ignore a name that has one.
             if writer.is_some() {
                 name.writer = writer;
                 name.digest = Some(digest(&batch.entries));

@@ -64,7 +64,7 @@ use crate::interface::plan::MembershipChange;
 use crate::interface::result::{Failure, FailureReason, Reply, StartError, not_executed};
 use crate::interface::status::{ApplicationStatus, ClusterStatus, NodeHash};
 use crate::membership::{
-    admin, autopilot, bootstrap, clone_check, discovery, feature_level, founders, promotion,
+    admin, autopilot, bootstrap, clone_check, discovery, feature_level, floor, founders, promotion,
 };
 use crate::monitor::{hash_check, other_sellers, pings, progress, report};
 use crate::network::Dialer;
@@ -272,6 +272,7 @@ impl Node {
                 core.options.idle_threads.clone(),
             )),
             tokio::spawn(feature_level::run(Arc::clone(&core))),
+            tokio::spawn(floor::run(Arc::clone(&core))),
             tokio::spawn(outage::run(Arc::clone(&core))),
             tokio::spawn(disk_space::run(Arc::clone(&core))),
             tokio::spawn(scheduler::run(Arc::clone(&core))),
@@ -412,6 +413,16 @@ impl Node {
     /// Returns the feature level that this node has applied.
     pub fn level(&self) -> Level {
         self.core.state.level()
+    }
+
+    /// Waits until the shop's feature level is one at which this node sells. It then stays so.
+    pub fn floor_reached(&self) -> BoxFuture<'_, ()> {
+        Box::pin(self.core.floor_reached())
+    }
+
+    /// Waits as long for [`Self::floor_reached`] as a user's command would, and fails as it would.
+    pub fn require_floor(&self) -> BoxFuture<'_, Result<(), Failure>> {
+        Box::pin(propose::require_floor(&self.core))
     }
 
     /// Returns the index and the timestamp of the last log entry that this node has applied.
@@ -660,8 +671,8 @@ impl Node {
         backup::open(&self.core).await
     }
 
-    /// Gives the node the keys that encrypt its backups and its log archive. From feature level 2 on, it
-    /// writes neither without them.
+    /// Gives the node the keys that encrypt its backups and its log archive. It writes neither without
+    /// them.
     pub fn set_cipher(&self, cipher: Arc<dyn Cipher>) {
         self.core.cipher.set(cipher);
     }

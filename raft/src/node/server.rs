@@ -24,8 +24,8 @@ use crate::network::certificate::require_id;
 use crate::network::handshake::Handshake;
 use crate::network::listener::Listener;
 use crate::network::protocol::{
-    AdminRequest, AppendReply, BootstrapReply, BootstrapRequest, Channel, Hello, PROTOCOL,
-    PeerError, Request, Response, SnapshotHeader, VoteReply, Welcome,
+    AdminRequest, AppendReply, BootstrapReply, BootstrapRequest, Channel, Hello, PeerError,
+    Request, Response, SnapshotHeader, VoteReply, Welcome,
 };
 use crate::network::stale_leader::refuse_later_snapshot;
 use crate::network::stream::{Connection, FrameReader, FrameWriter};
@@ -98,13 +98,9 @@ async fn serve(core: Arc<Core>, connection: Connection) -> io::Result<()> {
         bootstrap::stop_if_formed_twice(&core, &hello).await;
         return Ok(());
     }
-    if reader.protocol >= 4 {
-        let welcome = Welcome::Remembers(core.memory.peer_state(hello.from));
-        writer.write_within(&Handshake::own(welcome), WRITE_MAX).await?;
-        core.memory.compare(hello.from, &reader.expect(HELLO_MAX).await?)?;
-    } else {
-        writer.write_within(&Handshake::own(welcome), WRITE_MAX).await?;
-    }
+    let welcome = Welcome::Remembers(core.memory.peer_state(hello.from));
+    writer.write_within(&Handshake::own(welcome), WRITE_MAX).await?;
+    core.memory.compare(hello.from, &reader.expect(HELLO_MAX).await?)?;
     let serving = serve_channel(&core, &hello, (reader, writer));
     let Some(id) = certified else { return serving.await };
     tokio::select! {
@@ -235,7 +231,6 @@ async fn serve_append(
     // Each append request holds semaphore permits for its bytes until its reply is written. This
     // channel keeps those permits, in the order of the requests.
     let (due, mut next_due) = mpsc::unbounded_channel();
-    let protocol = reader.protocol;
     let reading = async move {
         let mut backlog = Backlog::default();
         while let Some(append) = reader.read::<AppendRequest>().await? {
@@ -267,7 +262,7 @@ async fn serve_append(
                     if goes_on {
                         core.leadership.record_leader_contact();
                     }
-                    (AppendReply::from(result).for_protocol(protocol), goes_on)
+                    (AppendReply::from(result), goes_on)
                 }
                 Some(Err(_)) | None => (AppendReply::Stopped, false),
             };
@@ -401,7 +396,7 @@ async fn handle_request(core: &Arc<Core>, from: u64, request: Request) -> Respon
             Response::Heartbeat(result.map_or(AppendReply::Stopped, AppendReply::from))
         }
         Request::Ping { vitals, .. } => {
-            core.links.record_contact(from, Some(vitals));
+            core.links.record_contact(from, vitals);
             Response::Pong(core.vitals())
         }
         Request::Position(position) => {
@@ -493,12 +488,10 @@ async fn serve_snapshot(
     let replying = reply_to_snapshot(writer, limit / 4, reply, Arc::clone(&silence));
     let replying = tokio::spawn(replying);
     // A malformed snapshot stream only closes the connection. A disk error stops the node, and so does
-    // data in a format that only a later release can read. If the leader runs an earlier release,
-    // though, it cannot have written such data, so the snapshot must be damaged and is just discarded.
-    let may_be_later = reader.protocol == PROTOCOL;
+    // data in a format that only a later release can read.
     let refused = |error: firstcome_storage::Error| {
         use firstcome_storage::Error;
-        if matches!((&error, may_be_later), (Error::Io { .. }, _) | (Error::Foreign { .. }, true)) {
+        if matches!(error, Error::Io { .. } | Error::Foreign { .. }) {
             core.fatal.set_storage(&error);
         } else {
             tracing::warn!(%error, "a snapshot from the leader was discarded");

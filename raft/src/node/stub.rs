@@ -1,14 +1,15 @@
 //! A stub peer for tests: it accepts every request and does nothing.
 //!
 //! It takes part in bootstrap, grants every vote, acknowledges every append, reports that it is
-//! healthy, and accepts a leadership transfer without starting an election. It knows only the first
-//! protocol, so these tests also show that a node works with earlier releases.
+//! healthy, and accepts a leadership transfer without starting an election.
 
 use std::io;
+use std::path::PathBuf;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicU8, Ordering};
+use std::sync::atomic::{AtomicBool, AtomicU8, Ordering};
 use std::time::Duration;
 
+use firstcome_domain::kernel::version::Level;
 use firstcome_storage::Identity;
 use firstcome_storage::dir::IdentityState;
 use tempfile::TempDir;
@@ -19,6 +20,7 @@ use crate::core::options::Options;
 use crate::format::stored;
 use crate::format::type_config::AppendRequest;
 use crate::interface::status::NodeReport;
+use crate::interface::vitals::Vitals;
 use crate::network::handshake::Handshake;
 use crate::network::listener::Listener;
 use crate::network::protocol::{
@@ -63,9 +65,14 @@ pub(crate) async fn listener() -> Listener {
     Listener::bind("127.0.0.1:0".parse().unwrap(), keys()).await.unwrap()
 }
 
+/// The options of the node `n1`. The applications of these tests never raise the feature level.
+pub(crate) fn lone_options(data_dir: PathBuf) -> Options {
+    Options { levels: Level::FIRST..=Level::KNOWN, ..Options::new("n1", data_dir) }
+}
+
 /// The options of the first node of a new cluster, `n1`, whose peer port is at this address.
 pub(crate) fn options(folder: &TempDir, address: &str) -> Options {
-    let mut options = Options::new("n1", folder.path().join("n1"));
+    let mut options = lone_options(folder.path().join("n1"));
     options.peer_listen = Some(address.parse().unwrap());
     options.peer_keys = keys();
     options.bootstrap = true;
@@ -95,7 +102,8 @@ pub(crate) async fn run_and_notify(
 async fn serve(name: &str, connection: Connection, transfer_requested: &Notify) -> io::Result<()> {
     let (mut reader, writer) = connection;
     let hello = read_hello(&mut reader).await?;
-    serve_and_notify(name, &hello, reader, writer, transfer_requested).await
+    let is_silent = AtomicBool::new(false);
+    serve_and_notify(name, &hello, (reader, writer), transfer_requested, &is_silent).await
 }
 
 /// Reads the `Hello` with which a caller opens its connection.
@@ -104,29 +112,28 @@ pub(crate) async fn read_hello(reader: &mut FrameReader) -> io::Result<Hello> {
     handshake.into_payload().map_err(io::Error::other)
 }
 
-/// Sends the handshake reply that accepts a caller. The stub poses as a release that supports only
-/// version 1 of the peer protocol.
+/// Sends the handshake reply that accepts a caller.
 pub(crate) async fn welcome(writer: &mut FrameWriter) -> io::Result<()> {
-    writer.write_within(&Handshake::of_first_protocol(Welcome::Yes), DEADLINE).await
+    writer.write_within(&Handshake::own(Welcome::Yes), DEADLINE).await
 }
 
 /// Serves one connection as a stub peer, with canned responses. Its [`Hello`] has already been
-/// read.
+/// read. While `is_silent` is set, heartbeats get no response.
 pub(crate) async fn serve_connection(
     name: &str,
     hello: &Hello,
-    reader: FrameReader,
-    writer: FrameWriter,
+    connection: Connection,
+    is_silent: &AtomicBool,
 ) -> io::Result<()> {
-    serve_and_notify(name, hello, reader, writer, &Notify::new()).await
+    serve_and_notify(name, hello, connection, &Notify::new(), is_silent).await
 }
 
 async fn serve_and_notify(
     name: &str,
     hello: &Hello,
-    mut reader: FrameReader,
-    mut writer: FrameWriter,
+    (mut reader, mut writer): Connection,
     transfer_requested: &Notify,
+    is_silent: &AtomicBool,
 ) -> io::Result<()> {
     welcome(&mut writer).await?;
     if hello.channel == Channel::Bootstrap {
@@ -146,7 +153,10 @@ async fn serve_and_notify(
             acknowledge(&mut writer, &append).await?;
         }
     }
-    while let Some(requests) = reader.read::<Vec<(u64, Request)>>().await? {
+    while let Some(mut requests) = reader.read::<Vec<(u64, Request)>>().await? {
+        if is_silent.load(Ordering::SeqCst) {
+            requests.retain(|(_, request)| !matches!(request, Request::Heartbeat(_)));
+        }
         if requests.iter().any(|(_, request)| matches!(request, Request::Transfer(_))) {
             transfer_requested.notify_one();
         }
@@ -181,7 +191,10 @@ fn respond(name: &str, request: Request) -> Response {
             Response::Status(Box::new(NodeReport { is_clock_fit: true, ..NodeReport::default() }))
         }
         Request::Hash { .. } => Response::Hash(name.starts_with("odd").then_some(1)),
-        Request::Heartbeat(_) | Request::Ping { .. } => panic!("not of its protocol: {request:?}"),
+        Request::Heartbeat(header) => Response::Heartbeat(AppendReply::Matches(header.prev)),
+        Request::Ping { vitals, .. } => {
+            Response::Pong(Vitals { is_ready: true, may_lead: true, ..vitals })
+        }
         Request::ReadIndex
         | Request::Propose(_)
         | Request::Admin(_)

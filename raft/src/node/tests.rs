@@ -26,7 +26,7 @@ use crate::node::stub::{self, DEADLINE};
 
 async fn alone() -> (TempDir, Node) {
     let folder = tempfile::tempdir().unwrap();
-    let mut options = Options::new("n1", folder.path().join("n1"));
+    let mut options = stub::lone_options(folder.path().join("n1"));
     options.peer_keys = stub::keys();
     options.bootstrap = true;
     let node = Node::start(options, Idle).await.unwrap();
@@ -102,7 +102,7 @@ async fn unreadable_raft_metadata_stops_the_node_as_corrupt() {
 async fn a_disk_failure_during_startup_is_reported_as_an_io_error_not_a_bug() {
     let disk = SimDisk::new();
     let options = |disk: &SimDisk| {
-        let mut options = Options::new("n1", "/data".into());
+        let mut options = stub::lone_options("/data".into());
         options.bootstrap = true;
         options.disk = Arc::new(disk.clone());
         options.checkpoint_interval = DEADLINE;
@@ -248,7 +248,7 @@ impl Application for SoldOut {
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn a_slow_node_refuses_an_order_for_a_sold_out_sale_without_writing_a_log_entry() {
     let folder = tempfile::tempdir().unwrap();
-    let mut options = Options::new("n1", folder.path().join("n1"));
+    let mut options = stub::lone_options(folder.path().join("n1"));
     options.bootstrap = true;
     let sold_out = Arc::<AtomicBool>::default();
     let slow = SoldOut(Arc::clone(&sold_out), Duration::from_millis(250));
@@ -267,7 +267,7 @@ async fn a_slow_node_refuses_an_order_for_a_sold_out_sale_without_writing_a_log_
 async fn a_retry_is_not_refused_as_sold_out_from_local_state_while_the_first_attempt_is_in_flight()
 {
     let folder = tempfile::tempdir().unwrap();
-    let mut options = Options::new("n1", folder.path().join("n1"));
+    let mut options = stub::lone_options(folder.path().join("n1"));
     options.bootstrap = true;
     let sold_out = Arc::<AtomicBool>::default();
     let node = Node::start(options, SoldOut(Arc::clone(&sold_out), Duration::ZERO)).await.unwrap();
@@ -316,7 +316,7 @@ async fn writes_resume_after_a_leadership_transfer_that_the_target_ignores() {
 #[tokio::test]
 async fn a_membership_change_does_not_busy_loop_while_the_leaders_address_is_unknown() {
     let folder = tempfile::tempdir().unwrap();
-    let mut options = Options::new("n1", folder.path().join("n1"));
+    let mut options = stub::lone_options(folder.path().join("n1"));
     // Create the directory of a node that has been added as a member, but has no log yet.
     drop(DataDir::create(&options.data_dir, &stub::identity()).unwrap());
     options.peers = vec![peer("n1", "127.0.0.1:7000")];
@@ -434,7 +434,7 @@ impl Lagging {
     async fn serve(self: Arc<Self>, (mut reader, mut writer): Connection) -> std::io::Result<()> {
         let hello = stub::read_hello(&mut reader).await?;
         if hello.channel != Channel::Append {
-            return stub::serve_connection("n2", &hello, reader, writer).await;
+            return stub::serve_connection("n2", &hello, (reader, writer), &self.is_silent).await;
         }
         stub::welcome(&mut writer).await?;
         while let Some(append) = reader.read::<AppendRequest>().await? {

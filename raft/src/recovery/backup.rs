@@ -41,7 +41,7 @@ fn writer(core: &Core) -> Result<Option<BackupWriter>, Error> {
     let rows = state.checkpoint().and_then(|_| state.snapshot())?;
     let (listed, keys_after, encryption) = state.read(|rows| {
         let listed = rows.rows::<ArchiveFile>(0, usize::MAX);
-        (listed, versions_in_use(rows), core.cipher.encryption(rows, state.level()))
+        (listed, versions_in_use(rows), core.cipher.encryption(rows))
     })?;
     let Ok(encryption) = encryption else { return Ok(None) };
     let keys: BTreeSet<_> =

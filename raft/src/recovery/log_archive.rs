@@ -139,8 +139,7 @@ impl<'c> AppliedLog<'c> {
         if !holds(&core.log, end)? {
             return Ok(None);
         }
-        let encryption =
-            core.state.read(|rows| core.cipher.encryption(rows, core.state.level()))?;
+        let encryption = core.state.read(|rows| core.cipher.encryption(rows))?;
         Ok(encryption.ok().map(|encryption| Self { core, applied, encryption }))
     }
 

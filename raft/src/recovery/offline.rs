@@ -10,6 +10,7 @@ use std::collections::BTreeMap;
 use std::path::Path;
 
 use bytes::Bytes;
+use firstcome_domain::cluster::floor;
 use firstcome_domain::command::ArchiveCommit;
 use firstcome_domain::order_archive::Contents;
 use firstcome_domain::{Action, Command, Millis, Revision, Stamp};
@@ -146,8 +147,9 @@ impl OfflineNode {
     }
 
     /// Turns this node into a one-member cluster at the addresses of `own`, with a new incarnation
-    /// number, and purges its log. Calls `follow_up` repeatedly and applies its commands, until it
-    /// returns none, so that they take effect before any client is served.
+    /// number, and purges its log. Raises older data to the floor. Then calls `follow_up` repeatedly and
+    /// applies its commands, until it returns none, so that they take effect before any client is
+    /// served.
     pub(crate) fn start_new_incarnation(
         mut self,
         own: &Peer,
@@ -172,7 +174,11 @@ impl OfflineNode {
             last.index = end.stamp.revision.get();
             let meta = Meta::new(Some(&last), &members, meta.node_id_max);
             self.state.apply(&entries, encoded(&meta))?;
-            let commands = (last.index + 1..).zip(self.state.read(&mut follow_up)?);
+            let mut commands: Vec<Command> = floor::raises_from(self.state.level()).collect();
+            if commands.is_empty() {
+                commands = self.state.read(&mut follow_up)?;
+            }
+            let commands = (last.index + 1..).zip(commands);
             entries = commands.map(|(index, command)| unstamped(index, Some(command))).collect();
         }
 
@@ -189,8 +195,7 @@ impl OfflineNode {
         let by_clock = u32::try_from(wall_ms / 1000).unwrap_or(u32::MAX);
         let incarnation = by_clock.max(identity.incarnation.saturating_add(1));
         let state = IdentityState::Active;
-        // A restored or recovered cluster keeps the feature level of its data. Only a new cluster gets
-        // an initial level.
+        // Only a new cluster gets an initial feature level.
         self.dir.set_identity(Identity { incarnation, state, first_level: None, ..identity })
     }
 }

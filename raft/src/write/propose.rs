@@ -12,7 +12,7 @@ use std::sync::atomic::Ordering;
 use std::time::{Duration, Instant};
 
 use bytes::Bytes;
-use firstcome_domain::{Command, Outcome, Refusal, Stamp};
+use firstcome_domain::{Actor, Command, Outcome, Refusal, Stamp};
 use firstcome_fault::{Bug, armed};
 use firstcome_storage::state::{Applied, Decided};
 use openraft::errors::ClientWriteError;
@@ -58,6 +58,12 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
         // commands that the node proposes itself.
         _ => {}
     }
+    if core.is_below_floor()
+        && command.actor != Actor::Node
+        && !core.application.is_for_repair(command)
+    {
+        require_floor(core).await?;
+    }
     let Some(_permit) = core.admission.enter() else {
         core.counters.overloaded.inc();
         return Err(not_executed(FailureReason::Overloaded));
@@ -100,6 +106,18 @@ pub(crate) async fn propose(core: &Arc<Core>, command: &Command) -> Result<Reply
         outcome_unknown()
     })?;
     Ok(Reply { outcome, decided: decision.decided, replayed: decision.replayed, early: false })
+}
+
+/// Waits until the shop is raised to the floor, which normally takes a moment after the start. Fails if
+/// that takes longer.
+pub(crate) async fn require_floor(core: &Core) -> Result<(), Failure> {
+    if tokio::time::timeout(core.options.admission_deadline, core.floor_reached()).await.is_ok() {
+        Ok(())
+    } else if core.is_in(Mode::BelowFloor) {
+        Err(not_executed(FailureReason::BelowFloor(core.describe(Mode::BelowFloor))))
+    } else {
+        Err(not_executed(FailureReason::NoQuorum))
+    }
 }
 
 /// A predicate that selects which outcomes a caller accepts as an early answer, one given from local
@@ -234,7 +252,7 @@ async fn send(
         Ok(Response::Decided(decision)) => Ok(decision),
         Ok(Response::Failed(failed)) => Err(failed),
         Ok(_) | Err(CallError::Lost) => Err(PeerError::Unknown),
-        Err(CallError::NotSent | CallError::Unsupported) => Err(PeerError::NotLeader),
+        Err(CallError::NotSent) => Err(PeerError::NotLeader),
     }
 }
 

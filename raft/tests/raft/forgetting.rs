@@ -7,7 +7,6 @@ use std::os::unix::fs::FileExt as _;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Outcome, Refusal};
 use firstcome_raft::status::{DATA_CONFLICT, DATA_DAMAGED, STALE_DATA};
 use firstcome_raft::{Mode, Node, Options, StartError};
@@ -162,8 +161,6 @@ async fn lone_node_with_a_later_backup() -> (Cluster, PathBuf) {
     firstcome_fault::install_for_prove();
     let mut cluster = Cluster::start(1, |options| {
         options.backup_dir = options.data_dir.parent().unwrap().to_string_lossy().into();
-        // At this level, a backup needs no key.
-        options.first_level = Level::FIRST;
     })
     .await;
     open_sale(&cluster.node(0), 50).await;

@@ -10,7 +10,7 @@ use firstcome_domain::order::Order;
 use firstcome_domain::order_archive::select::Search;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::{Action, Actor, Done, Outcome, Refusal, Role, UserId, View as _};
-use firstcome_raft::{Executed, Node};
+use firstcome_raft::{Executed, Node, Options};
 use firstcome_storage::order_archive::pack;
 use firstcome_storage::{DataDir, Identity};
 
@@ -40,10 +40,15 @@ async fn a_new_cluster_raises_its_feature_level_to_the_highest_before_accepting_
     cluster.assert_equal_hashes().await;
 }
 
-/// Returns a stopped cluster that has formed but is still at level 1, with `first_level` written to
-/// each `node.json`. This simulates a bootstrap that was interrupted before raising the level.
-async fn stopped_before_the_raise(first_level: Option<Level>) -> Cluster {
-    let mut cluster = Cluster::start(3, |options| options.first_level = Level::FIRST).await;
+fn stay_at_level_1(options: &mut Options) {
+    options.first_level = Level::FIRST;
+    options.levels = Level::FIRST..=Level::KNOWN;
+}
+
+/// Returns a stopped cluster that has formed but is still at level 1, with the newest level
+/// in each `node.json`. This simulates a bootstrap that was interrupted before raising the level.
+async fn stopped_before_the_raise() -> Cluster {
+    let mut cluster = Cluster::start(3, stay_at_level_1).await;
     for i in 0..3 {
         assert_eq!(level(&cluster.node(i)).await, Level::FIRST);
     }
@@ -51,7 +56,7 @@ async fn stopped_before_the_raise(first_level: Option<Level>) -> Cluster {
         cluster.stop(i).await;
         let path = cluster.data_dir(i);
         let mut dir = eventually("its directory", || async { DataDir::open(&path).ok() }).await;
-        let first_level = first_level.map(|level| level.0);
+        let first_level = Some(Level::KNOWN.0);
         dir.set_identity(Identity { first_level, ..dir.identity().clone() }).expect("node.json");
     }
     cluster.tune = |_| ();
@@ -60,7 +65,7 @@ async fn stopped_before_the_raise(first_level: Option<Level>) -> Cluster {
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
 async fn an_interrupted_bootstrap_completes_only_once_all_founding_nodes_are_reachable() {
-    let mut cluster = stopped_before_the_raise(Some(Level::KNOWN)).await;
+    let mut cluster = stopped_before_the_raise().await;
     cluster.restart(1).await;
     cluster.restart(2).await;
     let leader = cluster.node(cluster.leader().await);
@@ -77,16 +82,6 @@ async fn an_interrupted_bootstrap_completes_only_once_all_founding_nodes_are_rea
     assert_eq!(audited(&leader)[0], "FeatureLevelRaise");
 }
 
-#[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn an_empty_cluster_created_by_an_older_release_keeps_its_feature_level() {
-    let mut cluster = stopped_before_the_raise(None).await;
-    for i in 0..3 {
-        cluster.restart(i).await;
-    }
-    open_sale(&cluster.node(0), 10).await;
-    assert_eq!(level(&cluster.node(0)).await, Level::FIRST);
-}
-
 /// Runs `action` as an admin, with an idempotency key derived from `n`, and asserts success.
 async fn by_admin(node: &Node, n: u128, action: Action) {
     let admin = Actor::User { id: UserId::new(1), role: Role::Admin };
@@ -100,7 +95,7 @@ async fn by_admin(node: &Node, n: u128, action: Action) {
 async fn an_order_archive_file_created_just_before_a_feature_level_upgrade_is_the_same_on_all_nodes()
  {
     const DAY_MS: i64 = 24 * 60 * 60 * 1_000;
-    let cluster = Cluster::start(3, |options| options.first_level = Level::FIRST).await;
+    let cluster = Cluster::start(3, stay_at_level_1).await;
     let node = cluster.node(cluster.leader().await);
     open_sale(&node, 10).await;
     let Outcome::Done(Done::Order(placed)) = insist(&node, order(0)).await.outcome else {

@@ -2,6 +2,7 @@
 //! that it uses.
 
 pub mod command;
+pub mod floor;
 pub mod row;
 pub(crate) mod rules;
 

@@ -15,6 +15,9 @@ pub const RELEASE: &str = if cfg!(feature = "next") {
     env!("CARGO_PKG_VERSION")
 };
 
+/// The previous release, whose level is [`Level::FLOOR`]. Only it can run in one cluster with this one.
+pub const FLOOR_RELEASE: &str = "0.7.0";
+
 /// A cluster's feature level: the version of the rules and stored formats that it uses. An operator
 /// raises it once all nodes run a release that supports the new level. Release 0.1 is level 1.
 #[derive(Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Debug, Hash)]

@@ -143,7 +143,7 @@ pub struct OrderDeliverAt {
     pub at: Millis,
 }
 
-/// `POST /v1/admin/order-packings`: marks orders as being packed.
+/// Marks orders as being packed. Only logs from before release 0.8.0 have this command.
 #[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrdersPack {
     /// Which orders.

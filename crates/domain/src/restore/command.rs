@@ -26,7 +26,7 @@ pub enum RestoreSource {
     Survivor,
 }
 
-/// `DELETE /v1/cluster/alarms/restored`: ends the hold that a restore put on the shop.
+/// `POST /v1/cluster/reopenings`: ends the hold that a restore put on the shop.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct EffectsRelease {
     /// Whether the operator reopened the shop without waiting for payments to be reconciled. Recorded in

@@ -59,7 +59,7 @@ async fn join(
                     let head = reader.expect(DEADLINE).await?;
                     drop(offers.send((head, reader, writer)));
                 }
-                _ => stub::serve_connection("n2", &hello, reader, writer).await?,
+                _ => stub::serve_connection("n2", &hello, (reader, writer), &false.into()).await?,
             }
             std::io::Result::Ok(())
         });

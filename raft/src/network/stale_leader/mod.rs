@@ -6,7 +6,7 @@
 //! leader's log. The snapshot header reveals this, because a current leader never has an entry from a
 //! later one.
 //!
-//! Both sender and receiver check, because the other end may run release 0.1.0, which lacks the check.
+//! The sender checks, and so does the receiver, whose openraft would panic on such a snapshot.
 
 use std::io;
 
@@ -16,8 +16,7 @@ use crate::network::protocol::SnapshotHeader;
 #[cfg(test)]
 mod tests;
 
-/// Fails if a snapshot's last entry is from a later leader than the one that sends it. The
-/// receiver's openraft would panic on such a snapshot.
+/// Fails if a snapshot's last entry is from a later leader than the one that sends it.
 pub(crate) fn refuse_later_snapshot(head: &SnapshotHeader) -> io::Result<()> {
     let sender = head.vote.into_raft().leader_id;
     if stored::raft_log_id(head.meta.last).is_some_and(|last| last.leader_id > sender) {
