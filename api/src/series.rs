@@ -5,6 +5,7 @@
 
 use std::time::{Duration, Instant};
 
+use backon::{ConstantBuilder, Retryable as _};
 use firstcome_domain::Action;
 use firstcome_raft::Reply;
 use sha2::{Digest as _, Sha256};
@@ -53,14 +54,9 @@ where
     let deadline = Instant::now() + PATIENCE;
     let can_wait = |problem: &Problem| {
         matches!(problem.code(), Code::NoQuorum | Code::Overloaded | Code::OutcomeUnknown)
+            && Instant::now() < deadline
     };
-    loop {
-        match attempt().await {
-            Err(problem) if can_wait(&problem) && Instant::now() < deadline => {}
-            result => return result,
-        }
-        tokio::time::sleep(PAUSE).await;
-    }
+    attempt.retry(ConstantBuilder::new().with_delay(PAUSE).without_max_times()).when(can_wait).await
 }
 
 /// Returns the SHA-256 hash of the length-prefixed `parts`. The ids of imported products depend on

@@ -3,6 +3,7 @@
 mod documents;
 mod excerpts;
 mod files;
+mod floor;
 mod gate;
 mod imports;
 mod layers;

@@ -8,7 +8,7 @@ use firstcome_domain::command::CountriesFill;
 use firstcome_domain::user::User;
 use firstcome_domain::value::{CountryCode, Sealed};
 use firstcome_domain::waitlist::row::{WaitingWithoutCountry, WaitlistEntry};
-use firstcome_domain::{Action, AddressId, Feature, UserId, View as _, WaitlistEntryId};
+use firstcome_domain::{Action, AddressId, UserId, View as _, WaitlistEntryId};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
@@ -31,7 +31,7 @@ impl LeaderJob for FillCountries {
         let Self(keyring) = self;
         // Reload the keyring first, because another node may have rotated the key that decrypts these
         // addresses.
-        if !node.level().has(Feature::ShopProfile) || keyring.follow().is_err() {
+        if keyring.follow().is_err() {
             return Ok(Progress::Idle);
         }
         let batch = node.read(|rows| next_batch(rows, &keyring.keys()))?;

@@ -11,7 +11,7 @@ use firstcome_domain::kernel::date::Date;
 use firstcome_domain::order::unpaid::awaiting_transfer;
 use firstcome_domain::order::{Concern, Order, Status};
 use firstcome_domain::settings::SettingsExtra;
-use firstcome_domain::{Action, Command, Feature, Millis, View as _};
+use firstcome_domain::{Action, Command, Millis, View as _};
 use firstcome_i18n::Zone;
 use firstcome_raft::Node;
 use firstcome_storage::query::{Attention, Direction, OrderFilter, ReadView};
@@ -45,7 +45,7 @@ impl LeaderJob for DailyMail {
 
     async fn step(&mut self, node: &Node) -> Result<Progress, JobError> {
         let can_mail = self.mailer.has_transport() && node.runs_effects();
-        if !can_mail || !node.level().has(Feature::DailyMail) {
+        if !can_mail {
             return Ok(Progress::Idle);
         }
         let now = node.log_time();

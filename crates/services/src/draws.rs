@@ -9,6 +9,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use backon::{BackoffBuilder as _, ExponentialBuilder};
 use firstcome_domain::draw::Randomness;
 use firstcome_domain::draw::command::DrawThrow;
 use firstcome_domain::draw::row::DrawsAwaited;
@@ -123,15 +124,14 @@ impl DrawWorker {
             sleep(PERIOD).await;
         }
         let sale = draw.sale;
-        let mut pause = RETRY_MIN;
-        loop {
+        let backoff = ExponentialBuilder::new().with_min_delay(RETRY_MIN).with_max_delay(RETRY_MAX);
+        for pause in backoff.without_max_times().build() {
             let action = Action::DrawThrow(DrawThrow { sale, round, proof: proof.clone() });
             match self.node.propose(Command::by_node(action)).await.map(|reply| reply.outcome) {
                 Ok(Outcome::Done(_)) => tracing::debug!(%sale, round, "a sale is drawn"),
                 other => tracing::warn!(%sale, ?other, "a sale was not drawn"),
             }
             sleep(pause).await;
-            pause = (pause * 2).min(RETRY_MAX);
         }
     }
 

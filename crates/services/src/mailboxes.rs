@@ -7,7 +7,7 @@
 
 use firstcome_domain::command::MailboxesFill;
 use firstcome_domain::user::row::{User, UsersWithoutMailbox};
-use firstcome_domain::{Action, Feature, UserId, View as _};
+use firstcome_domain::{Action, UserId, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::account::{UnlockedAccount, mailbox};
 use firstcome_secrets::keyring::KeyLoader;
@@ -42,7 +42,7 @@ impl LeaderJob for FillMailboxes {
         let from = self.next.take().unwrap_or(FIRST);
         // Reload the keyring first, because another node may have rotated the key that decrypts these
         // accounts.
-        if !node.level().has(Feature::Admission) || self.keyring.follow().is_err() {
+        if self.keyring.follow().is_err() {
             return Ok(Progress::Idle);
         }
         let keys = self.keyring.keys();

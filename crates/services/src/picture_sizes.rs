@@ -6,16 +6,17 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use backon::{ConstantBuilder, Retryable as _};
 use firstcome_domain::command::{ImageResize, ResizeStep};
 use firstcome_domain::image::row::ImagesByTicket;
 use firstcome_domain::image::sizes::{ImageSizes, SizeFile};
 use firstcome_domain::image::{CHUNK_BYTES, ChunkBytes, Image, ImageChunk, file_of, full_sizes};
-use firstcome_domain::{Action, Command, Feature, ImageId, Outcome, Revision, View as _};
+use firstcome_domain::{Action, Command, ImageId, Outcome, Revision, View as _};
 use firstcome_pictures::{ResizedFile, make_sizes};
 use firstcome_raft::Node;
 use sha2::{Digest as _, Sha256};
 use tokio::sync::oneshot;
-use tokio::time::{Instant, sleep, timeout};
+use tokio::time::{Instant, timeout};
 
 /// How often the leader looks for new pictures.
 const PERIOD: Duration = Duration::from_millis(250);
@@ -35,9 +36,8 @@ const REPORT_TIME: Duration = Duration::from_secs(30);
 #[cfg(target_os = "linux")]
 const NICENESS: i32 = 10;
 
-/// Generates the smaller sizes of uploaded pictures while this node is the leader and the cluster
-/// has `Feature::PictureSizes`. Unfinished pictures are checked again after `RESCAN_PERIOD`. Never
-/// returns.
+/// Generates the smaller sizes of uploaded pictures while this node is the leader. Unfinished
+/// pictures are checked again after `RESCAN_PERIOD`. Never returns.
 pub async fn make_picture_sizes(node: Node) {
     let mut from = Revision::default();
     let mut rescan_at = None;
@@ -51,8 +51,7 @@ pub async fn make_picture_sizes(node: Node) {
         }
         let first = (from, ImageId::new(0));
         let last = (Revision::new(u64::MAX), ImageId::new(u128::MAX));
-        let may_work = || node.is_leader() && node.level().has(Feature::PictureSizes);
-        let batch = if may_work() {
+        let batch = if node.is_leader() {
             Some(node.read(|rows| rows.scan::<ImagesByTicket>(first, last, BATCH)))
         } else {
             None
@@ -66,7 +65,7 @@ pub async fn make_picture_sizes(node: Node) {
         }
         // A log entry adds at most one picture, so a revision (log index) is enough to mark where the
         // scan resumes.
-        for (revision, id) in batch.into_iter().take_while(|_| may_work()) {
+        for (revision, id) in batch.into_iter().take_while(|_| node.is_leader()) {
             if !resize_if_due(&node, id).await {
                 rescan_at.get_or_insert(Instant::now() + RESCAN_PERIOD);
             }
@@ -150,15 +149,13 @@ async fn store(node: &Node, picture: ImageId, made: ResizedFile) -> Option<SizeF
 async fn report(node: &Node, id: ImageId, step: ResizeStep) -> Option<()> {
     let action = Action::ImageResize(ImageResize { id, step });
     let command = Command::by_node(action);
+    let backoff = ConstantBuilder::new().with_delay(PERIOD).without_max_times();
     let deadline = Instant::now() + REPORT_TIME;
-    loop {
-        match node.propose(&command).await {
-            Ok(reply) => return matches!(reply.outcome, Outcome::Done(_)).then_some(()),
-            Err(_) if Instant::now() < deadline => sleep(PERIOD).await,
-            Err(failure) => {
-                tracing::warn!(picture = %id, %failure, "the sizes of a picture were not stored");
-                return None;
-            }
+    match (|| node.propose(&command)).retry(backoff).when(|_| Instant::now() < deadline).await {
+        Ok(reply) => matches!(reply.outcome, Outcome::Done(_)).then_some(()),
+        Err(failure) => {
+            tracing::warn!(picture = %id, %failure, "the sizes of a picture were not stored");
+            None
         }
     }
 }

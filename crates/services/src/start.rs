@@ -113,7 +113,7 @@ impl Services {
             let served = (self.site, self.certificates);
             workers.spawn("acme", keep_certificates(node.clone(), keys, authority, served));
         }
-        workers.spawn("alarm mail", mail_alarms(node.clone(), Arc::clone(&mailer)));
+        workers.spawn_at_floor(node, "alarm mail", mail_alarms(node.clone(), Arc::clone(&mailer)));
         workers.spawn("repair mail", report_repair(node.clone(), Arc::clone(&mailer)));
         workers.spawn_job(node, DailyMail::new(Arc::clone(&mailer)));
         workers.spawn_job(node, StoreZoneOffsets);
@@ -122,24 +122,27 @@ impl Services {
         workers.spawn("outage mail", outage.run());
         let gate = || Arc::clone(backups.gate());
         let mail = MailWorker::new(node.clone(), keys, mailer).behind(gate());
-        workers.spawn("mail", async move { mail.run().await });
+        workers.spawn_at_floor(node, "mail", async move { mail.run().await });
         let reconciler = Reconciler::new(node.clone(), keys, Arc::clone(&payments));
-        workers.spawn("reconciler", async move { reconciler.run().await });
+        workers.spawn_at_floor(node, "reconciler", async move { reconciler.run().await });
         let keyring = KeyLoader::new(node.clone(), keys);
         let leftovers =
             finish_reopenings(node.clone(), keyring, Arc::clone(&payments), Arc::clone(&backups));
-        workers.spawn("reopening", leftovers);
+        workers.spawn_at_floor(node, "reopening", leftovers);
         let payments = PaymentWorker::new(node.clone(), keys, payments).behind(gate());
-        workers.spawn("payments", async move { payments.run().await });
+        workers.spawn_at_floor(node, "payments", async move { payments.run().await });
         let webhooks = WebhookWorker::new(node.clone(), keys, webhooks).behind(gate());
-        workers.spawn("webhooks", async move { webhooks.run().await });
-        workers
-            .spawn("draws", DrawWorker::new(node.clone(), keys, self.beacon).behind(gate()).run());
+        workers.spawn_at_floor(node, "webhooks", async move { webhooks.run().await });
+        workers.spawn_at_floor(
+            node,
+            "draws",
+            DrawWorker::new(node.clone(), keys, self.beacon).behind(gate()).run(),
+        );
         workers.spawn_job(node, KeyRotation::new(node.clone(), keys));
         workers.spawn_job(node, ArchiveOrders::default());
         workers.spawn_job(node, FillCountries(KeyLoader::new(node.clone(), keys)));
         workers.spawn_job(node, FillMailboxes::new(KeyLoader::new(node.clone(), keys)));
-        workers.spawn("picture sizes", make_picture_sizes(node.clone()));
+        workers.spawn_at_floor(node, "picture sizes", make_picture_sizes(node.clone()));
         workers.spawn("alarms", log_alarms(node.clone()));
         workers.spawn("due alarms", self.due_alarms.watch(node.clone()));
         workers.spawn("audit head", log_audit_head(node.clone()));

@@ -34,7 +34,22 @@ impl Workers {
 
     /// Starts a worker that runs the steps of `job` whenever `node` leads.
     pub(crate) fn spawn_job<Job: LeaderJob + 'static>(&mut self, node: &Node, job: Job) {
-        self.spawn(Job::NAME, leader_job::run(node.clone(), job));
+        self.spawn_at_floor(node, Job::NAME, leader_job::run(node.clone(), job));
+    }
+
+    /// Starts a worker that begins its work once `node` has a feature level at which it sells.
+    pub(crate) fn spawn_at_floor(
+        &mut self,
+        node: &Node,
+        name: &'static str,
+        work: impl Future<Output = ()> + Send + 'static,
+    ) {
+        let node = node.clone();
+        let work = Box::pin(work);
+        self.spawn(name, async move {
+            node.floor_reached().await;
+            work.await;
+        });
     }
 
     /// Stops the workers whose names satisfy `is_chosen`. Only tests need that.

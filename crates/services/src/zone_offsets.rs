@@ -3,7 +3,7 @@
 
 use firstcome_domain::command::ZoneOffsetsSet;
 use firstcome_domain::shop::zone::{OFFSETS_MAX, ZoneOffsets};
-use firstcome_domain::{Action, Feature, Millis, View as _};
+use firstcome_domain::{Action, Millis, View as _};
 use firstcome_i18n::Zone;
 use firstcome_raft::Node;
 use jiff::Timestamp;
@@ -25,11 +25,8 @@ impl LeaderJob for StoreZoneOffsets {
 }
 
 /// Proposes the UTC offsets of the shop's time zone, unless the stored ones are the same. Does
-/// nothing if the shop has no time zone, or the cluster lacks `Feature::LegalPeriods`.
+/// nothing if the shop has no time zone.
 pub async fn store(node: &Node) -> Result<(), JobError> {
-    if !node.level().has(Feature::LegalPeriods) {
-        return Ok(());
-    }
     let (shop, stored) = node.read(|rows| (rows.shop(), rows.get::<ZoneOffsets>(())))?;
     let Some(name) = &shop.profile.time_zone else { return Ok(()) };
     let Some(wanted) = offsets_of(name, node.log_time()) else { return Ok(()) };

@@ -11,7 +11,7 @@ use std::time::Duration;
 use firstcome_domain::acme::{Acme, AcmeAccount, AcmeCertificate};
 use firstcome_domain::command::{AcmeReport, FailureCause, NameReport, OrderStep};
 use firstcome_domain::shop_name::{ListedName, ShopNames};
-use firstcome_domain::{Action, Feature, View as _};
+use firstcome_domain::{Action, View as _};
 use firstcome_raft::Node;
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::seal::{open_credentials, seal_credentials};
@@ -49,32 +49,19 @@ pub(super) struct Orders<'a> {
 
 impl Orders<'_> {
     /// Orders each TLS certificate when it is due, while this node is the leader and has loaded the
-    /// keyring. Never returns.
-    ///
-    /// Orders nothing until the cluster's feature level includes `Feature::Acme`. Without
-    /// `Feature::Names`, orders only the first domain name's certificate. With it, also creates the
-    /// stored list of domain names if that is missing.
+    /// keyring. Creates the stored list of domain names if that is missing. Never returns.
     pub(super) async fn run(&self) {
-        let mut has_warned = false;
+        self.node.floor_reached().await;
         // For each DNS name, when its certificate order began to wait for the name's IP addresses to
         // answer a probe.
         let mut waiting = BTreeMap::<String, Instant>::new();
         loop {
             sleep(PERIOD).await;
-            let level = self.node.level();
             if !self.node.is_leader() || !matches!(self.keyring.follow(), Ok(true)) {
                 waiting.clear();
-            } else if !level.has(Feature::Acme) {
-                if !std::mem::replace(&mut has_warned, true) {
-                    tracing::warn!(
-                        "tls.acme.name has no effect before `firstcome upgrade finalize`"
-                    );
-                }
-            } else if !level.has(Feature::Names) || create_list(self.site, self.node).await {
-                // Below feature level 5, the replicated state can store only one certificate.
-                let count = if level.has(Feature::Names) { usize::MAX } else { 1 };
+            } else if create_list(self.site, self.node).await {
                 let before = std::mem::take(&mut waiting);
-                for ListedName { name, .. } in self.names().all.iter().take(count) {
+                for ListedName { name, .. } in &self.names().all {
                     let since = before.get(name).copied().unwrap_or_else(Instant::now);
                     if self.order_if_due(name, since.elapsed()).await == Progress::Waiting {
                         waiting.insert(name.clone(), since);
@@ -272,22 +259,8 @@ impl Orders<'_> {
     /// Proposes a step of the name's certificate order to the cluster. Returns whether the step was
     /// accepted, or `None` if the proposal failed.
     async fn record(&self, name: &str, step: OrderStep) -> Option<bool> {
-        if self.node.read(|rows| rows.get::<ShopNames>(())).ok()?.is_some() {
-            return propose(
-                self.node,
-                Action::NameReport(NameReport::Order { name: name.to_owned(), step }),
-            )
-            .await;
-        }
-        let step = match step {
-            OrderStep::Waiting(problem) => AcmeReport::Waiting(problem),
-            OrderStep::Begun => AcmeReport::Begun,
-            OrderStep::Issued(certificate) => AcmeReport::Issued(certificate),
-            OrderStep::Failed { problem, .. } => {
-                AcmeReport::Failed { problem, drops_account: false }
-            }
-        };
-        propose(self.node, Action::AcmeReport(step)).await
+        let report = NameReport::Order { name: name.to_owned(), step };
+        propose(self.node, Action::NameReport(report)).await
     }
 }
 

@@ -15,7 +15,7 @@ use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::Profile;
 use firstcome_domain::user::{User, active_admins};
 use firstcome_domain::value::CountryCode;
-use firstcome_domain::{Feature, Millis, SaleId, View as _};
+use firstcome_domain::{Millis, SaleId, View as _};
 use firstcome_raft::ClusterStatus;
 use firstcome_storage::query::ReadView;
 
@@ -44,11 +44,6 @@ pub struct Surroundings<'a> {
 /// Evaluates the shop's setup checklist (payments, mail, backups and so on), and returns all items,
 /// including finished ones.
 pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
-    let run = if rows.level().has(Feature::ShopProfile) {
-        "Run"
-    } else {
-        "Finalize the upgrade, then run"
-    };
     let shop = rows.shop();
     let items = [
         (
@@ -60,31 +55,25 @@ pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
         ),
         ("mail", relay(node.mail, mail::alarms::held(rows, node.now))),
         ("backups", backups(node.cluster, node.backups)),
-        ("shop", address_and_zone(&shop.profile, run)),
-        ("tax", tax(&shop.profile, run)),
-        ("shipping", shipping(&shop.profile, run)),
-        ("seller", seller(&shop.profile, run)),
-        ("legal_pages", legal_pages(&shop.profile, run)),
-        ("timers", timers(&rows.settings(), run)),
-        ("second_factor", second_factor(rows, run)),
-        ("one_per_person", one_per_person(&rows.settings(), run)),
+        ("shop", address_and_zone(&shop.profile)),
+        ("tax", tax(&shop.profile)),
+        ("shipping", shipping(&shop.profile)),
+        ("seller", seller(&shop.profile)),
+        ("legal_pages", legal_pages(&shop.profile)),
+        ("timers", timers(&rows.settings())),
+        ("second_factor", second_factor(rows)),
+        ("one_per_person", one_per_person(&rows.settings())),
     ];
     let item = |(name, missing): (&'static str, Vec<ChecklistFinding>)| ChecklistItem {
         name: name.into(),
         done: missing.is_empty(),
         missing,
     };
-    items
-        .into_iter()
-        .chain(withdrawal(rows, &shop.profile))
-        .chain(key_copy(rows))
-        .map(item)
-        .collect()
+    items.into_iter().chain(withdrawal(&shop.profile)).chain(key_copy(rows)).map(item).collect()
 }
 
 /// Returns the name and findings of the checklist item for the master key. There is a finding unless
-/// `firstcome keys check` has verified a saved copy that contains the active key version. Returns `None`
-/// if the cluster's feature level is too low.
+/// `firstcome keys check` has verified a saved copy that contains the active key version.
 fn key_copy(rows: &ReadView) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     let active = rows.get::<Keyring>(())?.active()?.number;
     let advice = "Without the master key, no backup can be restored. Save a copy of its file away from \
@@ -94,9 +83,6 @@ fn key_copy(rows: &ReadView) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     } else {
         None
     };
-    if !rows.level().has(Feature::KeyCopy) {
-        return None;
-    }
     Some(("master_key", Vec::from_iter(missing)))
 }
 
@@ -105,19 +91,15 @@ const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL
 
 /// Returns the name and findings of the checklist item for the EU's right of withdrawal, with a
 /// finding if the shop's `withdrawal` setting is off. Returns `None` if the shop is not in the EU
-/// and has no shipping rule for an EU country, or if the cluster's feature level is too low.
-fn withdrawal(rows: &ReadView, profile: &Profile) -> Option<(&'static str, Vec<ChecklistFinding>)> {
+/// and has no shipping rule for an EU country.
+fn withdrawal(profile: &Profile) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     let mut members = EU.split(' ').filter_map(CountryCode::new);
     let is_due =
         members.any(|it| profile.country == Some(it) || profile.shipping_rule(it).is_some());
     let advice = "The EU asks for a function with which buyers withdraw from the contract. Run \
                   `firstcome shop set withdrawal=true`.";
     let missing = Vec::from_iter((!profile.withdrawal).then(|| finding("withdrawal", advice)));
-    if is_due && rows.level().has(Feature::Withdrawals) {
-        Some(("withdrawal", missing))
-    } else {
-        None
-    }
+    if is_due { Some(("withdrawal", missing)) } else { None }
 }
 
 /// Returns a finding if the shop offers bank transfers, but its settings or a sale that is not
@@ -137,11 +119,9 @@ fn transfer_time(rows: &ReadView, profile: &Profile) -> Vec<ChecklistFinding> {
     )
 }
 
-fn one_per_person(settings: &Settings, run: &str) -> Vec<ChecklistFinding> {
-    let advice = format!(
-        "Limits count accounts alone, so ann@ and ann+1@ both get a share. {run} \
-         `firstcome settings set limit_by=account,mailbox`."
-    );
+fn one_per_person(settings: &Settings) -> Vec<ChecklistFinding> {
+    let advice = "Limits count accounts alone, so ann@ and ann+1@ both get a share. Run \
+         `firstcome settings set limit_by=account,mailbox`.";
     Vec::from_iter((settings.limit_by == LimitBy::default()).then(|| finding("limit_by", advice)))
 }
 
@@ -222,7 +202,7 @@ fn backups(cluster: &ClusterStatus, own: &Backups) -> Vec<ChecklistFinding> {
     Vec::from_iter(own.stay_on_host().then(|| finding("bucket", advice)))
 }
 
-fn address_and_zone(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
+fn address_and_zone(profile: &Profile) -> Vec<ChecklistFinding> {
     let fields = [
         ("url", &profile.url, "mails cannot link to an order", "https://shop.example"),
         ("time_zone", &profile.time_zone, "times are typed and shown in UTC", "Asia/Seoul"),
@@ -230,32 +210,26 @@ fn address_and_zone(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     let unset = fields.into_iter().filter(|(_, value, ..)| value.is_none());
     let advise = |(name, _, effect, example)| {
         let command = format!("firstcome shop set {name}={example}");
-        finding(name, format!("The shop has no {name}, so {effect}. {run} `{command}`."))
+        finding(name, format!("The shop has no {name}, so {effect}. Run `{command}`."))
     };
     unset.map(advise).collect()
 }
 
-/// Returns a finding if the shop has no tax rate. `run` is the text that introduces the suggested CLI
-/// command.
-fn tax(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
-    let advice = format!(
-        "The shop has no tax rate, so orders show no tax. {run} `firstcome shop set --tax PERCENT`, \
-         with 0 if you charge none."
-    );
+/// Returns a finding if the shop has no tax rate.
+fn tax(profile: &Profile) -> Vec<ChecklistFinding> {
+    let advice = "The shop has no tax rate, so orders show no tax. Run `firstcome shop set --tax PERCENT`, \
+         with 0 if you charge none.";
     Vec::from_iter(profile.tax_basis_points.is_none().then(|| finding("tax_basis_points", advice)))
 }
 
-/// Returns a finding if the shop has no shipping rules. `run` is the text that introduces the suggested
-/// CLI command.
-fn shipping(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
-    let advice = format!(
-        "The shop has no shipping rules, so it ships to every country for free. {run} \
-         `firstcome shop set --shipping COUNTRY=FEE`, even if the fee is 0."
-    );
+/// Returns a finding if the shop has no shipping rules.
+fn shipping(profile: &Profile) -> Vec<ChecklistFinding> {
+    let advice = "The shop has no shipping rules, so it ships to every country for free. Run \
+         `firstcome shop set --shipping COUNTRY=FEE`, even if the fee is 0.";
     Vec::from_iter(profile.shipping.is_empty().then(|| finding("shipping", advice)))
 }
 
-fn seller(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
+fn seller(profile: &Profile) -> Vec<ChecklistFinding> {
     let seller = &profile.seller;
     let fields = [
         ("legal_name", seller.legal_name.is_some()),
@@ -266,12 +240,12 @@ fn seller(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     ];
     let advise = |(name, _)| {
         let command = format!("firstcome shop set seller.{name}=TEXT");
-        finding(name, format!("The seller has no {name}. {run} `{command}`."))
+        finding(name, format!("The seller has no {name}. Run `{command}`."))
     };
     fields.into_iter().filter(|(_, is_set)| !is_set).map(advise).collect()
 }
 
-fn legal_pages(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
+fn legal_pages(profile: &Profile) -> Vec<ChecklistFinding> {
     let pages = &profile.pages;
     let fields = [
         ("terms", "terms", &pages.terms),
@@ -280,12 +254,12 @@ fn legal_pages(profile: &Profile, run: &str) -> Vec<ChecklistFinding> {
     ];
     let advise = |(name, title, _)| {
         let command = format!("firstcome shop set --{name} FILE");
-        finding(name, format!("The shop has no {title}. {run} `{command}`."))
+        finding(name, format!("The shop has no {title}. Run `{command}`."))
     };
     fields.into_iter().filter(|(.., text)| text.is_none()).map(advise).collect()
 }
 
-fn second_factor(rows: &ReadView, run: &str) -> Vec<ChecklistFinding> {
+fn second_factor(rows: &ReadView) -> Vec<ChecklistFinding> {
     let admins = active_admins(rows);
     let has_one = |id| rows.get::<User>(id).is_some_and(|user| user.second_factor().is_some());
     let who = match admins.into_iter().filter(|id| !has_one(*id)).count() {
@@ -294,16 +268,16 @@ fn second_factor(rows: &ReadView, run: &str) -> Vec<ChecklistFinding> {
         many => format!("{many} admins log"),
     };
     let advice =
-        format!("{who} in with a password alone. {run} `firstcome second-factor add` as each.");
+        format!("{who} in with a password alone. Run `firstcome second-factor add` as each.");
     vec![finding("second_factor", advice)]
 }
 
-fn timers(settings: &Settings, run: &str) -> Vec<ChecklistFinding> {
+fn timers(settings: &Settings) -> Vec<ChecklistFinding> {
     let advise = |(name, ms, effect, better): RiskyTimer| {
         let better = better.map_or_else(|| "null".to_owned(), |ms| (ms / 1000).to_string());
         let seconds = ms / 1000;
         let command = format!("firstcome settings set {name}={better}");
-        finding(name, format!("{name} is {seconds}: {effect}. {run} `{command}`."))
+        finding(name, format!("{name} is {seconds}: {effect}. Run `{command}`."))
     };
     risky_timers(settings).map(advise).collect()
 }

@@ -5,8 +5,6 @@
 
 pub mod checklist;
 
-use firstcome_domain::kernel::feature::Feature;
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::Status;
 use firstcome_raft::status::PROMOTION_BLOCKED;
 use firstcome_raft::{ClusterStatus, DiskReport};
@@ -35,13 +33,11 @@ pub fn on_cluster(cluster: &ClusterStatus) -> Vec<String> {
     advice
 }
 
-/// Returns advice to turn on `storage.repair` on the members that have it off. Returns `None` until the
-/// upgrade to a release with self-repair is finalized, because a node with that setting could not be
-/// downgraded.
+/// Returns advice to turn on `storage.repair` on the members that have it off.
 pub fn on_repair(cluster: &ClusterStatus, disks: &[(String, DiskReport)]) -> Option<String> {
     let without = disks.iter().filter(|(_, it)| it.repairs == Some(false));
     let names = without.map(|(name, _)| name.as_str()).collect::<Vec<_>>().join(", ");
-    let is_useful = cluster.quorum().voters >= 3 && Level(cluster.level).has(Feature::SelfRepair);
+    let is_useful = cluster.quorum().voters >= 3;
     (is_useful && !names.is_empty()).then(|| {
         format!(
             "Set storage.repair = true on {names}, so that a node with damaged data repairs itself."

@@ -19,8 +19,8 @@ use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::test_clock::TestClock;
 use firstcome_domain::webhook::Webhook;
 use firstcome_domain::{
-    Action, Actor, ApiKeyId, Command, Feature, Millis, ProductId, Revision, Role, SaleId,
-    SessionId, View as _, WebhookId,
+    Action, Actor, ApiKeyId, Command, Millis, ProductId, Revision, Role, SaleId, SessionId,
+    View as _, WebhookId,
 };
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
@@ -48,9 +48,6 @@ const STAFF: Actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
 /// pause open sales, and take products that have their own stock off sale, because more units may have
 /// been sold since. They also suspend queued mails and calls to payment providers, which may already
 /// have been carried out or cancelled.
-///
-/// From feature level 2 on, that suspension also prevents the sale of units that become available later.
-/// At level 1 it does not, so every product is taken off sale.
 #[derive(Clone, Copy, Debug)]
 pub struct AfterRestore {
     /// The command that pauses outgoing mails and provider calls. `None` once it has been issued.
@@ -111,11 +108,10 @@ impl AfterRestore {
     /// sale. Returns an empty list when done.
     pub fn next(&mut self, rows: &ReadView) -> Vec<Command> {
         if let Some(hold) = self.hold.take() {
-            return [by_staff(Action::EffectsHold(hold))]
-                .into_iter()
-                .chain(self.point(rows, hold.source))
-                .chain(self.disconnect(rows))
-                .collect();
+            let mut commands =
+                vec![by_staff(Action::EffectsHold(hold)), self.point(rows, hold.source)];
+            commands.extend(self.disconnect(rows));
+            return commands;
         }
         let ended: Vec<Command> = rows
             .rows::<Session>(SessionId::new(0), STEP_ROWS)
@@ -149,8 +145,7 @@ impl AfterRestore {
                 let pool = rows.get::<Pool>(PoolId::Product(id));
                 pool.is_some_and(|pool| pool.balances.available > 0)
             };
-            let may_sell = |id| !rows.level().has(Feature::ClosedAfterRestore) || has_units(id);
-            let offered = products.iter().filter(|it| !it.discontinued && may_sell(it.id));
+            let offered = products.iter().filter(|it| !it.discontinued && has_units(it.id));
             let withdraw = |id, if_version| {
                 Action::ProductSetStatus(ProductSetStatus { id, if_version, discontinued: true })
             };
@@ -163,9 +158,8 @@ impl AfterRestore {
         Vec::new()
     }
 
-    /// Returns the command that records the point in the shop's history to which it was restored, or
-    /// `None` below feature level 6.
-    fn point(&self, rows: &ReadView, source: RestoreSource) -> Option<Command> {
+    /// Returns the command that records the point in the shop's history to which it was restored.
+    fn point(&self, rows: &ReadView, source: RestoreSource) -> Command {
         let Origin { incarnation, revision, now, gives_up_the_rest } = self.origin;
         let ahead_ms = rows.get::<TestClock>(()).map_or(0, |clock| clock.ahead_ms);
         let lost_until = now.plus(ahead_ms).max(rows.applied().now);
@@ -183,35 +177,25 @@ impl AfterRestore {
             is_rehearsal: stays_copy || self.purpose == RestorePurpose::Rehearsal,
             accepted: rows.get::<RestorePoint>(()).map_or_default(|it| it.accepted.clone()),
         };
-        let command = Command::by_node(Action::RestorePointSet(RestorePointSet(point)));
-        if !rows.level().has(Feature::Reopening) {
-            return None;
-        }
-        Some(command)
+        Command::by_node(Action::RestorePointSet(RestorePointSet(point)))
     }
 
     /// Returns the commands that delete the restored cluster's invitations for new hosts and its ACME
     /// account, and record why it was restored. If it is a copy and not the real shop, they also delete
     /// the stored credentials of external services. In a copy for a rehearsal, they also stop
-    /// certificate orders and disable webhooks. Commands that the restored data's feature level does not
-    /// support are left out.
+    /// certificate orders and disable webhooks.
     fn disconnect(&self, rows: &ReadView) -> Vec<Command> {
         let purpose = self.purpose;
-        let level = rows.level();
         let mut commands = Vec::new();
-        if level.has(Feature::Connections) {
-            let keeps_connections = purpose == RestorePurpose::RealShop;
-            // `CredentialsDrop` pauses certificate orders by setting a flag in the `Acme` row, so create
-            // that row if it is missing.
-            if purpose == RestorePurpose::Rehearsal && rows.get::<Acme>(()).is_none() {
-                let why = "a restored copy orders no certificate".to_owned();
-                commands.push(Command::by_node(Action::AcmeReport(AcmeReport::Waiting(why))));
-            }
-            commands.push(by_staff(Action::CredentialsDrop(CredentialsDrop { keeps_connections })));
+        // `CredentialsDrop` pauses certificate orders by setting a flag in the `Acme` row, so create
+        // that row if it is missing.
+        if purpose == RestorePurpose::Rehearsal && rows.get::<Acme>(()).is_none() {
+            let why = "a restored copy orders no certificate".to_owned();
+            commands.push(Command::by_node(Action::AcmeReport(AcmeReport::Waiting(why))));
         }
-        if level.has(Feature::RestorePurpose) {
-            commands.push(Command::by_node(Action::RestoreDeclare(RestoreDeclare { purpose })));
-        }
+        let keeps_connections = purpose == RestorePurpose::RealShop;
+        commands.push(by_staff(Action::CredentialsDrop(CredentialsDrop { keeps_connections })));
+        commands.push(Command::by_node(Action::RestoreDeclare(RestoreDeclare { purpose })));
         if purpose == RestorePurpose::Rehearsal {
             let webhooks = rows.rows::<Webhook>(WebhookId::new(0), usize::MAX);
             commands.extend(webhooks.iter().filter(|it| it.disabled.is_none()).map(|it| {

@@ -329,14 +329,6 @@ pub(super) const CHECKS: &[Check] = &[
         mail_after: AT_ONCE,
     },
     Check {
-        name: ORDERS_LOST,
-        cause: "A node reports such lost changes, because the feature level is too low to store them",
-        test: Test::Condition(ORDERS_LOST),
-        remedy: LOST_REMEDY,
-        page: "/manual/runbook/lost-orders",
-        mail_after: AT_ONCE,
-    },
-    Check {
         name: REFUNDS_WAITING,
         cause: "Refunds that nobody asked for wait, because the bucket has not answered since the shop started",
         test: Test::Condition(REFUNDS_WAITING),

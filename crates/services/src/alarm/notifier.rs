@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use firstcome_domain::alarm::{AlarmMails, AlarmText};
 use firstcome_domain::command::AlarmReport;
-use firstcome_domain::{Action, Command, Feature, Millis, Outcome, View as _};
+use firstcome_domain::{Action, Command, Millis, Outcome, View as _};
 use firstcome_raft::{ClusterStatus, Mode, Node};
 
 use super::{Raised, find};
@@ -37,15 +37,14 @@ struct History {
 }
 
 /// Polls the members while this node is the leader, and queues the mails that are due about alarms that
-/// have begun or ended. Does nothing without `Feature::AlarmMail`, a mail transport or an active admin,
+/// have begun or ended. Does nothing without a mail transport or an active admin,
 /// or in a restored copy of the shop that has not been reopened. Never returns.
 pub(crate) async fn mail_alarms(node: Node, mailer: Arc<Mailer>) {
     let mut history = History::default();
     loop {
         tokio::time::sleep(PERIOD).await;
         // Without a recipient or a way to send, an alarm must not count as mailed.
-        let can_mail = node.level().has(Feature::AlarmMail)
-            && mailer.has_transport()
+        let can_mail = mailer.has_transport()
             && may_mail_alarms(&node)
             && !node.is_in(Mode::Stale)
             && node.read(has_admin).unwrap_or(false);

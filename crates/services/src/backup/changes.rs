@@ -6,6 +6,7 @@
 
 use std::io;
 
+use firstcome_domain::cluster::floor;
 use firstcome_domain::command::{ClusterChange, ClusterRequest};
 use firstcome_domain::restore::lost_time::may_change_orders;
 use firstcome_domain::{Action, Actor, Command};
@@ -40,7 +41,9 @@ fn is_change(command: &Command) -> bool {
         | Action::OrdersSearch(_)
         | Action::UserReveal(_)
         | Action::ClusterChange(ClusterChange { request: ClusterRequest::Backup(_) }) => false,
-        // The same applies to an export, unless it marks the orders as being packed.
+        // A node raises an older shop by itself when it starts, and so does a restore.
+        Action::FeatureLevelRaise(_) => command.actor.user() != Some(floor::ACTOR),
+        // An export only views data, unless it marks the orders as being packed.
         Action::AddressExport(export) => export.extra.labels.is_some(),
         // Commands that a node issued by itself, such as running timers, count only if they may change
         // orders. A restored shop redoes such housekeeping anyway.

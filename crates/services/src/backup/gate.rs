@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::restore::Restored;
-use firstcome_domain::{Feature, Millis, Revision, View as _};
+use firstcome_domain::{Millis, Revision, View as _};
 use firstcome_fault::{Bug, armed};
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
@@ -29,9 +29,7 @@ const RECHECK_TIME: Duration = Duration::from_millis(500);
 /// Returns whether the shop currently uploads its log to a backup bucket. A restored shop starts to do
 /// so when it is reopened.
 pub fn keeps_history(rows: &ReadView) -> bool {
-    rows.level().has(Feature::BucketHistory)
-        && rows.get::<Connection>(Service::Backup.number()).is_some()
-        && rows.get::<Restored>(()).is_none()
+    rows.get::<Connection>(Service::Backup.number()).is_some() && rows.get::<Restored>(()).is_none()
 }
 
 /// Makes workers wait with their external calls until the leader has uploaded the log entries that

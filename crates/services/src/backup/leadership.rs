@@ -5,7 +5,7 @@ use std::io;
 use std::time::Duration;
 
 use firstcome_domain::command::StaleDataReport;
-use firstcome_domain::{Action, Command, Feature};
+use firstcome_domain::{Action, Command};
 use firstcome_fault::{Bug, armed};
 use firstcome_raft::{Mode, Node};
 use firstcome_storage::log_archive::Writer;
@@ -129,6 +129,8 @@ impl Backups {
             Ok(listing) => listing,
             Err(conflict) => return Closing::Outdated(conflict),
         };
+        // Below the floor, a member of an older release may take over, and would not know our files.
+        node.floor_reached().await;
         tokio::select! {
             Err(conflict) = uploader.run(listing) => Closing::Overtaken(conflict),
             never = upkeep::run(self, node, bucket) => match never {},
@@ -181,22 +183,10 @@ impl Backups {
         }
     }
 
-    /// Returns whether a leader must claim a fencing token in the bucket before it uploads the log.
-    pub(super) fn fences_writers(&self, node: &Node) -> bool {
-        node.level().has(Feature::BucketFencing)
-            && self.options.upload_log
-            && !armed(Bug::WriterUnfenced)
-    }
-
     /// Returns a fencing token for the leader of `term` that is greater than all those in `listing`, or
     /// `None` if the shop uses no fencing tokens.
-    pub(super) fn next_writer(
-        &self,
-        node: &Node,
-        listing: &BucketListing,
-        term: u64,
-    ) -> Option<Writer> {
-        if !self.fences_writers(node) {
+    pub(super) fn next_writer(&self, listing: &BucketListing, term: u64) -> Option<Writer> {
+        if !self.options.upload_log || armed(Bug::WriterUnfenced) {
             return None;
         }
         let number = listing.writer().map_or(1, |writer| writer.number + 1);
@@ -298,7 +288,7 @@ impl Backups {
 
         // This leader has not yet claimed the right to upload the log to the bucket, because it had
         // nothing to upload until just before shutdown.
-        let writer = self.next_writer(node, &listing, tenure.term);
+        let writer = self.next_writer(&listing, tenure.term);
         if let Some(writer) = writer {
             bucket.claim_as_writer(node, writer).await?;
             let Some((_, end)) = list_if_behind(node, bucket).await? else {

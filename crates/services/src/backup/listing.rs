@@ -3,7 +3,6 @@
 
 use std::time::Duration;
 
-use firstcome_domain::Feature;
 use firstcome_raft::{Activity, Node};
 use firstcome_storage::log_archive::{FileName, Writer};
 use tokio::time::{Instant, sleep};
@@ -168,9 +167,6 @@ impl SharedBucket {
         revision: u64,
         awaits_log: bool,
     ) -> Result<bool, BackupError> {
-        if !node.level().has(Feature::BucketHistory) {
-            return Ok(true);
-        }
         let deadline = Instant::now() + LOG_WAIT_TIME;
         loop {
             let listing = BucketListing::of(self, node).await?;

@@ -1,5 +1,5 @@
 //! Backups on a schedule: to `backup.dir` or `backup.s3`, and to the bucket that is configured for the
-//! whole cluster. From feature level 6 on, that shared bucket also holds the Raft log, and records which
+//! whole cluster. That shared bucket also holds the Raft log, and records which
 //! instance of the shop is the live one after a restore.
 //!
 //! Each follower makes its own backups, so that backups continue when a node is lost. The leader is busy
@@ -36,10 +36,8 @@ mod watchdog;
 
 use std::io;
 use std::sync::Arc;
-use std::sync::atomic::{AtomicBool, Ordering};
 use std::time::Duration;
 
-use firstcome_domain::Feature;
 use firstcome_raft::{ArchiveOptions, Mode, Node};
 use parking_lot::Mutex;
 use prometheus_client::metrics::counter::ConstCounter;
@@ -137,9 +135,6 @@ pub struct Backups {
     /// If the shared bucket needs a backup at once, the revision that the backup must reach.
     wanted_revision: Mutex<Option<u64>>,
     tenure: Mutex<Tenure>,
-    /// Whether this process still has to check the backup bucket for orders that a restore has lost.
-    /// From feature level 7 on, the replicated state records that instead.
-    pub(crate) owes_comparison: AtomicBool,
 }
 
 impl Default for Backups {
@@ -169,7 +164,6 @@ impl Backups {
             gate: Arc::new(BucketGate::new(uses_shared_bucket)),
             wanted_revision: Mutex::default(),
             tenure: Mutex::default(),
-            owes_comparison: AtomicBool::default(),
         }
     }
 
@@ -183,17 +177,6 @@ impl Backups {
     /// this before the payment worker starts.
     pub(crate) fn hold_refunds(&self, node: &Node) {
         node.set_unconfirmed(!self.is_bucket_configured());
-    }
-
-    /// Notes that a restored shop must still be checked against the backup bucket for lost orders.
-    /// Reopening the shop normally does that check, and writes the claim file that marks the shop as the
-    /// live one. If that file is missing, the check was skipped too, so the leader calls this before
-    /// writing the file. Does nothing from feature level 7 on, where the replicated state records a
-    /// skipped comparison.
-    fn note_late_claim(&self, node: &Node) {
-        if !node.level().has(Feature::ReopeningProgress) {
-            self.owes_comparison.store(true, Ordering::Relaxed);
-        }
     }
 
     /// Makes scheduled backups, and deletes those that the retention settings no longer keep. Does this

@@ -4,7 +4,7 @@
 use std::sync::Arc;
 
 use firstcome_domain::keyring::Keyring;
-use firstcome_domain::{Feature, Millis, View as _};
+use firstcome_domain::{Millis, View as _};
 use firstcome_fault::{Bug, armed};
 use firstcome_raft::Node;
 use firstcome_secrets::keys::{Keys, LoadedKeyring};
@@ -17,7 +17,7 @@ use super::bucket::{Bucket, BucketLogin};
 use super::claims::Claims;
 use super::name::BackupId;
 use super::new_backup::NewBackup;
-use super::shop_files::{Contents, ShopFiles};
+use super::shop_files::ShopFiles;
 use crate::outbound::check::Invalid;
 
 /// How often an uploaded backup is downloaded again to verify it: once a day.
@@ -121,15 +121,9 @@ impl SharedBucket {
                 self.bucket.remove(&files.claim_name(claim, &self.ring()?.own.fairness)).await?;
             }
         }
-        let mut backups = Vec::new();
-        if node.level().has(Feature::BucketHistory) {
-            backups.extend(files.backups().await?.into_iter().map(|it| (it.name, it.id)));
-        } else {
-            backups = Contents::list(&self.bucket).await?.unlabeled_backups;
-        }
-        for (name, id) in backups {
-            if id.incarnation == own {
-                self.bucket.remove(&name).await?;
+        for backup in files.backups().await? {
+            if backup.id.incarnation == own {
+                self.bucket.remove(&backup.name).await?;
             }
         }
         Ok(())
@@ -163,11 +157,8 @@ impl SharedBucket {
         node: &Node,
         prefix: &str,
     ) -> Result<Vec<(String, String)>, BackupError> {
-        let mut names = Vec::new();
-        if node.level().has(Feature::BucketHistory) {
-            let backups = self.files().backups().await?;
-            names.extend(backups.into_iter().map(|it| (it.name, it.short_name)));
-        }
+        let backups = self.files().backups().await?;
+        let mut names: Vec<_> = backups.into_iter().map(|it| (it.name, it.short_name)).collect();
         if self.has_only_new_names {
             return Ok(names);
         }
@@ -184,12 +175,7 @@ impl SharedBucket {
     /// Uploads a backup. Once a day, also downloads it again, and deletes it if it differs from what was
     /// sent.
     pub(crate) async fn put(&self, node: &Node, backup: NewBackup) -> Result<(), BackupError> {
-        let short_name = backup.id.name(node.name());
-        let name = if node.level().has(Feature::BucketHistory) {
-            self.files().backup_name(backup.revision, &short_name)
-        } else {
-            short_name
-        };
+        let name = self.files().backup_name(backup.revision, &backup.id.name(node.name()));
         let sent = Arc::new(Mutex::new(Xxh3::new()));
         let summed = Arc::clone(&sent);
         let chunks = backup.chunks.inspect(move |chunk| {

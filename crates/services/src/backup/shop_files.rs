@@ -1,4 +1,4 @@
-//! The files of one shop in a bucket, from feature level 6 on.
+//! The files of one shop in a bucket.
 //!
 //! ```text
 //! SHOP.backups/REVISION.NODE.TIME[.INCARNATION].backup

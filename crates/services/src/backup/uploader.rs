@@ -3,7 +3,7 @@
 //!
 //! A node that takes over the bucket writes its claim file, and then lists the log. So either the leader
 //! sees the claim before it acts, or the newcomer sees what the leader did. This is how a restored shop,
-//! when it reopens, takes over from the shop that ran before the restore. From feature level 7 on, each
+//! when it reopens, takes over from the shop that ran before the restore. Each
 //! leader also takes over from its predecessors in this way, which decides between two cloned hosts.
 //!
 //! A new leader compares its data with the bucket, waits for the first change to upload, takes over the
@@ -147,7 +147,7 @@ impl Uploader<'_> {
     ) -> Result<Position, Conflict> {
         let writer = loop {
             let near = listing.near_end().unwrap_or_else(|| self.applied());
-            let writer = self.backups.next_writer(self.node, &listing, self.term);
+            let writer = self.backups.next_writer(&listing, self.term);
             if let Some(writer) = writer {
                 self.claim_as_writer(writer, near).await?;
             }
@@ -229,7 +229,6 @@ impl Uploader<'_> {
                 position.has_seen_claim = true;
             } else if result.is_ok() && (position.had_backup || wanted_backup.is_none()) {
                 self.watchdog.begin_step();
-                self.backups.note_late_claim(self.node);
                 result = self.bucket.claim_history(self.node, &claims).await;
                 position.has_seen_claim = result.is_ok();
             }
@@ -248,17 +247,13 @@ impl Uploader<'_> {
 
     /// Returns whether this leader may keep uploading the log without claiming the bucket again. Returns
     /// `false` if another leader has a greater fencing token, or if the claim file that marked this
-    /// cluster as current was deleted. Also returns `false` if this leader has no fencing token and the
-    /// cluster's feature level now requires one.
+    /// cluster as current was deleted.
     fn may_go_on(&self, claims: &Claims, position: &Position) -> bool {
         let own = self.node.incarnation();
         if position.has_seen_claim && claims.state_of(own) == ClaimState::Unclaimed {
             return false;
         }
-        match position.writer {
-            Some(writer) => claims.writer_of(own) <= Some(writer),
-            None => !self.backups.fences_writers(self.node),
-        }
+        position.writer.is_none_or(|writer| claims.writer_of(own) <= Some(writer))
     }
 
     async fn upload(&self, position: &mut Position, target: u64) -> Result<(), BackupError> {

@@ -2,9 +2,9 @@
 //! this shop nor another.
 
 use firstcome_api_types::connection::ConnectionChange;
+use firstcome_domain::View as _;
 use firstcome_domain::restore::Restored;
 use firstcome_domain::restore::lost_time::is_rehearsal;
-use firstcome_domain::{Feature, View as _};
 use firstcome_fault::{Bug, armed};
 use uuid::Uuid;
 
@@ -31,11 +31,10 @@ impl Connections {
         // forget them, because the new access key replaces the remembered one.
         login.left.take_if(|(_, left)| left.has_url(&login.url));
 
-        let level = self.node.level();
         let is_copy = self.node.read(|rows| is_rehearsal(rows))?;
         if is_move {
-            login.has_only_new_names = level.has(Feature::BucketHistory);
-            if is_copy && level.has(Feature::BucketFencing) && login.copy_id.is_none() {
+            login.has_only_new_names = true;
+            if is_copy && login.copy_id.is_none() {
                 login.copy_id = Some(format!("{COPY_PREFIX}{}", Uuid::new_v4()));
             }
         }

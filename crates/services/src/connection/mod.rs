@@ -210,7 +210,7 @@ impl Connections {
     /// webhook to test or the test failed.
     pub async fn test_stored(&self, service: Service) -> Option<Vec<String>> {
         let provider = service.provider().filter(|it| !self.providers.is_configured(*it))?;
-        if !self.providers.can_test_webhook(&self.node, provider) {
+        if !self.providers.can_test_webhook(provider) {
             return None;
         }
         // The test webhook may reach any node, so give the other nodes time to load the new settings.

@@ -9,7 +9,6 @@ use std::time::Duration;
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{ClusterChange, ClusterRequest, InvitationRedeem};
 use firstcome_domain::invitation::{Invitations, JoiningHost};
-use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Actor, Command, Outcome, Refusal, Role, View as _};
 use firstcome_raft::{Failure, FailureReason, JoinCall, Member, MembershipChange, Node};
 use firstcome_secrets::keys::MasterKey;
@@ -30,7 +29,7 @@ const NEW_TOKEN: &str = "get a new one with `sudo firstcome cluster invite` on a
 
 /// A callback that returns the settings to give to a joining host, or a message that says why they
 /// cannot be read.
-pub type SettingsSource = Box<dyn Fn(Level) -> Result<Value, String> + Send + Sync>;
+pub type SettingsSource = Box<dyn Fn() -> Result<Value, String> + Send + Sync>;
 
 /// Admits joining hosts, and gives each the master key and the settings.
 pub struct JoinServer {
@@ -93,7 +92,7 @@ impl JoinServer {
             members.iter().filter(is_other).partition(|it| it.peer == address.to_string());
         let ports = self.ports;
         let mut warnings = check_ports(node.name(), address, ports, &request).await?;
-        let settings = (self.settings)(node.level()).map_err(JoinError::Later)?;
+        let settings = (self.settings)().map_err(JoinError::Later)?;
 
         let in_name = |it: &Member| it.name.strip_prefix('n')?.parse::<u32>().ok().map(u64::from);
         let numbers = members.iter().flat_map(|it| [Some(it.id), in_name(it)]);

@@ -13,7 +13,7 @@ use firstcome_domain::acme::Acme;
 use firstcome_domain::acme::command::PROBLEM_CHARS_MAX;
 use firstcome_domain::command::NameReport;
 use firstcome_domain::shop_name::{NameFault, ShopNames};
-use firstcome_domain::{Action, Command, Feature, Millis, Outcome, View as _};
+use firstcome_domain::{Action, Command, Millis, Outcome, View as _};
 use firstcome_raft::{Member, Node};
 use futures_util::future::join_all;
 use tokio::time::{Instant, sleep, timeout};
@@ -51,9 +51,7 @@ impl Site {
                 ports.map_or(443, |it| it.https),
             ],
             public_ports: [80, self.port()],
-            // Probe HTTPS only once the cluster stores a list of the shop's DNS names, and one of them
-            // has a certificate. Until that list exists, a member may still run an older release, which
-            // answers ACME challenges on only one port.
+            // No host serves HTTPS before one of the names has a certificate.
             checks_https: names.all.iter().any(|it| it.certificate.is_some()),
         };
         prober.probe(name, addresses_of(name, &member_addresses(node).await).await).await
@@ -108,7 +106,7 @@ pub async fn probe_all(site: &Site, node: &Node, names: &ShopNames) -> Vec<NameP
 /// Probes all of the shop's DNS names for the `doctor` command, and returns the findings. Returns `None`
 /// if the shop has no names, this node should not probe (see `is_active`), or the probes time out.
 ///
-/// If there is a leader and `Feature::Names` is enabled, also stores the IP addresses that this node
+/// If there is a leader, also stores the IP addresses that this node
 /// reached for the first time, and any new fault, so that the leader rechecks it at once. The leader
 /// also clears a stored fault that is gone.
 pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
@@ -132,7 +130,7 @@ pub async fn check_now(site: &Site, node: &Node) -> Option<Findings> {
             _ => {}
         }
     };
-    if node.level().has(Feature::Names) && node.leader_name().is_some() {
+    if node.leader_name().is_some() {
         drop(timeout(REPORT_TIME, store).await);
     }
     Some(findings)

@@ -88,7 +88,7 @@ impl Claim {
             }),
             Self::Dispute(None) => payment.disputes().is_empty(),
             Self::Dispute(Some(theirs)) => {
-                // Below feature level 7, a dispute's stage is not stored, so it cannot be compared.
+                // A dispute that was stored below feature level 7 has no stage to compare.
                 let has_stages = !payment.extra.dispute_cases.is_empty();
                 let is_same = |ours: &DisputeCase| {
                     if has_stages { ours == theirs } else { ours.dispute == theirs.dispute }

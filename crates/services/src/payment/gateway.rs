@@ -190,7 +190,7 @@ pub(super) const NOT_EXECUTED: &str = "not_executed";
 /// time.
 pub(super) const TIMED_OUT: &str = "authentication_expired";
 /// The error code for a refund that the provider refused, as recorded at feature level 1.
-pub(super) const REFUND_REFUSED: &str = "refund_refused";
+const REFUND_REFUSED: &str = "refund_refused";
 
 /// Returns whether a provider stores the failure with this code, and would return it again for a retry
 /// with the same idempotency key.

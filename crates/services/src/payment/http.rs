@@ -7,6 +7,7 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use backon::Retryable as _;
 use bytes::Bytes;
 use http::{HeaderMap, Method, Request, StatusCode, header};
 use http_body_util::{BodyExt as _, Full, Limited};
@@ -149,21 +150,14 @@ pub(super) async fn with_retries<T, A>(ask: impl Fn() -> A) -> Result<T, CallErr
 where
     A: Future<Output = Result<T, CallError>>,
 {
-    let mut asked = 0;
-    loop {
-        let answer = ask().await;
-        let Err(CallError { kind, .. }) = answer else { return answer };
-        asked += 1;
-        let wait = match kind {
-            Failure::Refused | Failure::Misconfigured => return answer,
-            _ if asked == ASKED_MAX => return answer,
-            Failure::Busy(Some(wait)) => wait,
-            Failure::Busy(None) | Failure::NotSent | Failure::Unknown => {
-                Duration::from_millis(wait_ms(asked).unsigned_abs())
-            }
-        };
-        tokio::time::sleep(wait.min(PAUSE_MAX)).await;
-    }
+    let pauses = (1..ASKED_MAX).map(|asked| Duration::from_millis(wait_ms(asked).unsigned_abs()));
+    ask.retry(pauses)
+        .when(|error| !matches!(error.kind, Failure::Refused | Failure::Misconfigured))
+        .adjust(|error, pause| match (error.kind, pause) {
+            (Failure::Busy(Some(asked)), Some(_)) => Some(asked.min(PAUSE_MAX)),
+            _ => pause,
+        })
+        .await
 }
 
 impl HttpClient {

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::incident::{IncidentReport, Incidents};
-use firstcome_domain::{Action, Command, Feature, Millis, View as _};
+use firstcome_domain::{Action, Command, Millis, View as _};
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
 use parking_lot::Mutex;
@@ -116,11 +116,11 @@ pub(super) async fn record_notes(node: &Node, providers: &Providers) {
 /// be retried.
 async fn record(node: &Node, mut report: IncidentReport) -> Option<()> {
     let now = node.log_time();
-    let (level, all) = node.read(|rows| (rows.level(), current(rows, now))).ok()?;
+    let all = node.read(|rows| current(rows, now)).ok()?;
+    let chars_max = IncidentReport::chars_max(node.level());
     let whole = sentence(&report);
-    report.code = report.code.map(|it| {
-        it.chars().take(IncidentReport::chars_max(level)).collect::<String>().trim_end().to_owned()
-    });
+    report.code =
+        report.code.map(|it| it.chars().take(chars_max).collect::<String>().trim_end().to_owned());
     let known =
         all.iter().find(|(_, it)| (it.provider, &it.subject) == (report.provider, &report.subject));
     match (&report.code, known) {
@@ -129,10 +129,7 @@ async fn record(node: &Node, mut report: IncidentReport) -> Option<()> {
         (Some(_), _) => tracing::error!("{whole}"),
         (None, Some(_)) => {}
     }
-    if level.has(Feature::ProviderIncidents) {
-        let action = Action::IncidentReport(report);
-        node.propose(Command::by_node(action)).await.ok()?;
-    }
+    node.propose(Command::by_node(Action::IncidentReport(report))).await.ok()?;
     Some(())
 }
 

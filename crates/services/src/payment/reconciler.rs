@@ -10,10 +10,7 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use firstcome_api_types::reconciliation::day_text;
-use firstcome_domain::Feature;
-use firstcome_domain::command::{
-    PaymentReport, PaymentSettle, ProviderReport, ReconciliationReport, Settlement,
-};
+use firstcome_domain::command::{PaymentReport, ProviderReport, ReconciliationReport};
 use firstcome_domain::id::PaymentId;
 use firstcome_domain::order::{Order, RefundState};
 use firstcome_domain::outcome::Refusal;
@@ -329,25 +326,15 @@ impl Reconciler {
             difference = None;
         }
         let is_missing = difference == Some(Difference::CaptureMissingHere);
-        let record = if self.node.read(View::level)?.has(Feature::ProviderReports) {
-            let is_known = order.payment.position_of(name).is_some() && currency == order.currency;
-            let report = if cases.is_empty() || !self.node.level().has(Feature::WalletTerms) {
-                ProviderReport::Charges(vec![charge])
-            } else {
-                ProviderReport::Disputes { charge, cases }
-            };
-            let report = PaymentReport { order: order.id, provider, report };
-            if is_missing || is_known { Some(Action::PaymentReport(report)) } else { None }
+        let is_known = order.payment.position_of(name).is_some() && currency == order.currency;
+        let report = if cases.is_empty() {
+            ProviderReport::Charges(vec![charge])
         } else {
-            let provider_ref = name.to_owned();
-            let amount = charge.kept();
-            let settlement = Settlement::Captured { provider, provider_ref, amount };
-            if is_missing {
-                Some(Action::PaymentSettle(PaymentSettle { order: order.id, settlement }))
-            } else {
-                None
-            }
+            ProviderReport::Disputes { charge, cases }
         };
+        let report = PaymentReport { order: order.id, provider, report };
+        let record =
+            if is_missing || is_known { Some(Action::PaymentReport(report)) } else { None };
         Ok(Comparison { difference, there, record })
     }
 

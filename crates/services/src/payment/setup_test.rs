@@ -5,7 +5,7 @@ use std::time::Duration;
 
 use firstcome_domain::payment::incident::IncidentReport;
 use firstcome_domain::payment::{CallKind, Provider};
-use firstcome_domain::{Action, Command, Feature, Millis, View as _};
+use firstcome_domain::{Action, Command, Millis, View as _};
 use firstcome_raft::Node;
 use firstcome_storage::query::ReadView;
 use tokio::time::Instant;
@@ -22,9 +22,6 @@ use crate::outbound::check::TestFailure;
 /// one within three seconds.
 const WEBHOOK_WAIT: Duration = Duration::from_secs(8);
 const WEBHOOK_POLL: Duration = Duration::from_millis(50);
-/// The value of `payments.external.rate` in the example configuration of releases up to 0.5.0. The
-/// connection test advises against keeping it.
-const FORMER_EXTERNAL_RATE: u64 = 2;
 
 const NO_WEBHOOK_SECRET: &str = "Stripe's webhook has no signing secret here, so the payment of a buyer who closes \
     the tab is found only at their deadline: create the webhook (/manual/sell/payments#stripe), and run \
@@ -84,11 +81,9 @@ impl Providers {
         Ok(warnings)
     }
 
-    /// Returns whether webhook delivery can be tested for the provider's current account. The test event
-    /// may reach any node, so the cluster's feature level must allow recording its arrival in the log.
-    pub(crate) fn can_test_webhook(&self, node: &Node, provider: Provider) -> bool {
+    /// Returns whether webhook delivery can be tested for the provider's current account.
+    pub(crate) fn can_test_webhook(&self, provider: Provider) -> bool {
         provider == Provider::Stripe
-            && node.level().has(Feature::ProviderSetup)
             && self.gateway(provider).is_some_and(|it| !it.lacks_webhook_secret())
     }
 
@@ -104,7 +99,7 @@ impl Providers {
         let report =
             Action::IncidentReport(IncidentReport { provider, subject: WEBHOOK.into(), code });
         let mut awaited = None;
-        if self.can_test_webhook(node, provider) {
+        if self.can_test_webhook(provider) {
             awaited =
                 node.propose(Command::by_node(report)).await.ok().map(|it| it.decided.revision);
         }
@@ -135,16 +130,7 @@ impl Providers {
                 None
             }
         });
-        let has_former_rate = self.options.external.limits.rate == FORMER_EXTERNAL_RATE;
-        let rate = if has_former_rate {
-            Some(
-                "payments.external.rate is 2, an old default at which 1,000 buyers wait ten minutes for their \
-             links: remove it, so that the other shop's speed sets the pace.",
-            )
-        } else {
-            None
-        };
-        webhook.into_iter().chain(rate).map(str::to_owned).collect()
+        webhook.into_iter().map(str::to_owned).collect()
     }
 }
 

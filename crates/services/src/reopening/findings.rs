@@ -14,7 +14,7 @@ use firstcome_domain::reconciliation::{Difference, Reconciliation, Report};
 use firstcome_domain::restore::lost_time::{Stopped, is_rehearsal};
 use firstcome_domain::restore::{LostPayment, RestorePoint, Restored};
 use firstcome_domain::sale::Sale;
-use firstcome_domain::{Millis, OrderId, SaleId, View};
+use firstcome_domain::{Millis, OrderId, View};
 use firstcome_storage::query::ReadView;
 
 use super::honoured::{Comparison, PaymentMatch};
@@ -351,12 +351,6 @@ impl Obstacle {
     pub(super) fn refund_failed(provider: Provider, provider_ref: &str, why: &dyn Display) -> Self {
         let detail = format!("{} did not refund {provider_ref} ({why})", provider.as_str());
         Self { code: "refund_failed", detail }
-    }
-
-    pub(super) fn draw_not_held(sale: SaleId) -> Self {
-        let detail =
-            format!("the draw of {sale} cannot be held back before `firstcome upgrade finalize`");
-        Self { code: "draw_not_held", detail }
     }
 
     fn unknown_payments(payments: &[&UnknownPayment]) -> Option<Self> {

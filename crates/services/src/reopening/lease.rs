@@ -2,14 +2,13 @@
 //! log.
 //!
 //! An attempt renews its lease every second. If the renewals stop, the leader aborts the attempt and
-//! deletes what it wrote to the backup bucket. Below feature level 7 nothing is stored, and every step
-//! is allowed.
+//! deletes what it wrote to the backup bucket.
 
 use std::time::Duration;
 
 use firstcome_domain::command::{ReopeningReport, ReopeningStep};
 use firstcome_domain::restore::{Reopening, Restored};
-use firstcome_domain::{Action, Command, Feature, Outcome, View as _};
+use firstcome_domain::{Action, Command, Outcome, View as _};
 use firstcome_raft::{Failure, Node};
 use tokio::time::sleep;
 
@@ -23,23 +22,20 @@ const WAIT_PERIOD: Duration = Duration::from_millis(100);
 /// running at the same time.
 pub(super) struct Lease<'a> {
     node: &'a Node,
-    /// The id of the attempt, or `None` if the feature level is too old to store a reopening's progress.
-    attempt: Option<u64>,
+    attempt: u64,
 }
 
 impl<'a> Lease<'a> {
     /// Waits until no other attempt to reopen the shop is running, and then takes the lease for a new
     /// one. Returns `None` if the shop is already open.
     pub(super) async fn take(node: &'a Node) -> Result<Option<Self>, Failure> {
+        node.require_floor().await?;
         loop {
             node.linearize().await?;
             if node.read(|rows| rows.get::<Restored>(()))?.is_none() {
                 return Ok(None);
             }
-            if !node.level().has(Feature::ReopeningProgress) {
-                return Ok(Some(Self { node, attempt: None }));
-            }
-            let lease = Self { node, attempt: Some(rand::random()) };
+            let lease = Self { node, attempt: rand::random() };
             if !is_held(node)? && lease.report(ReopeningStep::Begin).await? {
                 return Ok(Some(lease));
             }
@@ -50,13 +46,13 @@ impl<'a> Lease<'a> {
     /// Returns the lease of the attempt to reopen the shop that `row` records, so that the leader can
     /// finish that attempt's remaining work.
     pub(super) const fn of_row(node: &'a Node, row: &Reopening) -> Self {
-        Self { node, attempt: Some(row.attempt) }
+        Self { node, attempt: row.attempt }
     }
 
     /// Records a step of this attempt to reopen the shop, and returns whether the cluster accepted it.
     /// Steps are refused once the attempt has lost its lease.
     pub(super) async fn report(&self, step: ReopeningStep) -> Result<bool, Failure> {
-        let Some(attempt) = self.attempt else { return Ok(true) };
+        let attempt = self.attempt;
         let command = Command::by_node(Action::ReopeningReport(ReopeningReport { attempt, step }));
         let reply = self.node.propose(command).await?;
         Ok(matches!(reply.outcome, Outcome::Done(_)))

@@ -3,9 +3,9 @@
 //! search, and completes the refunds that the attempt recorded.
 
 use std::sync::Arc;
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
+use backon::{BackoffBuilder as _, ExponentialBuilder};
 use firstcome_domain::command::ReopeningStep;
 use firstcome_domain::restore::{Reopening, ReopeningStage, RestorePoint};
 use firstcome_domain::{Millis, View as _};
@@ -13,7 +13,7 @@ use firstcome_fault::{Bug, armed};
 use firstcome_raft::{Mode, Node};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_storage::query::ReadView;
-use tokio::time::{Instant, sleep};
+use tokio::time::sleep;
 
 use super::lease::{EXPIRY_TIME, Lease};
 use super::search::LostChangeSearch;
@@ -21,8 +21,7 @@ use super::{Reopener, findings};
 use crate::backup::{BackupError, Backups, ClaimState};
 use crate::payment::Providers;
 
-/// The name of the alarm condition that the leader sets, below feature level 7, when it finds that a
-/// restore has lost orders.
+/// The name of the alarm about orders that a restore has lost.
 pub(crate) const ORDERS_LOST: &str = "orders_lost";
 
 /// How often the leader checks whether an attempt to reopen the shop has left unfinished work.
@@ -72,7 +71,7 @@ pub(crate) async fn finish_reopenings(
 ) {
     let keys = keyring.keys();
     let reopener = Reopener { node: &node, keys: &keys, providers: &providers, backups: &backups };
-    tokio::join!(reopener.follow_row(), reopener.follow_refunds(), reopener.compare_without_row());
+    tokio::join!(reopener.follow_row(), reopener.follow_refunds());
 }
 
 impl Reopener<'_> {
@@ -119,13 +118,11 @@ impl Reopener<'_> {
         if row.stage.is_running() && row.row.updated.revision > self.node.revision_at_start() {
             sleep(EXPIRY_TIME).await;
         }
-        let mut pause = RETRY_MIN;
-        loop {
+        for pause in backoff() {
             if let Err(error) = self.try_to_advance(row).await {
                 tracing::warn!(%error, "cannot finish the reopening's work with the bucket yet");
             }
             sleep(pause).await;
-            pause = (pause * 2).min(RETRY_MAX);
         }
     }
 
@@ -136,7 +133,7 @@ impl Reopener<'_> {
                 self.clean_up_bucket().await?;
                 ReopeningStep::Finish
             }
-            ReopeningStage::Uncompared => match self.compare_late(Some(row.restored_to)).await? {
+            ReopeningStage::Uncompared => match self.compare_late(row.restored_to).await? {
                 Comparison::Undecided => return Ok(()),
                 Comparison::NothingLost => ReopeningStep::Finish,
                 Comparison::OrdersLost => ReopeningStep::FindLostOrders,
@@ -147,37 +144,10 @@ impl Reopener<'_> {
         Ok(())
     }
 
-    /// Searches the backup bucket for lost orders if the shop was reopened without that search. This is
-    /// the fallback below feature level 7, where the log cannot record that the search is pending, so
-    /// only a flag in this process does.
-    async fn compare_without_row(&self) {
-        let is_owed = &self.backups.owes_comparison;
-        let mut alarm_ends_at = None;
-        loop {
-            if alarm_ends_at.take_if(|at| *at <= Instant::now()).is_some() {
-                self.node.set_condition(ORDERS_LOST, None);
-            }
-            self.node.pause(PERIOD, |_| false).await;
-            if !is_owed.load(Ordering::Relaxed) || self.node.is_in(Mode::OnHold) {
-                continue;
-            }
-            match self.compare_late(None).await {
-                Ok(Comparison::Undecided) | Err(_) => sleep(EXPIRY_TIME).await,
-                Ok(Comparison::NothingLost) => is_owed.store(false, Ordering::Relaxed),
-                Ok(Comparison::OrdersLost) => {
-                    is_owed.store(false, Ordering::Relaxed);
-                    self.node.set_condition(ORDERS_LOST, Some(LOST_ALARM.to_owned()));
-                    let time = Duration::from_millis(LOST_ALARM_MS.unsigned_abs());
-                    alarm_ends_at = Some(Instant::now() + time);
-                }
-            }
-        }
-    }
-
     /// Searches the backup bucket for lost orders, after the shop was reopened without that search. The
     /// shop has been selling since, so it stays open whatever the result. `restored_to` is the point in
-    /// time to which the shop was restored, if it is known.
-    async fn compare_late(&self, restored_to: Option<Millis>) -> Result<Comparison, BackupError> {
+    /// time to which the shop was restored.
+    async fn compare_late(&self, restored_to: Millis) -> Result<Comparison, BackupError> {
         if armed(Bug::ComparisonForgotten) {
             return Ok(Comparison::NothingLost);
         }
@@ -192,7 +162,6 @@ impl Reopener<'_> {
         if claims.state_of(node.incarnation()) != ClaimState::Current {
             return Ok(Comparison::Undecided);
         }
-        let restored_to = restored_to.unwrap_or(point.lost_until);
         for bucket in [Some(&*present), present.left()].into_iter().flatten() {
             let bucket = &bucket.with_short_retries();
             let later = LostChangeSearch { node, bucket, restored_to, point: &point }.run().await?;
@@ -210,18 +179,24 @@ impl Reopener<'_> {
     /// was forced open.
     async fn follow_refunds(&self) {
         let has_work = |rows: &ReadView| !findings::recorded_refunds(rows).is_empty();
-        let mut pause = RETRY_MIN;
+        let is_due = || self.node.runs_effects() && self.node.read(has_work).unwrap_or(false);
         loop {
-            if !self.node.runs_effects() || !self.node.read(has_work).unwrap_or(false) {
-                pause = RETRY_MIN;
-                self.node.pause(RETRY_MIN, |_| false).await;
-                continue;
+            for pause in backoff().take_while(|_| is_due()) {
+                if let Ok(refunds) = self.finish_recorded_refunds().await {
+                    refunds.failed.iter().for_each(|failed| tracing::warn!("{}", failed.detail));
+                }
+                sleep(pause).await;
             }
-            if let Ok(refunds) = self.finish_recorded_refunds().await {
-                refunds.failed.iter().for_each(|failed| tracing::warn!("{}", failed.detail));
-            }
-            sleep(pause).await;
-            pause = (pause * 2).min(RETRY_MAX);
+            self.node.pause(RETRY_MIN, |_| false).await;
         }
     }
+}
+
+/// Returns the endless series of pauses between retries.
+fn backoff() -> impl Iterator<Item = Duration> {
+    ExponentialBuilder::new()
+        .with_min_delay(RETRY_MIN)
+        .with_max_delay(RETRY_MAX)
+        .without_max_times()
+        .build()
 }

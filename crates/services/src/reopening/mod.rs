@@ -26,7 +26,6 @@ mod refunds;
 mod resume;
 mod search;
 
-use std::sync::atomic::Ordering;
 use std::time::Duration;
 
 use firstcome_domain::command::{ReopeningStep, RestorePointSet};
@@ -34,7 +33,7 @@ use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::payment::Provider;
 use firstcome_domain::restore::lost_time::was_bucket_removed;
 use firstcome_domain::restore::{Reopening, RestorePoint, Restored};
-use firstcome_domain::{Action, Actor, Command, Feature, ProductId, SaleId, View as _};
+use firstcome_domain::{Action, Actor, Command, ProductId, SaleId, View as _};
 use firstcome_fault::{Bug, armed};
 use firstcome_raft::status::SECOND_SHOP;
 use firstcome_raft::{Failure, Node};
@@ -65,9 +64,6 @@ pub struct Choices {
     pub refunds_unknown: bool,
     /// If set, only the payments with these provider references are refunded.
     pub provider_refs: Option<Vec<String>>,
-    /// Whether to resume the sales that the restore paused, and put back on sale the products that it
-    /// took off sale.
-    pub resumes: bool,
     /// The sales whose lottery draw the operator allows to run, although it may already have run in the
     /// period that the restore lost. Any other sale whose draw may already have run stays paused.
     pub draws: Vec<SaleId>,
@@ -188,16 +184,13 @@ impl Reopener<'_> {
         let Some(mut found) = self.inspect(patience).await? else {
             return Ok(Prepared::of_open_shop());
         };
-        self.require_no_obstacle(&found, choices)?;
+        require_no_obstacle(&found, choices)?;
 
         self.fence(&mut found, choices).await?;
-        self.require_no_obstacle(&found, choices)?;
-        if matches!(found.bucket, BucketState::Read(_)) {
-            if !lease.report(ReopeningStep::Compare).await? {
-                return Err(ReopenError::Interrupted);
-            }
-        } else if !self.node.level().has(Feature::ReopeningProgress) {
-            self.backups.owes_comparison.store(true, Ordering::Relaxed);
+        require_no_obstacle(&found, choices)?;
+        let is_compared = matches!(found.bucket, BucketState::Read(_));
+        if is_compared && !lease.report(ReopeningStep::Compare).await? {
+            return Err(ReopenError::Interrupted);
         }
         self.record_point(&found, choices).await?;
 
@@ -217,9 +210,7 @@ impl Reopener<'_> {
             warnings: refunds.failed.into_iter().map(|failed| failed.detail).collect(),
             ..Prepared::default()
         };
-        if choices.resumes {
-            self.resume(&found, choices, actor, &mut done).await?;
-        }
+        self.resume(&found, choices, actor, &mut done).await?;
         done.warnings.extend(found.warnings());
         Ok(done)
     }
@@ -306,17 +297,12 @@ impl Reopener<'_> {
         choices: &Choices,
     ) -> Result<(), BackupError> {
         let node = self.node;
-        // A claim file names the backup bucket's owner. Below feature level 6, write one only if the
-        // bucket already has one. That happens if the old cluster was upgraded after the restore point.
-        if !node.level().has(Feature::BucketHistory) && bucket.claims().await?.current().is_none() {
-            return Ok(());
-        }
         bucket.put(node, NewBackup::of(node).await?).await?;
 
         // Search the bucket again, because uploading the backup took time. If the shop was reopened
         // elsewhere meanwhile, claiming the bucket now would force that shop to close.
         self.search(bucket, found).await?;
-        if self.require_no_obstacle(found, choices).is_err() {
+        if require_no_obstacle(found, choices).is_err() {
             return Ok(());
         }
         let claims = bucket.claims().await?;
@@ -335,31 +321,9 @@ impl Reopener<'_> {
         Ok(())
     }
 
-    /// Fails with the obstacles to reopening the shop that remain given the operator's choices.
-    fn require_no_obstacle(&self, found: &Findings, choices: &Choices) -> Result<(), ReopenError> {
-        if choices.is_forced {
-            return Ok(());
-        }
-        let mut obstacles = found.obstacles_after(|payment| choices.gives_back(payment));
-        if choices.refunds_unknown
-            && matches!(found.bucket, BucketState::Unread(_))
-            && !armed(Bug::UnreadBucketIsEmpty)
-        {
-            obstacles.push(Obstacle::bucket_unread());
-        }
-        if choices.resumes && !self.node.level().has(Feature::Reopening) {
-            let declined = found.draws.iter().find(|draw| !choices.draws.contains(&draw.sale.id));
-            obstacles.extend(declined.map(|draw| Obstacle::draw_not_held(draw.sale.id)));
-        }
-        if obstacles.is_empty() { Ok(()) } else { Err(ReopenError::Obstacles(obstacles)) }
-    }
-
     /// Stores two things with the restore point: the end of the period whose changes were lost, and the
     /// payments that have no order but that the operator chose not to refund.
     async fn record_point(&self, found: &Findings, choices: &Choices) -> Result<(), Failure> {
-        if !self.node.level().has(Feature::Reopening) {
-            return Ok(());
-        }
         let mut point = found.point.clone();
         let kept = found.unknown_payments.iter().filter(|payment| !choices.gives_back(payment));
         point.accepted.splice(..0, kept.map(|payment| payment.order));
@@ -425,4 +389,19 @@ impl Reopener<'_> {
         let present = self.backups.shared()?;
         Some(present.left().unwrap_or(&present).with_short_retries())
     }
+}
+
+/// Fails with the obstacles to reopening the shop that remain given the operator's choices.
+fn require_no_obstacle(found: &Findings, choices: &Choices) -> Result<(), ReopenError> {
+    if choices.is_forced {
+        return Ok(());
+    }
+    let mut obstacles = found.obstacles_after(|payment| choices.gives_back(payment));
+    if choices.refunds_unknown
+        && matches!(found.bucket, BucketState::Unread(_))
+        && !armed(Bug::UnreadBucketIsEmpty)
+    {
+        obstacles.push(Obstacle::bucket_unread());
+    }
+    if obstacles.is_empty() { Ok(()) } else { Err(ReopenError::Obstacles(obstacles)) }
 }

@@ -1,6 +1,6 @@
 //! Refunds the payments whose orders a restore has lost.
 //!
-//! From feature level 7 on, each refund is recorded in the log before the provider is called. A recorded
+//! Each refund is recorded in the log before the provider is called. A recorded
 //! refund cannot be taken back: the next attempt to reopen, or the leader, finishes it, and it stays
 //! pending until the provider responds.
 
@@ -8,7 +8,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_domain::command::{LostPaymentClose, UnknownPaymentRefund};
 use firstcome_domain::payment::Provider;
 use firstcome_domain::value::{Language, Sealed};
-use firstcome_domain::{Action, Actor, Command, EffectId, Feature, Outcome, View};
+use firstcome_domain::{Action, Actor, Command, EffectId, Outcome, View};
 use firstcome_fault::{Bug, armed};
 use firstcome_raft::Failure;
 use firstcome_secrets::seal::seal_letter;
@@ -51,9 +51,9 @@ impl Reopener<'_> {
         refunds: &mut Refunds,
     ) -> Result<(), Failure> {
         let UnknownPayment { provider, provider_ref, .. } = payment;
-        let records_first = self.node.level().has(Feature::ReopeningProgress);
-        let calls_first = !records_first || armed(Bug::RefundBeforeRecord);
-        if calls_first && let Err(error) = self.providers.give_back(*provider, provider_ref).await {
+        if armed(Bug::RefundBeforeRecord)
+            && let Err(error) = self.providers.give_back(*provider, provider_ref).await
+        {
             refunds.failed.push(Obstacle::refund_failed(*provider, provider_ref, &error));
             return Ok(());
         }
@@ -68,7 +68,7 @@ impl Reopener<'_> {
             refunds.failed.push(Obstacle::refund_failed(*provider, provider_ref, &refusal.code()));
             return Ok(());
         }
-        if records_first && let Err(obstacle) = self.finish_refund(*provider, provider_ref).await? {
+        if let Err(obstacle) = self.finish_refund(*provider, provider_ref).await? {
             refunds.failed.push(obstacle);
         } else if payment.is_only_authorized {
             refunds.canceled += 1;

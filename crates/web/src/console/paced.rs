@@ -2,6 +2,7 @@
 
 use std::time::Duration;
 
+use backon::{ConstantBuilder, Retryable as _};
 use firstcome_api_types::code::Code;
 
 use crate::error::PageError;
@@ -21,11 +22,7 @@ pub(super) async fn retry<T, F>(send: impl Fn() -> F) -> Result<T, PageError>
 where
     F: Future<Output = Result<T, PageError>>,
 {
-    loop {
-        match send().await {
-            Err(PageError::Refused(problem)) if problem.code == Code::RateLimited => {}
-            done => return done,
-        }
-        tokio::time::sleep(4 * PACE).await;
-    }
+    send.retry(ConstantBuilder::new().with_delay(4 * PACE).without_max_times())
+        .when(|error| matches!(error, PageError::Refused(it) if it.code == Code::RateLimited))
+        .await
 }

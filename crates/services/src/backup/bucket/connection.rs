@@ -41,7 +41,7 @@ pub struct BucketLogin {
     #[serde(skip_serializing_if = "Option::is_none")]
     pub left: Option<(u32, Box<Self>)>,
     /// The id that replaces the cluster's id in object names, if this is a copy of the shop that was
-    /// restored for a rehearsal. Used from feature level 7 on.
+    /// restored for a rehearsal.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub copy_id: Option<String>,
 }

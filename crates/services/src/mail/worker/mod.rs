@@ -15,7 +15,7 @@ use std::time::Duration;
 
 use firstcome_domain::command::{Attempt, EffectReport};
 use firstcome_domain::effect::{Effect, Lane, Mail, Notice, Priority, Work};
-use firstcome_domain::{Action, Command, EffectId, Feature, Outcome, View as _};
+use firstcome_domain::{Action, Command, EffectId, Outcome, View as _};
 use firstcome_raft::{Mode, Node};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::Keys;
@@ -47,10 +47,6 @@ const REQUEUE_WAIT_MAX: Duration = Duration::from_secs(2);
 /// The retry delay of a mail that is held back because the mail server or the shop's account there does
 /// not work. The mailer's circuit breaker decides when it is actually tried.
 const HELD_WAIT_MS: i64 = 1_000;
-/// The longest time for which the worker skips a failed mail while the circuit breaker blocks sending.
-/// It exceeds the breaker's pause, so that a different mail is used to test whether the server works
-/// again.
-const PARKED_TIME: Duration = Duration::from_secs(25);
 /// The longest delay between retries, both for sending an urgent mail and for recording a send result in
 /// the log.
 const SHORT_WAIT_MAX_MS: i64 = 30_000;
@@ -79,9 +75,6 @@ enum Next {
     /// The attempt is not counted as a failure: the mail keeps its position in the queue, and is skipped
     /// for this long.
     Requeue(Duration),
-    /// The attempt is not counted as a failure, and the mail is skipped until the mail server works
-    /// again, or for at most [`PARKED_TIME`].
-    Park,
 }
 
 impl MailWorker {
@@ -260,10 +253,7 @@ impl MailWorker {
             Err(ComposeError::ReadFailed) => return Next::Requeue(REQUEUE_WAIT),
         };
         match self.mailer.send(&effect.id.to_string(), &email).await {
-            Ok(()) if self.node.level().has(Feature::LastingCodes) => {
-                Next::Report(Attempt::Sent(self.node.log_time()))
-            }
-            Ok(()) => Next::Report(Attempt::Done),
+            Ok(()) => Next::Report(Attempt::Sent(self.node.log_time())),
             Err(error) => self.after_error(effect, &error),
         }
     }
@@ -285,8 +275,6 @@ impl MailWorker {
             retry(error.code, wait_ms(effect.attempts))
         } else if !error.is_hold() {
             retry(error.code, backoff_ms(effect))
-        } else if self.would_be_given_up(effect) {
-            Next::Park
         } else {
             retry(error.code, HELD_WAIT_MS)
         }
@@ -296,25 +284,11 @@ impl MailWorker {
         !matches!(self.mailer.capacity(), Capacity::Connections(_))
     }
 
-    /// Returns whether recording a failed attempt now could make the cluster give up on this mail. Below
-    /// feature level 2, recording any failure abandons a mail whose deadline has passed.
-    fn would_be_given_up(&self, effect: &Effect) -> bool {
-        let reported_by = self.node.log_time().plus(SHORT_WAIT_MAX_MS);
-        effect.give_up_at <= reported_by
-            && !self.node.read(|rows| rows.level().has(Feature::OrderNotices)).unwrap_or(false)
-    }
-
     /// Finishes a send attempt as `next` says: waits before a retry, or records the result in the
     /// cluster. Returns the mail's id once the worker may pick it up again.
     async fn settle(&self, effect: Arc<Effect>, next: Next) -> EffectId {
         match next {
             Next::Requeue(wait) => sleep(wait).await,
-            Next::Park => {
-                let until = Instant::now() + PARKED_TIME;
-                while self.is_held() && Instant::now() < until {
-                    sleep(REQUEUE_WAIT).await;
-                }
-            }
             Next::Report(attempt) => {
                 self.record(EffectReport { id: effect.id, attempts: effect.attempts, attempt })
                     .await;

@@ -2,6 +2,7 @@
 
 use firstcome_api_types::checkout_test::CheckoutFinding;
 use firstcome_api_types::money::MoneyBody;
+use firstcome_domain::Action;
 use firstcome_domain::command::{LinkAttemptReport, LinkReport};
 use firstcome_domain::order::row::ShippingFee;
 use firstcome_domain::order::{Line, Order};
@@ -10,8 +11,6 @@ use firstcome_domain::payment::link::{
 };
 use firstcome_domain::payment::mismatch;
 use firstcome_domain::value::Currency;
-use firstcome_domain::{Action, Feature, View};
-use firstcome_raft::Node;
 use firstcome_secrets::token::access;
 
 use crate::payment::gateway::{Buyer, CallError, Failure};
@@ -40,25 +39,6 @@ pub(in crate::payment) fn note_reach<T>(
         Err(_) => {}
     }
     answer
-}
-
-/// Converts the state of an order in the external shop to one that the cluster's feature level can
-/// store. Level 4 has no `OnHold` state, so `Open` is used instead.
-pub(in crate::payment) fn state_at(node: &Node, state: LinkState) -> LinkState {
-    let compares = node.read(View::level).is_ok_and(|it| it.has(Feature::ComparedStates));
-    if state == LinkState::OnHold && !compares { LinkState::Open } else { state }
-}
-
-/// Returns `attempt`, the buyer's progress with paying in the external shop, or `None` if the cluster's
-/// feature level cannot store it.
-pub(in crate::payment) fn attempt_at(
-    node: &Node,
-    attempt: Option<LinkAttempt>,
-) -> Option<LinkAttempt> {
-    if !node.read(View::level).is_ok_and(|it| it.has(Feature::PaymentGrace)) {
-        return None;
-    }
-    attempt
 }
 
 /// Builds the command that records the state of an order in the external shop. It includes `attempt`,

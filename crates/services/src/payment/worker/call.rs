@@ -16,11 +16,11 @@ use firstcome_domain::command::{
 use firstcome_domain::effect::{Effect, PaymentCall, Work};
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::payment::calls::LAST_START_MS;
-use firstcome_domain::payment::facts::{Charge, RefundStatus};
+use firstcome_domain::payment::facts::Charge;
 use firstcome_domain::payment::grace::may_wait_for_lookup;
 use firstcome_domain::payment::{Call, CallKind, PaymentStatus, Provider, hold, refunds};
 use firstcome_domain::user::User;
-use firstcome_domain::{Action, Command, Done, Feature, Outcome, Revision, View};
+use firstcome_domain::{Action, Command, Done, Outcome, Revision, View};
 use firstcome_fault::{Point, reach};
 use firstcome_raft::Node;
 use firstcome_secrets::account::UnlockedAccount;
@@ -31,7 +31,7 @@ use crate::outbound::breaker::{Attempt as Admitted, Verdict, wait_ms};
 use crate::payment::external::OtherShop;
 use crate::payment::gateway::{
     Buyer, CallError, Created, Failure, Gateway, NOT_EXECUTED, Progress, ProviderRequest,
-    REFUND_REFUSED, RefundResult, Response, TIMED_OUT, has_new_key, is_replayed,
+    RefundResult, Response, TIMED_OUT, has_new_key, is_replayed,
 };
 use crate::payment::limiter::Permit;
 use crate::payment::{sandbox, seeded};
@@ -50,7 +50,7 @@ const KEEP_KEY_WAIT_MAX: Duration = Duration::from_mins(1);
 /// The reason code for retrying a call because the payment or refund is still in progress at the
 /// provider.
 const OPEN: &str = "open_at_provider";
-/// The decline code, at feature level 1, of a payment attempt that never reached the provider.
+/// The reason code of a payment attempt that never reached the provider.
 pub const NOT_ATTEMPTED: &str = "not_attempted";
 
 /// The error for a provider call that cannot be made yet, because its order or buyer cannot be read.
@@ -79,9 +79,6 @@ pub(super) enum Next {
     Report(ProviderReport),
     /// The same call is made again later.
     Retry(&'static str),
-    /// The same call is retried in a day. This is used only at feature level 1, which cannot record
-    /// that the provider has refused to create a payment or to complete a refund.
-    RetryTomorrow(&'static str),
     /// Nothing is proposed, because the call is no longer needed or this node has lost its quorum.
     Nothing,
 }
@@ -132,9 +129,6 @@ impl ProviderCall<'_> {
                 let client_secret = Some(sealed.map_err(|_| NOT_READY)?);
                 Next::Settle(Settlement::Created { reference, client_secret })
             }
-            Some(Created::Refused(cause)) if self.is_level_1() => {
-                Next::RetryTomorrow(cause.as_str())
-            }
             Some(Created::Refused(cause)) => Next::Report(ProviderReport::Unpayable(cause)),
             None => Next::Nothing,
         })
@@ -165,7 +159,7 @@ impl ProviderCall<'_> {
         let statement = observed(gateway.inspect(&request)).await?;
         if let Some(charge) = self.unrecorded(&statement.charges) {
             // The provider took the money, but its response did not reach us.
-            return Ok(self.captured(charge.clone()));
+            return Ok(charged(charge.clone()));
         }
         Ok(match statement.attempt {
             // The earlier request took no money, and the order still holds its units, so the
@@ -205,23 +199,16 @@ impl ProviderCall<'_> {
         } else {
             observed(inspected).await.map(Some)
         };
-        if statement.is_err() && self.has(Feature::PaymentGrace) && may_wait_for_lookup(&self.order)
-        {
+        if statement.is_err() && may_wait_for_lookup(&self.order) {
             self.propose(self.report(ProviderReport::Unanswered)).await;
         }
         let Some(statement) = statement? else { return Ok(Next::Nothing) };
-        if self.is_level_1() {
-            let charge = self.unrecorded(&statement.charges).cloned();
-            return Ok(charge.map_or(Next::Settle(Settlement::NoNews), |it| self.captured(it)));
-        }
         let method = self.order.payment.method.as_ref().filter(|method| method.two_phase);
         let progress = match (&statement.attempt, method.and_then(|it| it.reference.clone())) {
             (Progress::Authorized, Some(reference)) => {
                 Some(ProviderReport::Authorized { reference })
             }
-            _ if statement.is_under_way && self.has(Feature::PaymentGrace) => {
-                Some(ProviderReport::UnderWay)
-            }
+            _ if statement.is_under_way => Some(ProviderReport::UnderWay),
             _ => None,
         };
         if let Some(progress) = progress
@@ -229,12 +216,10 @@ impl ProviderCall<'_> {
         {
             return Ok(Next::Nothing);
         }
-        if self.has(Feature::WalletTerms) {
-            for (charge, cases) in statement.disputed {
-                let report = self.report(ProviderReport::Disputes { charge, cases });
-                if self.propose(report).await.is_none() {
-                    return Ok(Next::Nothing);
-                }
+        for (charge, cases) in statement.disputed {
+            let report = self.report(ProviderReport::Disputes { charge, cases });
+            if self.propose(report).await.is_none() {
+                return Ok(Next::Nothing);
             }
         }
         let charges = statement.charges;
@@ -249,7 +234,7 @@ impl ProviderCall<'_> {
         // If the provider captured the money before the authorisation could be released, record the
         // capture.
         let charge = self.unrecorded(charge.as_slice()).cloned();
-        Ok(charge.map_or(Next::Settle(Settlement::Voided), |charge| self.captured(charge)))
+        Ok(charge.map_or(Next::Settle(Settlement::Voided), charged))
     }
 
     async fn refund(&self, position: u32) -> Result<Next, CallError> {
@@ -261,26 +246,13 @@ impl ProviderCall<'_> {
         let name = &capture.provider_ref;
         let refunded = self.begun(self.gateway()?.refund(&request, name, &refund)).await?;
         let Some(refunded) = refunded else { return Ok(Next::Nothing) };
-        if let RefundResult::Refused(code) = &refunded {
-            let explanation = self.permit.explanation();
-            tracing::error!(payment = %self.order.payment_id(), code, explanation, "a refund was refused");
-        }
-        Ok(match (refunded, self.is_level_1()) {
-            (RefundResult::Charge(charge), false) => {
-                Next::Report(ProviderReport::Charges(vec![charge]))
-            }
-            (RefundResult::Refused(code), false) => {
+        Ok(match refunded {
+            RefundResult::Charge(charge) => charged(charge),
+            RefundResult::Refused(code) => {
+                let explanation = self.permit.explanation();
+                tracing::error!(payment = %self.order.payment_id(), code, explanation, "a refund was refused");
                 Next::Report(ProviderReport::RefundRefused { refund: refund.id, code })
             }
-            // Feature level 1 can record only completed refunds, so retry until no refund is pending.
-            (RefundResult::Charge(charge), true) if charge.kept() <= 0 => {
-                if charge.refunds.iter().any(|it| it.status == RefundStatus::Pending) {
-                    Next::Retry(OPEN)
-                } else {
-                    Next::Settle(Settlement::Refunded { provider_ref: charge.provider_ref })
-                }
-            }
-            (_, true) => Next::RetryTomorrow(REFUND_REFUSED),
         })
     }
 
@@ -307,12 +279,6 @@ impl ProviderCall<'_> {
         let attempt = self.order.payment.attempt;
         if self.order.status == Status::PaymentPending {
             Next::Retry(NOT_ATTEMPTED)
-        } else if self.is_level_1() {
-            Next::Settle(Settlement::Declined {
-                attempt,
-                code: NOT_ATTEMPTED.into(),
-                is_final: false,
-            })
         } else {
             Next::Report(ProviderReport::NotAttempted { attempt })
         }
@@ -323,7 +289,7 @@ impl ProviderCall<'_> {
     fn outcome(&self, progress: Progress) -> Option<Next> {
         let attempt = self.order.payment.attempt;
         match progress {
-            Progress::Captured(charge) => Some(self.captured(charge)),
+            Progress::Captured(charge) => Some(charged(charge)),
             Progress::Declined { code, is_final } => {
                 Some(Next::Settle(Settlement::Declined { attempt, code, is_final }))
             }
@@ -338,15 +304,6 @@ impl ProviderCall<'_> {
         charges.iter().filter(is_new).find(|charge| charge.kept() > 0)
     }
 
-    fn captured(&self, charge: Charge) -> Next {
-        if !self.is_level_1() {
-            return Next::Report(ProviderReport::Charges(vec![charge]));
-        }
-        let provider = self.provider;
-        let amount = charge.kept();
-        Next::Settle(Settlement::Captured { provider, provider_ref: charge.provider_ref, amount })
-    }
-
     async fn finish(&self, next: Next) {
         let action = match next {
             Next::Settle(settlement) => {
@@ -355,10 +312,6 @@ impl ProviderCall<'_> {
             Next::Report(report) => self.report(report),
             Next::Propose(action) => *action,
             Next::Retry(code) => return self.retry(code, None).await,
-            Next::RetryTomorrow(code) => {
-                self.report_attempt(Attempt::Failed { code: code.into() }).await;
-                return;
-            }
             Next::Nothing => return,
         };
         // Record the result. If the order still needs the same call afterwards, schedule a retry instead
@@ -429,17 +382,11 @@ impl ProviderCall<'_> {
     }
 
     /// Records this attempt with the reason `code`, and schedules the same provider call again in
-    /// `wait_ms`. Below feature level 5, the record does not say which call to retry. If the order needs
-    /// a different call by then, that call may be delayed instead.
+    /// `wait_ms`.
     pub(super) async fn repeat_after(&self, wait_ms: i64, code: &str) {
         let call = self.wanted.call;
         let code = code.to_owned();
-        let attempt = if self.has(Feature::ComparedStates) {
-            Attempt::RetryCall { call, wait_ms, code }
-        } else {
-            Attempt::Retry { wait_ms, code }
-        };
-        self.report_attempt(attempt).await;
+        self.report_attempt(Attempt::RetryCall { call, wait_ms, code }).await;
     }
 
     /// Records in the log that this provider call is starting, and then runs `call`. Returns `None`
@@ -533,14 +480,11 @@ impl ProviderCall<'_> {
         let language = user.account.as_ref().map(|it| it.language.tag().to_owned());
         Some((key, Buyer { email: email.map(|it| it.as_str().to_owned()), address, language }))
     }
+}
 
-    pub(super) fn has(&self, feature: Feature) -> bool {
-        self.node.read(View::level).is_ok_and(|level| level.has(feature))
-    }
-
-    fn is_level_1(&self) -> bool {
-        self.node.read(View::level).is_ok_and(|level| !level.has(Feature::ProviderReports))
-    }
+/// Returns the step that records the current state of a charge.
+fn charged(charge: Charge) -> Next {
+    Next::Report(ProviderReport::Charges(vec![charge]))
 }
 
 /// Awaits a provider call between two failpoints, at which tests may stop the node.

@@ -1,5 +1,6 @@
 //! Makes one call to the seller's external shop, such as WooCommerce.
 
+use firstcome_domain::View as _;
 use firstcome_domain::command::LinkReport;
 use firstcome_domain::order::Order;
 use firstcome_domain::payment::link::{
@@ -7,12 +8,11 @@ use firstcome_domain::payment::link::{
 };
 use firstcome_domain::payment::{grace, mismatch};
 use firstcome_domain::settings::row::SettingsExtra;
-use firstcome_domain::{Feature, View as _};
 
 use super::call::{NOT_READY, Next, ProviderCall};
 use crate::outbound::WebUrl;
 use crate::payment::external::OtherShop;
-use crate::payment::external::driver::{Answer, LinkRequest, attempt_at, report, state_at};
+use crate::payment::external::driver::{Answer, LinkRequest, report};
 use crate::payment::gateway::CallError;
 use crate::payment::incidents::{REFUSAL, TOTAL, WAIT};
 
@@ -46,9 +46,7 @@ impl ProviderCall<'_> {
         };
         let settings = self.node.read(|rows| rows.get::<SettingsExtra>(())).ok().flatten();
         let transfer_ms = settings.and_then(|it| it.external_transfer_ms);
-        let stays_open = |it: &LinkAttempt| {
-            self.has(Feature::PaymentGrace) && grace::stays_open(&self.order, number, *it)
-        };
+        let stays_open = |it: &LinkAttempt| grace::stays_open(&self.order, number, *it);
         let request = LinkRequest {
             permit: &self.permit,
             call,
@@ -60,8 +58,11 @@ impl ProviderCall<'_> {
                 && self.effect.attempts == 0
                 && self.wanted.begun_at.is_none()
                 && self.order.ticket.now >= shop.connected_at,
-            stays_open_for_transfer: self.has(Feature::ComparedStates)
-                && mismatch::stays_open_for_transfer(&self.order, number, transfer_ms),
+            stays_open_for_transfer: mismatch::stays_open_for_transfer(
+                &self.order,
+                number,
+                transfer_ms,
+            ),
             stays_open_for: [LinkAttempt::UnderWay, LinkAttempt::Authorized]
                 .into_iter()
                 .filter(stays_open)
@@ -77,8 +78,6 @@ impl ProviderCall<'_> {
             self.begun(Box::pin(shop.ask(&request))).await?
         };
         let Some(Answer { mut seen, url, attempt }) = answer else { return Ok(Next::Nothing) };
-        seen.state = state_at(self.node, seen.state);
-        let attempt = attempt_at(self.node, attempt);
         if call == LinkCall::Poll && self.is_known((number, link), &seen, attempt) {
             let doublings =
                 if link.phase == Phase::Paid { self.effect.attempts.min(12) } else { 0 };
@@ -103,7 +102,7 @@ impl ProviderCall<'_> {
             _ => None,
         };
         if call == LinkCall::Open && seen.state == LinkState::Open {
-            self.note_unusable_link(shop, external, &seen, url.is_some());
+            self.note_unusable_link(shop, &seen, url.is_some());
         }
         let link_report = LinkReport { order: self.order.id, link: number, call, seen, url };
         Ok(Next::Propose(report(link_report, attempt).into()))
@@ -121,19 +120,8 @@ impl ProviderCall<'_> {
     /// Records an incident if a new payment link cannot be offered to the buyer: either it has no URL,
     /// or its total in the external shop differs too much from our order's total. Different tax rates in
     /// the two shops cause such a difference.
-    fn note_unusable_link(
-        &self,
-        shop: &OtherShop,
-        external: &External,
-        seen: &ExternalOrderState,
-        has_url: bool,
-    ) {
-        let fits = if self.has(Feature::ComparedStates) {
-            mismatch::fits(&self.order, seen.total)
-        } else {
-            external.accepts(self.order.total, seen.total)
-        };
-        if !fits {
+    fn note_unusable_link(&self, shop: &OtherShop, seen: &ExternalOrderState, has_url: bool) {
+        if !mismatch::fits(&self.order, seen.total) {
             let theirs =
                 seen.total.map_or_else(|| "another_currency".to_owned(), |it| it.to_string());
             let there = seen.number.as_deref().unwrap_or(&seen.reference);
@@ -153,8 +141,8 @@ impl ProviderCall<'_> {
     }
 
     /// Returns whether the payment link's state in the external shop (`seen`) and the buyer's payment
-    /// `attempt` are already recorded, so that no log entry is needed. With `Feature::ComparedStates`,
-    /// our order's flag for staff review must be up to date too, and the external order's total must be
+    /// `attempt` are already recorded, so that no log entry is needed. Our
+    /// order's flag for staff review must be up to date too, and the external order's total must be
     /// unchanged unless that order is closed.
     fn is_known(
         &self,
@@ -168,7 +156,7 @@ impl ProviderCall<'_> {
         let has_right_review = mismatch::review_of(&self.order) == self.order.payment.extra.review;
         link.state() == Some(seen.state)
             && self.order.payment.attempt_at(number) == attempt
-            && (!self.has(Feature::ComparedStates)
-                || (has_right_review && (has_same_total || seen.state == LinkState::Closed)))
+            && has_right_review
+            && (has_same_total || seen.state == LinkState::Closed)
     }
 }

@@ -15,13 +15,13 @@ use firstcome_domain::order::Order;
 use firstcome_domain::payment::link::{
     ExternalOrderState, LinkCall, LinkState, PaymentLink, Phase,
 };
-use firstcome_domain::{Action, Command, Feature, Millis, View as _};
+use firstcome_domain::{Action, Command, Millis, View as _};
 use firstcome_raft::Node;
 use futures_util::future::join_all;
 
 use super::WooCommerce;
 use super::order::{ORIGIN, WooOrder};
-use crate::payment::external::driver::{attempt_at, note_reach, now_ms, report, state_at};
+use crate::payment::external::driver::{note_reach, now_ms, report};
 use crate::payment::gateway::CallError;
 use crate::payment::limiter::{Limiter, Permit};
 
@@ -164,9 +164,9 @@ fn compare(node: &Node, theirs: &WooOrder) -> Comparison {
         return Comparison::Duplicate;
     }
     let theirs = theirs.clone().without_failed_capture(&order, &link);
-    let state = state_at(node, theirs.state(link.phase.is_flagged()));
+    let state = theirs.state(link.phase.is_flagged());
     let total = theirs.total_in(order.currency);
-    let attempt = attempt_at(node, theirs.attempt());
+    let attempt = theirs.attempt();
     let is_held = state == LinkState::OnHold && link.phase == Phase::Offered;
     let has_same_total =
         theirs.total.is_none() || total == seen.total || state == LinkState::Closed;
@@ -177,7 +177,7 @@ fn compare(node: &Node, theirs: &WooOrder) -> Comparison {
         return Comparison::Same;
     }
     let is_payment = (state.is_paid() && link.may_be_paid()) || (is_held && link.news.is_none());
-    let action = if is_payment && total.is_some() && node.level().has(Feature::ComparedStates) {
+    let action = if is_payment && total.is_some() {
         let seen = ExternalOrderState { state, total, ..seen.clone() };
         report(
             LinkReport { order: order.id, link: number, call: LinkCall::Poll, seen, url: None },
