@@ -90,7 +90,7 @@ fn a_cluster_that_lost_all_its_disks_is_restored_from_a_backup() {
     // Use a new idempotency key, because the old one would replay the earlier refusal.
     let ask = Request::post("/v1/orders", &body).by(&buyers[4]).key("resumed");
     assert_eq!(ask.send(cluster.api(1)).expect("an answer").text("code"), "shop_closed");
-    ok(&directory, &format!("alarm clear restored --yes --url {url} --key-file master.key"));
+    ok(&directory, &format!("reopen --yes --url {url} --key-file master.key"));
     let ask = Request::post("/v1/orders", &body).by(&buyers[4]).key("again");
     assert_eq!(ask.send(cluster.api(1)).expect("an answer").status, 201);
     assert_eq!(cluster.stock(0, &sale).body["held"], 5);

@@ -219,19 +219,13 @@ fn the_manual_is_printed_without_a_node_or_a_checkout() {
         "runbook/restore",
         "restore",
         "../runbook/restore.md#steps",
-        // Earlier releases cite the page by these names.
-        "runbook/shop-lost",
-        "shop-lost",
-        "../runbook/shop-lost.md#steps",
-        "https://shop.example/manual/runbook/shop-lost?from=mail",
+        "https://shop.example/manual/runbook/restore?from=mail",
     ] {
         assert_eq!(stdout(&manual(name)), include_str!("../../docs/runbook/restore.md"));
     }
-    for (name, section) in [
-        ("sell/stripe", "Stripe"),
-        ("sell/transfers#the-money-arrived-late", "The money arrived late"),
-        ("sell/payments#reviews", "Reviews"),
-    ] {
+    for (name, section) in
+        [("sell/payments#stripe", "Stripe"), ("sell/payments#reviews", "Reviews")]
+    {
         let printed = manual(name);
         let line = stdout(&printed).lines().position(|it| it.ends_with(&format!("# {section}")));
         let note =

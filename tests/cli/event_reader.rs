@@ -207,13 +207,12 @@ impl World {
         }
     }
 
-    /// Deletes the shop's data, restores `shop.backup`, and puts the product on sale again.
+    /// Deletes the shop's data, restores `shop.backup`, and reopens the shop.
     fn restore(&mut self) {
         self.shop.lose_data();
         self.shop.ends(0, "backup restore shop.backup --data-dir data");
         self.shop.start();
-        self.shop.ends(0, "alarm clear restored --yes");
-        self.shop.ends(0, &format!("product offer {}", self.lamp));
+        self.shop.ends(0, "reopen --yes");
     }
 }
 

@@ -180,8 +180,7 @@ fn a_lost_shop_is_restored_from_only_its_backup_and_master_key() {
     );
 
     ok(here, &host.line(&format!("login {ANN}"), false));
-    ok(here, &host.line("alarm clear restored --yes", false));
-    ok(here, &host.line(&format!("product offer {}", shop.product), false));
+    ok(here, &host.line("reopen --yes", false));
     ok(
         here,
         &host.line(&format!("order create --product {} --for-subject bob", shop.product), false),
@@ -203,7 +202,7 @@ fn a_rehearsal_restore_runs_beside_the_shop_with_all_outbound_connections_disabl
     }
     let copy = Host::start(here, &json(here, &restore), &address);
     ok(here, &copy.line(&format!("login {ANN}"), false));
-    ok(here, &copy.line("alarm clear restored --yes", false));
+    ok(here, &copy.line("reopen --yes", false));
 
     let connections = json(here, &copy.line("connection list --json", true));
     assert!(

@@ -38,8 +38,10 @@ impl Buyer<'_> {
     /// Orders one unit and opens its payment page in the other shop. Returns the order's path and
     /// its id in the other shop, or `None` if the sale is sold out.
     fn buy(&mut self, sale: &str, woo: &WooCommerce) -> Option<(String, usize)> {
-        let page =
-            self.submit("/orders", &format!("target={sale}&quantity=1&no_shipping=true&key=buy"));
+        let page = self.submit(
+            "/orders",
+            &format!("target={sale}&quantity=1&price=900&currency=EUR&no_shipping=true&key=buy"),
+        );
         let page =
             page.split(['?', '#']).next().filter(|it| it.starts_with("/orders/ord_"))?.to_owned();
         let url = until("the link is shown", || {

@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use firstcome_manual::{File, Moved, anchors, links};
+use firstcome_manual::{File, anchors, links};
 
 use crate::files::{files, pages, read, root};
 
@@ -64,7 +64,7 @@ fn every_relative_link_in_the_docs_points_to_an_existing_file_and_heading() {
 #[test]
 fn every_reference_to_the_manual_leads_to_a_page_and_a_heading() {
     let endings = [".rs", ".md", ".ftl", ".toml", ".yml", ".yaml", ".js", ".py", ".sh", ".service"];
-    // These name the stylesheet, pages that have moved, or pages that are missing on purpose.
+    // These name the stylesheet, or pages that are missing on purpose.
     let exempt = ["crates/manual", "api/tests/api/manual.rs", "tests/cli/command_line.rs", file!()];
     let mut broken = Vec::new();
     for path in files("", &endings).iter().filter(|it| !exempt.iter().any(|at| it.starts_with(at)))
@@ -73,15 +73,6 @@ fn every_reference_to_the_manual_leads_to_a_page_and_a_heading() {
         broken.extend(found.iter().map(|name| format!("{}: {name}", path.display())));
     }
     assert!(broken.is_empty(), "{}", broken.join("\n"));
-}
-
-#[test]
-fn every_redirect_for_a_moved_manual_page_points_to_an_existing_page_and_heading() {
-    for moved in Moved::all() {
-        assert!(File::find(moved.from).is_none(), "{} still exists", moved.from);
-        let page = moved.page().and_then(File::markdown).expect(moved.to);
-        assert!(has_anchor(page, moved.to), "{} has no such heading", moved.to);
-    }
 }
 
 #[test]

@@ -11,13 +11,13 @@ use serde_json::Value;
 
 use super::consent::Consent;
 use super::doctor::alarms;
-use super::reopen;
 
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
   firstcome alarm list
-  firstcome alarm clear restored      opens a restored shop as `reopen` does, but resumes no sale")]
+
+The alarm `restored` ends with `firstcome reopen`.")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -32,11 +32,8 @@ enum Verb {
     /// End an alarm that does not end by itself.
     Clear {
         /// The alarm to clear. Other alarms end by themselves when their cause is gone.
-        #[arg(value_parser = ["restored", "test_clock", "refunds_waiting"])]
+        #[arg(value_parser = ["test_clock", "refunds_waiting"])]
         name: String,
-        /// Open a restored shop despite the obstacles that `firstcome reopen --dry-run` reports.
-        #[arg(long)]
-        force: bool,
         #[command(flatten)]
         consent: Consent,
     },
@@ -47,32 +44,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client =
         if is_read { args.remote.operator_client()? } else { args.remote.client(Role::Admin)? };
     match args.verb {
-        Verb::Clear { name, consent, .. } if name == "test_clock" => {
+        Verb::Clear { name, consent } if name == "test_clock" => {
             clear_test_clock(&client, &consent, format).await
         }
-        Verb::Clear { name, consent, .. } if name == "refunds_waiting" => {
-            release_refunds(&client, &consent, format).await
-        }
-        Verb::Clear { consent, .. } if consent.dry_run => {
-            let request = op::list_alarms();
-            show(&client, request, format, |list: &List<Alarm>| {
-                let is_raised = list.data.iter().any(|it| it.name == "restored");
-                let what = if is_raised { "payments, mail and webhooks" } else { "nothing" };
-                format!("would release {what}\n")
-            })
-            .await
-        }
-        Verb::Clear { force, consent, .. } => {
-            consent.confirm(
-                "Open the shop, and release the payments, mail and webhooks that are held?",
-            )?;
-            let client = client.with_min_timeout(reopen::RESPONSE_TIME);
-            let done = "payments, mail and webhooks are released\n";
-            show(&client, op::clear_restored_alarm().query("force", force), format, |_: &Value| {
-                done.to_owned()
-            })
-            .await
-        }
+        Verb::Clear { consent, .. } => release_refunds(&client, &consent, format).await,
         Verb::List => {
             let request = op::list_alarms();
             show(&client, request, format, |list: &List<Alarm>| alarms(&list.data)).await

@@ -75,11 +75,7 @@ fn leader_change(change: &LeaderChangeBody) -> String {
 }
 
 /// Formats one line with the number of finished checklist items and the names of the open ones.
-/// Returns an empty string if there are no items, as with an older node.
 fn checklist(items: &[ChecklistItem]) -> String {
-    if items.is_empty() {
-        return String::new();
-    }
     let open: Vec<&str> = items.iter().filter(|item| !item.done).map(|item| &*item.name).collect();
     let done = items.len() - open.len();
     let all = items.len();

@@ -1,7 +1,7 @@
 //! `firstcome manual`: prints a page of the manual. It needs no node, so it works even when the whole
 //! shop is down.
 
-use firstcome_manual::{File, Heading, Moved, headings};
+use firstcome_manual::{File, Heading, headings};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
 use serde_json::json;
@@ -40,17 +40,13 @@ pub(crate) fn run(args: &Args, format: Format) -> anyhow::Result<Exit> {
     Ok(Exit::Done)
 }
 
-/// Returns the manual heading that the `#fragment` in `wanted` refers to. If there is none and the
-/// requested page has moved, returns the heading of the page's new location.
+/// Returns the manual heading that the `#fragment` in `wanted` refers to.
 fn section(wanted: &str, file: &File) -> Option<Heading> {
-    let find = |link: &str| {
-        let (_, anchor) = link.split_once('#')?;
-        headings(file.markdown()?).into_iter().find(|heading| heading.anchor == anchor)
-    };
-    find(wanted).or_else(|| find(Moved::find(wanted)?.to))
+    let (_, anchor) = wanted.split_once('#')?;
+    headings(file.markdown()?).into_iter().find(|heading| heading.anchor == anchor)
 }
 
-/// Finds a file of the manual by its full name, by an earlier name, or by the end of its path, as
+/// Finds a file of the manual by its full name, or by the end of its path, as
 /// links between pages give it. Ignores a fragment or query. Fails with a message for the user if
 /// no file matches, or if several do.
 fn find(wanted: &str) -> Result<&'static File, String> {
@@ -58,9 +54,6 @@ fn find(wanted: &str) -> Result<&'static File, String> {
     // Also accept `/docs/errors`, the URL that problem documents use in their `type`.
     let link = if link.ends_with("/docs/errors") { "reference/errors" } else { link };
     if let Some(file) = File::find(link) {
-        return Ok(file);
-    }
-    if let Some(file) = Moved::find(link).and_then(Moved::page) {
         return Ok(file);
     }
     let end = format!("/{link}");

@@ -123,7 +123,6 @@ enum Command {
     /// Create, rotate and show the master key that all nodes of a cluster share.
     Keys(keys::Args),
     /// Issue, show, renew and reload TLS certificates.
-    #[command(alias = "tls")]
     Certs(certs::Args),
     /// Log in, and keep the session for the other commands.
     Login(login::Args),

@@ -88,9 +88,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         }
         _ => "Open the shop?".to_owned(),
     })?;
-    // Send `provider_refs` only if the node's response has the field `bucket`. A node of release 0.6.0
-    // lacks that field, and does not accept `provider_refs`.
-    let provider_refs = (args.refund_unknown && plan.bucket.is_some()).then_some(shown);
+    let provider_refs = args.refund_unknown.then_some(shown);
     let choices = NewReopening {
         refund_unknown: args.refund_unknown,
         provider_refs,

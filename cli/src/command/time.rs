@@ -11,8 +11,6 @@ use firstcome_terminal::rfc3339;
 use jiff::civil::{self, DateTime};
 use jiff::tz::{AmbiguousOffset, Offset, TimeZone};
 
-use super::shop;
-
 /// The flags for which a date without a time means the start of that day. Each of them either marks the
 /// start of a period, or needs only the day.
 const BEGINNINGS: [&str; 4] =
@@ -54,7 +52,7 @@ pub(super) async fn resolve(
         Err(why) if typed.starts_with('+') => return Err(usage(why.to_string()).into()),
         Err(why) => return unread(&why.to_string()),
     };
-    let Some(zone) = shop::profile(client).await?.and_then(|shop| shop.time_zone) else {
+    let Some(zone) = client.get(op::get_shop()).await?.time_zone else {
         return unread(&format!(
             "the shop has no time zone: write {local}Z or another offset, or set one with \
              `firstcome shop set time_zone=Asia/Seoul`"

@@ -9,7 +9,6 @@ use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
 use anyhow::Context as _;
-use firstcome_api_types::code::Code;
 use firstcome_api_types::host::InstallationBody;
 use firstcome_api_types::op;
 use firstcome_config::Config;
@@ -232,9 +231,6 @@ async fn leave(client: &Client, shop: &InstallationBody, data_dir: &Path) -> any
         drop(client.send(op::undrain_member(id)).await);
     }
     let why = match &response {
-        Some(it) if it.has_code(Code::TokenInvalid) => {
-            "it runs an earlier release: run `upgrade install` first".to_owned()
-        }
         Some(it) => it.refusal().message,
         None => "the node did not respond".to_owned(),
     };

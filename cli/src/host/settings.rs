@@ -9,8 +9,6 @@ use std::time::Duration;
 use firstcome_config::settings::Settings;
 use firstcome_config::value::quote;
 use firstcome_config::{Config, EffectiveSetting};
-use firstcome_domain::kernel::feature::Feature;
-use firstcome_domain::kernel::version::Level;
 use firstcome_input::secret;
 use firstcome_services::join::SettingsSource;
 use firstcome_services::names::{BrowserPorts, Site};
@@ -126,8 +124,8 @@ impl SettingsFile {
     /// Returns a closure that produces the shared settings for a joining host, with the shop's
     /// current name and URL.
     pub(crate) fn for_joining_hosts(config: Config, site: Arc<Site>) -> SettingsSource {
-        Box::new(move |level| {
-            let mut all = Self::shared(&config).map_err(|why| why.message)?.with_repair(level);
+        Box::new(move || {
+            let mut all = Self::shared(&config).map_err(|why| why.message)?.with_repair();
             if let Some((name, url)) = site.address().zip(site.url()) {
                 all.rename(&name, &url);
             }
@@ -168,12 +166,9 @@ impl SettingsFile {
         self.over(usual)
     }
 
-    /// Turns `storage.repair` on unless it is already set. Does nothing if the cluster's feature level
-    /// is below 6, because that cluster may still be downgraded to a release that rejects this setting.
-    pub(crate) fn with_repair(mut self, level: Level) -> Self {
-        if level.has(Feature::SelfRepair) {
-            self.values.entry("storage.repair".to_owned()).or_insert_with(|| true.to_string());
-        }
+    /// Turns `storage.repair` on unless it is already set.
+    pub(crate) fn with_repair(mut self) -> Self {
+        self.values.entry("storage.repair".to_owned()).or_insert_with(|| true.to_string());
         self
     }
 

@@ -51,13 +51,8 @@ pub(crate) fn program_in(text: &str) -> Option<&str> {
 pub(crate) fn with_additions(new: &str, old: &str) -> String {
     const ADDABLE: [&str; 5] =
         ["BindPaths=", "BindReadOnlyPaths=", "ReadWritePaths=", "Environment=", "EnvironmentFile="];
-    // Release 0.4.0 put a `BindReadOnlyPaths` line for its own program in the systemd unit, to make the
-    // program visible to the service. Do not mistake that line for one that the operator added.
-    let of_program = format!("BindReadOnlyPaths={}", quoted(program_in(old).unwrap_or_default()));
     let is_added = |line: &&str| {
-        ADDABLE.iter().any(|key| line.starts_with(key))
-            && *line != of_program
-            && !new.lines().any(|it| it == *line)
+        ADDABLE.iter().any(|key| line.starts_with(key)) && !new.lines().any(|it| it == *line)
     };
     let added: String =
         old.lines().map(str::trim).filter(is_added).flat_map(|line| [line, "\n"]).collect();
@@ -73,7 +68,7 @@ pub(crate) fn dropped_lines<'a>(new: &str, old: &'a str) -> Vec<&'a str> {
 /// the program does not count, because an upgrade is expected to change it.
 fn is_dropped(line: &str, new: &str) -> bool {
     let Some((key, value)) = line.split_once('=') else { return false };
-    if key.starts_with('#') || key == "BindReadOnlyPaths" {
+    if key.starts_with('#') {
         return false;
     }
     let new_value = new.lines().find_map(|it| it.strip_prefix(key)?.strip_prefix('='));

@@ -12,8 +12,7 @@ use firstcome_terminal::output;
 use crate::version::Build;
 
 /// Logs the version, addresses and explicitly set settings, so that the log shows how the node is
-/// configured. Warns about CORS origins that match no site, and if this node's zone holds a majority of
-/// the nodes.
+/// configured. Warns if this node's zone holds a majority of the nodes.
 pub(super) fn announce(
     config: &Config,
     api: SocketAddr,
@@ -32,9 +31,6 @@ pub(super) fn announce(
     );
     for shown in config.changed() {
         tracing::info!(origin = %shown.origin, "setting {} = {}", shown.key, shown.value);
-    }
-    for warning in settings.cors().warnings() {
-        tracing::warn!("{warning}");
     }
     for zone in settings.nodes.iter().map(|node| &node.zone).filter(|zone| !zone.is_empty()) {
         let inside = settings.nodes.iter().filter(|node| &node.zone == zone).count();

@@ -12,7 +12,7 @@ use super::field::Raw;
 use super::layers::Config;
 use super::origin::Origin;
 use super::settings::NodeEntry;
-use super::{issuer, keys, syntax};
+use super::{issuer, keys};
 
 /// The size limit for `cluster.toml`, far above what all settings with their comments need.
 const BYTES_MAX: usize = 1 << 20;
@@ -51,10 +51,8 @@ impl<'a> File<'a> {
                 let at = error.span().map_or(0, |span| span.start);
                 let line = line_of(text, at);
                 let path = path.display();
-                let cause = syntax::cause(text, at).map(|cause| format!("; {cause}"));
-                let what = error.message();
-                let cause = cause.unwrap_or_default();
-                return Err(ExitError::config(format!("{path}:{line}: {what}{cause}")));
+                // The error's own display quotes the line, which may hold a secret.
+                return Err(ExitError::config(format!("{path}:{line}: {}", error.message())));
             }
         };
         File { path, text, config }.section("", table.get_ref())
@@ -121,8 +119,10 @@ impl<'a> File<'a> {
         let raw = match value {
             DeValue::String(text) => {
                 expanded = self.expand(text);
-                if syntax::is_escaped_path(&expanded) {
-                    return Err(self.error(at, &format!("{path}: {}", syntax::BACKSLASH)));
+                if is_escaped_path(&expanded) {
+                    let why =
+                        "a backslash between double quotes starts an escape: write paths with /";
+                    return Err(self.error(at, &format!("{path}: {why}")));
                 }
                 Raw::Text(&expanded)
             }
@@ -213,4 +213,11 @@ impl<'a> File<'a> {
 /// Returns the line of a byte offset, counted from 1.
 fn line_of(text: &str, at: usize) -> usize {
     text.bytes().take(at).filter(|byte| *byte == b'\n').count() + 1
+}
+
+/// Returns whether a parsed string looks like a Windows path whose backslash TOML read as an
+/// escape: a drive letter, a colon and a control character, as from `"C:\temp"`.
+fn is_escaped_path(value: &str) -> bool {
+    matches!(value.as_bytes(), [drive, b':', next, ..]
+        if drive.is_ascii_alphabetic() && next.is_ascii_control())
 }

@@ -6,7 +6,6 @@
 //! - `settings`: every setting with its default; `field`: how one value is parsed and shown
 //! - `layers`: puts the layers on top of each other; `file`: the layer that is a file
 //! - `keys`: which keys exist, and which one a misspelt key probably meant
-//! - `syntax`: guesses the cause of a TOML syntax error
 //! - `issuer`: an entry of `auth.issuers`
 //! - `address`: `host:port` and what may be reachable from outside; `shop_url`: the shop's URL
 //! - `listeners`: checks the addresses in the settings
@@ -29,7 +28,6 @@ mod layers;
 mod listeners;
 mod origin;
 mod shop_url;
-mod syntax;
 
 pub use self::address::{has_port, invalid as invalid_address, parse_host};
 pub use self::layers::{Config, EffectiveSetting};

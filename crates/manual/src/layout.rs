@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use maud::{DOCTYPE, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use crate::file::File;
 use crate::markdown::{headings, links};
@@ -51,7 +51,7 @@ pub(crate) fn document(current: &str, title: &str, body: &str) -> String {
                     a href="/manual" { strong { "firstcome" } " manual" }
                     a.to-contents href="#all-pages" { "All pages" }
                 }
-                main { (PreEscaped(body)) }
+                main { (Html::from_already_escaped(body.to_owned())) }
                 nav #all-pages aria-label="All pages" {
                     @for (heading, folders) in SECTIONS {
                         details open[is_in(folders, current)] {

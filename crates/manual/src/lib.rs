@@ -5,17 +5,14 @@
 //! change of a page recompiles little.
 //!
 //! - `file`: the embedded files and their names
-//! - `moved`: the names that pages had in earlier releases
 //! - `markdown`: the HTML of a page's text; `layout`: the header and the sidebar around it
 //! - `serve`: the routes
 
 mod file;
 mod layout;
 mod markdown;
-mod moved;
 mod serve;
 
 pub use crate::file::File;
 pub use crate::markdown::{Heading, anchors, headings, links};
-pub use crate::moved::Moved;
 pub use crate::serve::router;

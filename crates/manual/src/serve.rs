@@ -18,7 +18,6 @@ use xxhash_rust::xxh3::xxh3_64;
 use crate::file::File;
 use crate::layout::{STYLESHEET_URL, document};
 use crate::markdown::render;
-use crate::moved::Moved;
 
 const HTML: &str = "text/html; charset=utf-8";
 const PNG: &str = "image/png";
@@ -54,8 +53,6 @@ async fn serve(uri: Uri, mut headers: HeaderMap) -> Response {
         resource.get_or_init(|| Resource::of(file)).to_response(headers)
     } else if let Some(file) = File::find(uri.path()) {
         Redirect::temporary(&file.url()).into_response()
-    } else if let Some(moved) = Moved::find(uri.path()) {
-        Redirect::temporary(&format!("/manual/{}", moved.to)).into_response()
     } else if is_folder(uri.path()) {
         Redirect::temporary("/manual").into_response()
     } else {

@@ -22,7 +22,6 @@ fn a_restored_shop_refuses_to_reopen_if_the_old_host_took_an_order_after_the_res
     let order = buyers[0].order(&old.api, &sale).expect("an order");
     until_uploaded(&bucket, &old);
     new.refuses("reopen --yes", "a change of orders or money");
-    new.refuses("alarm clear restored --yes", "a change of orders or money");
     buyers[0].pay(&old, &order);
 
     // The operator discards the old host's changes.

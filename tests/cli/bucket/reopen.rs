@@ -41,7 +41,6 @@ fn a_payment_without_an_order_keeps_the_shop_closed_until_it_is_refunded() {
     assert!(line.contains(&reference) && line.contains("bob@example.com"), "{shown}");
     assert!(shown.contains(&format!("to resume: {sale}")) && !shown.contains(&paused), "{shown}");
     host.refuses("reopen --yes", "--refund-unknown");
-    host.refuses("alarm clear restored --yes", &reference);
     let login = Request::get("/login").text_from(&host.api).expect("a page");
     assert!(
         login.contains("The shop is closed for now") && !login.contains("/login/code"),

@@ -4,19 +4,17 @@
 use std::path::Path;
 
 use firstcome_api_types::rfc3339;
-use firstcome_domain::command::{FeatureLevelRaise, RestoreSource};
+use firstcome_domain::command::RestoreSource;
 use firstcome_domain::connection::{Connection, Service};
-use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::restore::RestorePurpose;
-use firstcome_domain::{Action, Actor, Command, Feature, Millis, Revision, Role, View as _};
+use firstcome_domain::{Millis, Revision, View as _};
 use firstcome_raft::{Peer, Restore, next_node_id};
 use firstcome_services::after_restore::{AfterRestore, Origin, Revocations, Revoked, use_name};
 use firstcome_services::application::has_admin;
-use firstcome_storage::query::ReadView;
 use firstcome_storage::state::Applied;
 use firstcome_storage::{DataDir, Error};
 use firstcome_terminal::exit::{Exit, ExitError};
-use firstcome_terminal::{credentials, output};
+use firstcome_terminal::output;
 use serde_json::json;
 
 use super::key_file::{self, Fit};
@@ -79,8 +77,6 @@ pub(crate) struct Choices {
     pub(crate) address: Option<String>,
     pub(crate) connections: Option<Connections>,
     pub(crate) no_reapply: bool,
-    /// Whether to finalize the upgrade to this release as part of the restore.
-    pub(crate) finalizes: bool,
     /// Whether the running command accepts `--node-id`, so that a warning can suggest it.
     pub(crate) takes_node_id: bool,
 }
@@ -113,7 +109,6 @@ pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
     let choices = Choices {
         connections: args.connections,
         no_reapply: args.no_reapply,
-        finalizes: false,
         takes_node_id: true,
         address: None,
     };
@@ -125,7 +120,7 @@ pub(super) fn run(args: &RestoreArgs, json: bool) -> anyhow::Result<Exit> {
 impl Choices {
     /// Completes a restore and returns a report for the operator. Pauses the shop until it is reopened,
     /// reapplies erasures and revocations from after the restore point, and makes `own` the cluster's
-    /// only member. If requested, also raises the feature level and sets the shop's domain name.
+    /// only member. If requested, also sets the shop's domain name.
     ///
     /// Fails if a revocation cannot be reapplied, if the key file does not match the backup, or if the
     /// backup has connections to external services and `--connections` is missing.
@@ -142,7 +137,7 @@ impl Choices {
         let mut revocations = self.revocations(&restore, source, &mut warnings)?;
         let reapplied = restore.read(|rows| revocations.missing_in(rows))?;
         let purpose = self.purpose(&restore)?;
-        let paused = restore.read(|rows| what_is_paused(purpose, rows))?;
+        let paused = what_is_paused(purpose);
         let origin = Origin {
             incarnation: source.head.incarnation,
             revision: Revision::new(reached.index()),
@@ -155,9 +150,6 @@ impl Choices {
         let mut left = Revoked::default();
         let mut lost_admin = false;
         restore.finish(own, |rows| {
-            if self.finalizes && rows.level() < Level::KNOWN {
-                return vec![raise_level(rows.level())];
-            }
             let mut commands = after.next(rows);
             if commands.is_empty() {
                 commands.extend(self.address.as_ref().and_then(|name| use_name(rows, name)));
@@ -250,29 +242,17 @@ impl Choices {
     }
 }
 
-/// Returns the command that raises the feature level by one. The command's actor is an admin, because
-/// with the cluster itself as the actor, the restored shop would get the default settings of a new shop.
-fn raise_level(from: Level) -> Command {
-    let raise = FeatureLevelRaise { to: from.0 + 1, release: RELEASE.to_owned() };
-    let actor = Actor::User { id: credentials::fresh_user(), role: Role::Admin };
-    Command::new(actor, Action::FeatureLevelRaise(raise))
-}
-
 /// Returns a message that tells the operator which features a restore for this purpose pauses, or
 /// `None` for the real shop.
-fn what_is_paused(purpose: RestorePurpose, rows: &ReadView) -> Option<&'static str> {
+const fn what_is_paused(purpose: RestorePurpose) -> Option<&'static str> {
     match purpose {
         RestorePurpose::RealShop => None,
         RestorePurpose::Rehearsal => Some(
             "This copy has no connections, its webhooks are disabled, and it orders no certificate.",
         ),
-        RestorePurpose::Unstated if rows.level().has(Feature::RestorePurpose) => Some(
-            "Certificate renewal and alarm mail are paused. They resume when you clear the alarm restored.",
-        ),
-        RestorePurpose::Unstated => Some(
-            "Certificate renewal is paused until you run `firstcome certs renew`. Alarm mail starts when \
-             you clear the alarm restored, and run `firstcome upgrade finalize`.",
-        ),
+        RestorePurpose::Unstated => {
+            Some("Certificate renewal and alarm mail are paused until you reopen the shop.")
+        }
     }
 }
 

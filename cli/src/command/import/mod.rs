@@ -111,8 +111,6 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = || anyhow::Ok(args.remote.client(Role::Admin)?.with_min_timeout(LIMIT));
     let import = match args.verb {
         Verb::Products { source, same_name, publish } => {
-            // Omit `same_name` for the default, because a node of an earlier release does not know this
-            // parameter.
             let same_name = match same_name {
                 None | Some(SameName::Refuse) => None,
                 Some(SameName::Update) => Some("update"),

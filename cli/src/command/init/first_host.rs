@@ -9,7 +9,6 @@ use firstcome_api_types::name::NameBody;
 use firstcome_api_types::op;
 use firstcome_config::{Config, ShopUrl};
 use firstcome_domain::Millis;
-use firstcome_domain::kernel::version::Level;
 use firstcome_raft::cluster_at;
 use firstcome_services::names::{BrowserPorts, addresses_of};
 use firstcome_storage::DataDir;
@@ -180,7 +179,7 @@ async fn install(
         settings.set("node.data_dir", &dir.to_string_lossy());
     } else {
         paths.require_no_data()?;
-        settings = settings.with_repair(Level::KNOWN);
+        settings = settings.with_repair();
     }
     let kept = kept.map(|(name, _)| name);
     let settings = settings.with_backups(&paths.backup_dir());
@@ -298,8 +297,7 @@ async fn await_names(client: &Client) -> anyhow::Result<()> {
     };
     let since = Instant::now();
     let names = loop {
-        // Ignore a failure to list the domain names. A shop that was set up by an earlier release has no
-        // such list until its upgrade is finalized.
+        // The shop is set up by now, so a failure to list its names is not worth an error.
         let Ok(names) = client.get(op::list_names()).await else { return Ok(()) };
         if since.elapsed() > OPEN_TIME
             || !names.data.iter().any(|it| is_closed(it) || it.certificate.ordering)

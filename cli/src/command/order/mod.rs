@@ -35,8 +35,10 @@ use super::time;
 use firstcome_api_types::order::{
     Acknowledgement, DeliveryReport, NewCommitment, NewWithdrawal, ReceivedLine,
 };
-use firstcome_api_types::packing::{CancellationRejection, NewPacking};
+use firstcome_api_types::order_batch::{BatchResult, NewOrderBatch, OrderBatchBody, SeenOrder};
+use firstcome_api_types::packing::CancellationRejection;
 use firstcome_api_types::withdrawal::WithdrawalDecision;
+use firstcome_api_types::words::BatchAction;
 
 /// The help text for an [`OrderName`] argument.
 const ORDER: &str = "Order id (ord_...) or number (K0F3QZ)";
@@ -419,12 +421,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::RejectCancellation { id, reason } => {
             op::reject_cancellation(id.as_str(), &CancellationRejection { reason }).call
         }
-        Verb::Pack { ids } => {
-            let request = op::pack_orders(&NewPacking { order_ids: ids.clone() });
-            let exit = show(&client, request.call, format, object).await?;
-            warn_of_unpacked(&client, &ids).await?;
-            return Ok(exit);
-        }
+        Verb::Pack { ids } => return pack(&client, ids, format).await,
         Verb::Unpack { id } => op::unpack_order(id.as_str()).call,
         Verb::Awaited(args) => return args.run(&client, format).await,
         Verb::Note { id, text } => op::set_staff_note(id.as_str(), &StaffNote { note: text }).call,
@@ -505,17 +502,27 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     show(&client, call, format, object).await
 }
 
-/// Prints a warning for each of these orders that is not marked as being packed.
-async fn warn_of_unpacked(client: &Client, ids: &[String]) -> anyhow::Result<()> {
+/// Marks orders as being packed, with a batch that prints their slips, and says what it did with each.
+async fn pack(client: &Client, ids: Vec<String>, format: Format) -> anyhow::Result<Exit> {
+    let mut orders = Vec::new();
     for id in ids {
-        if client.get(op::get_any_order(id.as_str())).await?.packed_at.is_none() {
-            crate::output::note(&format!(
-                "warning: {id} was skipped, so do not pack it: it is not paid, has no parcel, is \
-                 not due yet or waits for a decision"
-            ));
-        }
+        let version = client.get(op::get_any_order(id.as_str())).await?.version;
+        orders.push(SeenOrder { id, version });
     }
-    Ok(())
+    let batch = NewOrderBatch {
+        action: BatchAction::Print,
+        orders,
+        pay_by: None,
+        block_buyers: false,
+        include_packed: false,
+        dry_run: false,
+    };
+    let line = |result: &BatchResult| match &result.left_out {
+        Some(why) => format!("{} was skipped, so do not pack it: {why}\n", result.order_id),
+        None => format!("{} is being packed\n", result.order_id),
+    };
+    let lines = |done: &OrderBatchBody| done.results.iter().map(line).collect::<String>();
+    show(client, op::run_order_batch(&batch), format, lines).await
 }
 
 /// Builds the request that extends an order's payment deadline, by `add` seconds or to `pay_by`.

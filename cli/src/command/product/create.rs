@@ -10,7 +10,6 @@ use firstcome_terminal::parse;
 use super::pictures::Pictures;
 use super::{options, parse_option, shown};
 use crate::command::price::{Price, TaxRate};
-use crate::command::shop;
 use crate::command::time;
 
 /// The arguments that cannot be combined with `--parent`, because a variant inherits these values from
@@ -124,7 +123,7 @@ impl Args {
 /// the shop's. Returns `None` if the shop has none.
 async fn currency(client: &Client, parent: Option<&str>) -> anyhow::Result<Option<String>> {
     let Some(parent) = parent else {
-        return Ok(shop::profile(client).await?.and_then(|shop| shop.currency));
+        return Ok(client.get(op::get_shop()).await?.currency);
     };
     let parent = client.get(op::get_product(parent)).await?;
     Ok(Some(parent.price.currency))

@@ -3,16 +3,14 @@
 mod set;
 
 use clap::Subcommand;
-use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
-use firstcome_api_types::shop::{ShippingRuleBody, ShopBody, TermsBody};
+use firstcome_api_types::shop::{ShippingRuleBody, TermsBody};
 use firstcome_domain::Role;
 use firstcome_domain::payment::transfer::TRANSFER_MS;
 use firstcome_domain::sale::advice::TRANSFER_PAY_WITHIN_SECONDS;
 use firstcome_terminal::client::{Client, Remote, print, show};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format, cells, object, object_with_table};
-use http::StatusCode;
 use serde_json::Value;
 
 #[derive(clap::Args)]
@@ -91,15 +89,6 @@ async fn propose_time_to_pay(client: &Client, format: Format) {
         );
         output::remark(format, &advice);
     }
-}
-
-/// Fetches the shop's profile. Returns `None` if the cluster is too old to have one.
-pub(super) async fn profile(client: &Client) -> anyhow::Result<Option<ShopBody>> {
-    let shop = client.send(op::get_shop()).await?;
-    if shop.status == StatusCode::NOT_FOUND || shop.has_code(Code::FeatureUnavailable) {
-        return Ok(None);
-    }
-    Ok(Some(shop.parse_success()?.ok_or_else(|| shop.refusal())?))
 }
 
 /// Prints one field of the shop's profile, named by a dotted path. Text is printed unquoted and

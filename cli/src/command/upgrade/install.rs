@@ -12,7 +12,7 @@ use anyhow::Context as _;
 use firstcome_api_types::op;
 use firstcome_api_types::upgrade::UpgradeBody;
 use firstcome_config::Config;
-use firstcome_domain::kernel::version::{Level, RELEASE};
+use firstcome_domain::kernel::version::{FLOOR_RELEASE, Level, RELEASE};
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format};
@@ -139,13 +139,14 @@ impl<'a> Host<'a> {
     /// instead of draining if the restart will interrupt the shop. A node that does not answer is
     /// restarted without draining or confirmation.
     ///
-    /// Fails before changing anything if this program is too old, or if the cluster cannot spare
-    /// the node now.
+    /// Fails before changing anything if this program is too old or too new for the shop, or if the
+    /// cluster cannot spare the node now.
     async fn upgrade(&self, args: &Args) -> anyhow::Result<()> {
         let running = unit::running_program(self.name);
         let old_program = running.unwrap_or_else(|| self.old_path.clone().into());
         let mut level = self.client.get(op::get_upgrade()).await.ok().map(|it| it.feature_level);
         require_newer(&old_program, level, args.allow_downgrade)?;
+        require_floor(&release_of(&old_program), level)?;
         let is_saved_copy = Path::new(&template::program()?).starts_with(program::PREVIOUS_DIR);
         if args.allow_downgrade && is_saved_copy {
             require_way_back(&release_of(&old_program))?;
@@ -173,8 +174,8 @@ impl<'a> Host<'a> {
         // Ignore SIGHUP, so that a lost SSH connection cannot end the command between the restart and a
         // rollback.
         let _hangup = signal(SignalKind::hangup()).context("cannot handle signals")?;
-        if let Some((shop, own)) = shop.as_ref().zip(to_drain) {
-            spare::drain(&self.client, shop, own).await?;
+        if let Some(own) = to_drain {
+            spare::drain(&self.client, own).await?;
         }
         if let Err(error) =
             new_program.into_iter().chain([new_unit]).try_for_each(Replacement::commit)
@@ -334,6 +335,19 @@ fn require_newer(
     )))
 }
 
+/// Fails if the running shop's feature level is too old for this program to sell. There is no `level`
+/// if the node is down. Going back from a later `installed` release is never refused for this.
+fn require_floor(installed: &str, level: Option<u16>) -> Result<(), ExitError> {
+    let Some(level) = level else { return Ok(()) };
+    if level >= Level::FLOOR.0 || release_order(installed) > release_order(RELEASE) {
+        return Ok(());
+    }
+    Err(refused(format!(
+        "the shop is at feature level {level}, which is too old for {RELEASE}, so nothing was changed: install \
+         {FLOOR_RELEASE} on all hosts, and run `sudo firstcome upgrade finalize` first"
+    )))
+}
+
 /// Keeps a repeated downgrade command from upgrading the host again: fails if this program is newer than
 /// the `installed` release. It applies when the downgrade is run from the program copy saved for
 /// rollbacks, because the first run overwrites that copy with the newer program.
@@ -414,6 +428,19 @@ mod tests {
         assert!(refusal.contains("older than the installed 99.0.0"), "{refusal}");
         assert!(require_newer(&installed, Some(Level::KNOWN.0), true).is_ok());
         assert!(require_newer(&installed, Some(Level::KNOWN.0 + 1), true).is_err());
+    }
+
+    #[test]
+    fn a_running_shop_below_the_floor_is_refused_unless_the_host_goes_back() {
+        let below = Some(Level::FLOOR.0 - 1);
+        let refusal = require_floor(FLOOR_RELEASE, below).unwrap_err().message;
+        assert!(
+            refusal
+                .contains("install 0.7.0 on all hosts, and run `sudo firstcome upgrade finalize`")
+        );
+        assert!(require_floor(FLOOR_RELEASE, Some(Level::FLOOR.0)).is_ok());
+        assert!(require_floor("0.3.0", None).is_ok(), "the node is down");
+        assert!(require_floor("99.0.0", below).is_ok(), "it goes back");
     }
 
     #[test]

@@ -1,13 +1,6 @@
 //! Checks whether the shop can keep selling while this host's node restarts.
-//!
-//! The readiness of the other members is read from their own `/readyz` endpoints, because this host's
-//! node may still run release 0.4.0. That release tells a client with the master key only who the
-//! members are and which of them are reachable.
-
-use std::time::Duration;
 
 use firstcome_api_types::cluster::MemberBody;
-use firstcome_api_types::code::Code;
 use firstcome_api_types::host::InstallationBody;
 use firstcome_api_types::op;
 use firstcome_api_types::words::MemberRole;
@@ -15,9 +8,6 @@ use firstcome_services::names::is_ready_at;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 
-/// The time that each host gets when several hosts are upgraded at once and restart one after another.
-/// Within this time, a host must check that the shop can do without its node, and stop that node.
-const TURN_TIME: Duration = Duration::from_secs(3);
 /// The fewest voters that keep a majority while one of them is down.
 const VOTERS_TO_SPARE_ONE: usize = 3;
 
@@ -67,22 +57,8 @@ pub(super) async fn check(client: &Client, shop: &InstallationBody) -> anyhow::R
 
 /// Asks the cluster to take this host's node, `own`, out of service, and fails if it refuses. The leader
 /// checks the quorum once more, in case another host is being upgraded too.
-///
-/// A node of release 0.4.0 rejects this request's token, and instead drains itself when it is stopped.
-/// In that case, this function waits `TURN_TIME` for each member with a lower id and then repeats
-/// `check`, so that hosts upgraded at the same time restart one after another.
-pub(super) async fn drain(
-    client: &Client,
-    shop: &InstallationBody,
-    own: &MemberBody,
-) -> anyhow::Result<()> {
+pub(super) async fn drain(client: &Client, own: &MemberBody) -> anyhow::Result<()> {
     let response = client.send(op::drain_member(&own.id.to_string())).await?;
-    if response.has_code(Code::TokenInvalid) {
-        for _ in shop.members.iter().filter(|it| it.id < own.id) {
-            tokio::time::sleep(TURN_TIME).await;
-        }
-        return check(client, shop).await.map(drop);
-    }
     if response.status.is_success() {
         Ok(())
     } else {

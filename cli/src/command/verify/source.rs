@@ -194,9 +194,7 @@ async fn fetch_outcome(client: &Client, draw: &Document) -> anyhow::Result<Repor
     let sale = draw.sale.to_string();
     'attempts: for _ in 0..OUTCOME_ATTEMPTS {
         let response = client.send(op::get_draw_outcome(&sale)).await?;
-        if response.status == http::StatusCode::NOT_FOUND
-            || response.has_code(Code::FeatureUnavailable)
-        {
+        if response.status == http::StatusCode::NOT_FOUND {
             return Ok(absent("The shop has published no outcome for this draw."));
         }
         if response.has_code(Code::NotDisclosed) {

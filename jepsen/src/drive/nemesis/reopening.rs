@@ -1,5 +1,5 @@
 //! Reopens a shop that was restored from a copy. The shop must sell nothing until its release,
-//! which is when staff clear the alarm `restored`.
+//! which is when staff ask for the reopening.
 //!
 //! Before the release, customers try to buy everything three times: after the cluster has started,
 //! after the deadlines of the `TimedStock` have passed and its units were freed, and after staff
@@ -133,14 +133,13 @@ impl Shop {
         Ok(())
     }
 
-    /// Clears the alarm `restored`, without waiting for a payment provider. Returns a lower bound
+    /// Reopens the shop, whatever the payment providers say. Returns a lower bound
     /// on the revision that cleared it. The response's own revision may be too high, because the
     /// request may have been retried.
     fn release(&mut self) -> anyhow::Result<u64> {
         let read = Request::get("/v1/admin/orders?limit=1", self.admin.token());
         let before = revision(&self.admin.send(self.api, &read)?)?;
-        let path = "/v1/cluster/alarms/restored?force=true".to_owned();
-        self.admin.write(self.api, &Request { method: "DELETE", path, ..read })?;
+        self.admin.post(self.api, "/v1/cluster/reopenings", "reopen", &json!({"force": true}))?;
         Ok(before + 1)
     }
 

@@ -19,7 +19,6 @@ use std::time::Duration;
 
 use firstcome_api_types::{op, rfc3339};
 use firstcome_config::Config;
-use firstcome_domain::Feature;
 use firstcome_raft::Peer;
 use firstcome_secrets::keys::MasterKey;
 use firstcome_terminal::credentials;
@@ -256,8 +255,7 @@ impl Restore<'_> {
     }
 
     /// Restores the backup into this host's data directory, under a new node id, and writes the host's
-    /// files. Returns the new configuration and a report. Raises the cluster's feature level if the
-    /// backup comes from a bucket or is below level 4.
+    /// files. Returns the new configuration and a report.
     ///
     /// Fails if the host already has a node's data, or if a port is taken. Also fails if the shop being
     /// restored is still running elsewhere, unless `--force` or `--connections drop` was given.
@@ -298,13 +296,9 @@ impl Restore<'_> {
             old.require_gone(&config, &source.head.cluster_uuid, master).await?;
         }
 
-        // Raise the feature level of a backup from before level 4, because such a cluster could neither
-        // invite hosts nor serve an ACME certificate. A restore from a bucket always raises the level.
-        let finalizes = !old.level.has(Feature::Invitations) || matches!(input, Input::Bucket(_));
         let choices = Choices {
             connections: Some(request.connections),
             no_reapply: request.args.no_reapply,
-            finalizes,
             takes_node_id: false,
             address: Some(config.settings.acme().name.clone())
                 .filter(|it| answers.url.is_some() && !it.is_empty()),
@@ -312,7 +306,7 @@ impl Restore<'_> {
         let entry = config.settings.own_entry().cloned().unwrap_or_default();
         let peer = Peer { name: entry.name, api: entry.api, peer: entry.peer };
         let mut report = choices.finish(data, source, &peer, node_id)?;
-        report.warnings.extend(old.warnings(finalizes));
+        report.warnings.extend(old.warnings());
 
         if let Some(lost) = lost.filter(|_| paths.has_systemd()) {
             unit::stop(lost.settings.node_name())?;

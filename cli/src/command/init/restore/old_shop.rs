@@ -24,7 +24,7 @@ use crate::host::in_backup::SavedHost;
 use crate::host::settings::SettingsFile;
 
 pub(super) struct OldShop {
-    pub(super) level: Level,
+    level: Level,
     /// The old host's saved settings. `None` if the backup comes from release 0.4.0 or earlier, or from
     /// a host that reads its certificates from files.
     host: Option<SavedHost>,
@@ -102,8 +102,7 @@ impl OldShop {
             Connections::Keep => {}
             Connections::Drop => saved.retain(is_safe_for_a_copy),
         }
-        let mut all =
-            settings::of_flags(answers)?.over(saved).over(defaults).with_repair(self.level);
+        let mut all = settings::of_flags(answers)?.over(saved).over(defaults).with_repair();
         if connections == Connections::Keep {
             all = all.with_backups(backup_dir);
         }
@@ -199,15 +198,11 @@ impl OldShop {
     }
 
     /// Returns warnings for a backup that lacks its host's settings, or comes from an earlier
-    /// release. `is_finalized` means that the restore has already raised the feature level.
-    pub(super) fn warnings(&self, is_finalized: bool) -> Vec<String> {
+    /// release.
+    pub(super) fn warnings(&self) -> Vec<String> {
         let no_settings = "this backup does not hold its host's settings. Connections are restored, but repeat \
                            any changes that you had made to cluster.toml, such as a relay or a provider there";
-        let level = if is_finalized {
-            "the backup is of an earlier release, so the upgrade was finalized: earlier releases cannot run this data"
-        } else {
-            "the backup is of an earlier release: run `firstcome upgrade finalize`, or no alarm is mailed"
-        };
+        let level = "the backup is of an earlier release: run `firstcome upgrade finalize` for the features of this one";
         let found = [(self.host.is_none(), no_settings), (self.level < Level::KNOWN, level)];
         found.into_iter().filter(|(applies, _)| *applies).map(|(_, text)| text.to_owned()).collect()
     }
