@@ -3,7 +3,7 @@
 //! offers to mail a sign-in code.
 
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
@@ -39,7 +39,7 @@ pub(crate) fn page(v: &Visit) -> Page {
 
 /// Renders the "shop is closed" banner for the storefront pages that stay available while the shop is
 /// closed. Renders nothing while it is open.
-pub(crate) fn note(v: &Visit) -> Markup {
+pub(crate) fn note(v: &Visit) -> Html {
     let is_due = v.shop.is_closed
         && v.home() != "/console"
         && !hides(&v.path().trim_matches('/').split('/').collect::<Vec<_>>());

@@ -3,7 +3,7 @@
 use firstcome_api_types::code::Code;
 use firstcome_i18n::text;
 use http::{Method, StatusCode};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::error::PageError;
 use crate::page::{HtmlPage, Page};
@@ -88,7 +88,7 @@ fn busy(v: &Visit, code: Code, (status, retry_after): (StatusCode, u32)) -> Page
 /// idempotency key, so it takes effect only once. Renders nothing for webhook forms or forms without a
 /// key. Forms with a password are left to [`retry_form`], because a page must never contain a password
 /// in clear text.
-fn repeat_form(v: &Visit) -> Markup {
+fn repeat_form(v: &Visit) -> Html {
     let counts_once = v.form().contains_key("key") && !v.path().starts_with("/console/webhooks");
     html! {
         @if counts_once && !retry_form::has_password(v) {
@@ -100,7 +100,7 @@ fn repeat_form(v: &Visit) -> Markup {
     }
 }
 
-fn simple(v: &Visit, status: StatusCode, title: &str, text: &Markup) -> Page {
+fn simple(v: &Visit, status: StatusCode, title: &str, text: &Html) -> Page {
     let body = html! { section.notice { h1 { (title) } div { (text) } p { a href=(v.home()) { (text!(v, "error-to-start-page")) } } } };
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }

@@ -4,7 +4,7 @@ use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::country::Country;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::Visit;
 use crate::words::fill;
@@ -20,35 +20,35 @@ pub(super) fn number(v: &Visit, count: impl Into<u64>) -> String {
 }
 
 /// Renders an RFC 3339 time as a `<time>` element in the shop's zone, to the minute.
-pub(super) fn time(v: &Visit, at: &str) -> Markup {
+pub(super) fn time(v: &Visit, at: &str) -> Html {
     instant(at, |ms| v.locale.date_time(ms, &v.shop.zone))
 }
 
 /// Renders an RFC 3339 time as a `<time>` element in the shop's zone, to the second.
-pub(super) fn exact_time(v: &Visit, at: &str) -> Markup {
+pub(super) fn exact_time(v: &Visit, at: &str) -> Html {
     instant(at, |ms| v.locale.exact_date_time(ms, &v.shop.zone))
 }
 
 /// Renders the last minute before the RFC 3339 time `end`, in the shop's zone. A period that ends
 /// at midnight thus shows 23:59, and does not seem to include the next day.
-pub(super) fn last_moment(v: &Visit, end: &str) -> Markup {
+pub(super) fn last_moment(v: &Visit, end: &str) -> Html {
     instant(end, |ms| v.locale.date_time(ms - 1, &v.shop.zone))
 }
 
-fn instant(at: &str, write: impl FnOnce(i64) -> String) -> Markup {
+fn instant(at: &str, write: impl FnOnce(i64) -> String) -> Html {
     let text = rfc3339::parse(at).map_or_else(|| at.to_owned(), |ms| write(ms.get()));
     html! { time datetime=(at) { (text) } }
 }
 
 /// Renders a timer element that shows the RFC 3339 time `until` as a date and time. In the browser,
 /// the page's script replaces that text with a live countdown.
-pub(super) fn countdown(v: &Visit, until: &str) -> Markup {
+pub(super) fn countdown(v: &Visit, until: &str) -> Html {
     html! { strong.countdown data-until=(until) role="timer" { (time(v, until)) } }
 }
 
 /// Renders a deadline in two versions: the sentence `counting` with a countdown for browsers with
 /// JavaScript, and `fixed` with the date and time for others. Each must contain `SLOT`.
-pub(super) fn deadline(v: &Visit, until: &str, counting: &str, fixed: &str) -> Markup {
+pub(super) fn deadline(v: &Visit, until: &str, counting: &str, fixed: &str) -> Html {
     html! {
         span data-scripted hidden { (fill(counting, &countdown(v, until))) }
         noscript { (fill(fixed, &time(v, until))) }
@@ -67,7 +67,7 @@ pub(super) fn is_ahead(v: &Visit, day: &str) -> bool {
 }
 
 /// Renders a postal address in its country's layout, followed by the phone number.
-pub(super) fn address_lines(v: &Visit, address: &DeliveryAddress) -> Markup {
+pub(super) fn address_lines(v: &Visit, address: &DeliveryAddress) -> Html {
     let country = address.country.as_deref().map(|code| v.locale.country(code));
     html! {
         address { @for line in address.lines(country.as_deref()) { (line) br; } (address.phone) }

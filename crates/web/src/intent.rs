@@ -8,7 +8,7 @@
 use firstcome_api_types::money::MoneyBody;
 use firstcome_i18n::text;
 use http::Uri;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form::{self, hidden};
 use crate::format::money;
@@ -126,7 +126,7 @@ pub(super) fn withdraw(v: &Visit) -> Page {
 
 /// Wraps a login form with a summary of the action that will run after the login, such as a
 /// purchase, and a button that cancels it. Without such an action, returns `content` unchanged.
-pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
+pub(super) fn around(v: &Visit, content: &Html) -> Html {
     let Some(intent) = waiting(v) else { return content.clone() };
     let path = intent.action.path();
     let is_for_next_drop = path.ends_with("/next-drop");
@@ -161,7 +161,7 @@ pub(super) fn around(v: &Visit, content: &Markup) -> Markup {
 
 /// Renders a hidden field for login forms that identifies the action saved for after the login, so
 /// that [`expired`] can tell if it is gone.
-pub(super) fn marker(v: &Visit) -> Markup {
+pub(super) fn marker(v: &Visit) -> Html {
     let key = waiting(v).map(|it| it.field("key").to_owned());
     html! { @if let Some(key) = key.or_else(|| v.optional_form_value(MARKER)) { (hidden(MARKER, &key)) } }
 }

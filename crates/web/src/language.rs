@@ -4,7 +4,7 @@ use firstcome_api_types::me::ProfileChange;
 use firstcome_api_types::op;
 use firstcome_i18n::{Locale, text};
 use http::Method;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::error::PageError;
 use crate::page::Page;
@@ -14,7 +14,7 @@ use crate::visit::language::offered;
 
 /// Renders a button for each of the shop's languages, if it has several. Renders nothing on the setup
 /// page, which, like the console, always uses the browser's language.
-pub(crate) fn buttons(v: &Visit, current: Locale, class: &str) -> Markup {
+pub(crate) fn buttons(v: &Visit, current: Locale, class: &str) -> Html {
     html! { @if v.shop.languages.len() > 1 && v.path() != "/setup" {
         form.(class) method="post" action=(url::with("/language", "next", &here(v))) {
             @for locale in &v.shop.languages {

@@ -2,7 +2,7 @@
 
 use bytes::Bytes;
 use firstcome_i18n::text;
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use crate::page::{HtmlPage, Preview};
 use crate::visit::Visit;
@@ -57,7 +57,7 @@ pub(super) fn document(v: &Visit, shown: &HtmlPage) -> Bytes {
 
 /// Renders a page's Open Graph tags and structured data. They need absolute URLs, so an uploaded picture
 /// is left out unless the shop has configured its public `url`.
-fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
+fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Html {
     let image = preview.image.as_ref().or(v.shop.details.logo_url.as_ref());
     let image = image.and_then(|it| v.shop.picture_url(it));
     html! {
@@ -80,12 +80,12 @@ fn link_preview(v: &Visit, title: &str, preview: &Preview) -> Markup {
         @if let Some(data) = &preview.data {
             // Escape `<`, the only character that could end the `script` element early. In JSON it
             // occurs only inside strings, where a Unicode escape is equivalent.
-            script type="application/ld+json" { (PreEscaped(data.to_string().replace('<', "\\u003c"))) }
+            script type="application/ld+json" { (Html::from_already_escaped(data.to_string().replace('<', "\\u003c"))) }
         }
     }
 }
 
-fn shop_navigation(v: &Visit, shown: &HtmlPage) -> Markup {
+fn shop_navigation(v: &Visit, shown: &HtmlPage) -> Html {
     let links = [
         ("/wishlist", text!(v, "common-wishlist")),
         ("/orders", text!(v, "common-my-orders")),

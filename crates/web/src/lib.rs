@@ -26,6 +26,7 @@ mod intent;
 mod language;
 mod layout;
 mod markdown;
+mod markup;
 mod multipart;
 mod order_lines;
 mod other_name;

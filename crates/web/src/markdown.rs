@@ -1,11 +1,11 @@
 //! Renders what staff wrote in Markdown. Raw HTML stays text, and a link can run no script.
 
-use maud::{Markup, PreEscaped, html};
+use maud::{Html, html};
 use pulldown_cmark::{Event, HeadingLevel, LinkType, Options, Parser, Tag, TagEnd};
 
 /// Renders Markdown as safe HTML: raw HTML is escaped, and headings start at `h2` because the page
 /// has its own `h1`.
-pub(crate) fn render(text: &str) -> Markup {
+pub(crate) fn render(text: &str) -> Html {
     // The text's top heading level becomes `h2`, whichever level it is.
     let levels = parse(text).filter_map(|event| match event {
         Event::Start(Tag::Heading { level, .. }) => Some(level as usize),
@@ -42,7 +42,7 @@ pub(crate) fn render(text: &str) -> Markup {
     });
     let mut markup = String::new();
     pulldown_cmark::html::push_html(&mut markup, events);
-    html! { div.prose { (PreEscaped(markup)) } }
+    html! { div.prose { (Html::from_already_escaped(markup)) } }
 }
 
 /// Converts Markdown to one line of plain text for a link preview, truncated to 200 characters.

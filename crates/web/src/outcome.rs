@@ -12,7 +12,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::outcome::{DrawTermsBody, OutcomeBody};
 use firstcome_api_types::words::{DrawActKind, DrawChange, DrawState, OutcomeState};
 use firstcome_i18n::{Args, Value, text};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::error::PageError;
 use crate::format::{money, number};
@@ -101,7 +101,7 @@ impl Outcome {
 
 /// Lists each way in which staff intervened in these draws. States that there was no intervention only
 /// if the outcomes of all draws are known.
-pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Markup {
+pub(crate) fn interventions(v: &Visit, lines: &[Outcome]) -> Html {
     let signed: Vec<_> = lines.iter().filter_map(Outcome::signed).collect();
     let removed = signed.iter().map(|it| u64::from(it.removed_and_closed().0)).sum();
     let closed: u64 = signed.iter().map(|it| u64::from(it.removed_and_closed().1)).sum();

@@ -2,7 +2,7 @@
 
 use axum::body::Body;
 use http::StatusCode;
-use maud::Markup;
+use maud::Html;
 use serde_json::Value;
 
 /// The result of a page handler.
@@ -24,7 +24,7 @@ pub(crate) enum Page {
 pub(crate) struct HtmlPage {
     pub(crate) status: StatusCode,
     pub(crate) title: String,
-    pub(crate) body: Markup,
+    pub(crate) body: Html,
     /// If JavaScript is disabled, the browser reloads the page after this many seconds.
     pub(crate) refresh_seconds: Option<u32>,
     /// The URL that the reload goes to, if not the current one.
@@ -65,18 +65,18 @@ impl Preview {
 
 impl Page {
     /// Creates an HTML page that is specific to one visitor, and must not be cached for others.
-    pub(crate) fn private(title: impl Into<String>, body: Markup) -> Self {
+    pub(crate) fn private(title: impl Into<String>, body: Html) -> Self {
         Self::Html(HtmlPage::new(title, body))
     }
 
     /// Creates an HTML page that is the same for everyone, and may be cached.
-    pub(crate) fn public(title: impl Into<String>, body: Markup) -> Self {
+    pub(crate) fn public(title: impl Into<String>, body: Html) -> Self {
         Self::Html(HtmlPage { is_public: true, ..HtmlPage::new(title, body) })
     }
 }
 
 impl HtmlPage {
-    pub(crate) fn new(title: impl Into<String>, body: Markup) -> Self {
+    pub(crate) fn new(title: impl Into<String>, body: Html) -> Self {
         Self {
             status: StatusCode::OK,
             title: title.into(),

@@ -5,7 +5,7 @@ use std::collections::BTreeMap;
 use firstcome_api_types::image::{self, ProductImageBody};
 use firstcome_api_types::variant::Options;
 use firstcome_domain::ImageId;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::Visit;
 
@@ -57,7 +57,7 @@ fn sized(url: &str, size: &str) -> String {
 /// Renders a responsive `img` whose CSS width on a large screen is `width`. `is_lazy` defers loading. On
 /// phones, the `sizes` attribute declares a width of 200 pixels, so that the browser picks the 800-pixel
 /// file even at a high pixel ratio. The picture's real dimensions are included to prevent layout shift.
-pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool) -> Markup {
+pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool) -> Html {
     let id = uploaded_id(url);
     let (wide, high) = id.and_then(|id| v.host.picture_size(id)).unwrap_or((800, 800));
     html! {
@@ -69,7 +69,7 @@ pub(super) fn photo(v: &Visit, url: &str, alt: &str, width: &str, is_lazy: bool)
 
 /// Renders the shop's logo and name. The name is omitted for a wide logo, which is assumed to
 /// contain it.
-pub(super) fn brand(v: &Visit) -> Markup {
+pub(super) fn brand(v: &Visit) -> Html {
     let logo = v.shop.details.logo_url.as_deref().map(small);
     let size = v.shop.details.logo.as_ref().and_then(|id| v.host.picture_size(id.parse().ok()?));
     let has_name = size.is_some_and(|(wide, high)| wide >= high.saturating_add(high / 2));

@@ -1,7 +1,7 @@
 //! Helpers for translated texts that need more than `text!`: labels for the API's statuses, roles and
 //! fields, and texts that contain markup.
 
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::Visit;
 
@@ -11,7 +11,7 @@ pub(super) const SLOT: &str = "\u{fffc}";
 
 /// Escapes a translated text, and replaces the [`SLOT`] placeholder in it with `markup`. Each
 /// translation can thus put the markup where its word order needs it.
-pub(super) fn fill(text: &str, markup: &Markup) -> Markup {
+pub(super) fn fill(text: &str, markup: &Html) -> Html {
     html! { @for (index, part) in text.split(SLOT).enumerate() { @if index > 0 { (markup) } (part) } }
 }
 
@@ -35,7 +35,7 @@ pub(super) fn lookup(v: &Visit, name: &str) -> Option<String> {
 }
 
 /// Renders a status as a coloured badge with its translated label.
-pub(super) fn badge(v: &Visit, state: impl AsRef<str>) -> Markup {
+pub(super) fn badge(v: &Visit, state: impl AsRef<str>) -> Html {
     let state = state.as_ref();
     html! { span.state.{ "is-" (state) } { (word(v, state)) } }
 }

@@ -4,7 +4,7 @@
 //! upper curve counts the buyers who have entered the stage, and the lower curve those who have
 //! completed it. The band between them is the queue.
 
-use maud::{DOCTYPE, Markup, PreEscaped, html};
+use maud::{DOCTYPE, Html, html};
 
 use super::plan::{counted, real};
 use super::report::{COLUMNS, Report};
@@ -34,7 +34,7 @@ pub(super) fn page(report: &Report) -> String {
                 meta charset="utf-8";
                 meta name="viewport" content="width=device-width, initial-scale=1";
                 title { "Rehearsal: " (report.title()) }
-                style { (PreEscaped(STYLE)) }
+                style { (Html::from_already_escaped_const(STYLE)) }
             }
             body {
                 h1 { "Rehearsal" }
@@ -89,7 +89,7 @@ pub(super) fn page(report: &Report) -> String {
 }
 
 /// Draws an SVG chart of how many buyers were waiting and done at each stage over time.
-fn flow(report: &Report) -> Markup {
+fn flow(report: &Report) -> Html {
     let stages = report.stages();
     let last = |stage: &Summary| {
         // Buyers who gave up have no completion time, so estimate it from the longest wait.

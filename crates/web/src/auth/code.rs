@@ -5,7 +5,7 @@ use firstcome_api_types::auth::{CodeLoginRequest, SignInCodeRequest};
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{cookie_check, form_page, legal_notes, login_page, redisplay};
 use crate::error::PageError;
@@ -17,7 +17,7 @@ use crate::{form, intent, url};
 
 /// Renders the form that asks for an e-mail address to send a sign-in code to. `next` is the page
 /// to open after the login.
-pub(super) fn address_form(v: &Visit, next: &str) -> Markup {
+pub(super) fn address_form(v: &Visit, next: &str) -> Html {
     html! {
         form method="post" action="/login/code" {
             (hidden("next", next)) (intent::marker(v))

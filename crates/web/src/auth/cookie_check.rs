@@ -5,7 +5,7 @@
 //! With JavaScript, the login page detects the problem before anything is typed.
 
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::page::Page;
 use crate::url;
@@ -48,7 +48,7 @@ pub(crate) fn page(v: &Visit) -> Page {
 
 /// Renders the warning that `header.js` shows if it cannot set a cookie. Renders nothing if the
 /// browser has already sent one of our cookies.
-pub(super) fn warning(v: &Visit) -> Markup {
+pub(super) fn warning(v: &Visit) -> Html {
     html! { @if !v.cookies.lock().were_sent {
         div #no-cookies.refused role="alert" hidden {
             strong { (text!(v, "cookies-blocked")) } p { (text!(v, "cookies-blocked-hint")) }

@@ -12,7 +12,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::password::Password;
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::error::PageError;
 use crate::form::{field, problem_alert};
@@ -44,7 +44,7 @@ pub(super) fn redisplay(
 
 /// Builds a narrow page with a title and a form. A `problem` is shown above the form and sets the
 /// HTTP status.
-pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form: &Markup) -> Page {
+pub(super) fn form_page(v: &Visit, title: &str, problem: Option<&Problem>, form: &Html) -> Page {
     let body = html! { div.narrow { h1 { (title) } (problem_alert(v, problem)) (form) } };
     let status = problem.map_or(StatusCode::OK, Problem::status_code);
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
@@ -69,7 +69,7 @@ pub(super) fn login_page(v: &Visit, problem: Option<&Problem>) -> Page {
 /// Returns the title and the forms of the login page. The form for signing in with a mailed code comes
 /// first, but is only a link if the visitor has just submitted a password. It is left out if the shop
 /// has turned that method off, or if `next`, the page to open after the login, is in the staff console.
-pub(super) fn login_forms(v: &Visit, next: &str) -> (String, Markup) {
+pub(super) fn login_forms(v: &Visit, next: &str) -> (String, Html) {
     let form = html! {
         form method="post" action="/login" {
             input type="hidden" name="next" value=(next);
@@ -205,7 +205,7 @@ fn details_page(v: &Visit, proof: Option<&str>, problem: Option<&Problem>) -> Pa
 
 /// Renders links to the shop's terms and privacy notice, each if it exists, and a hidden input with
 /// the version of the terms that submitting the form accepts.
-fn legal_notes(v: &Visit) -> Markup {
+fn legal_notes(v: &Visit) -> Html {
     let shop = &v.shop.details;
     // Open the link in a new tab, so that what was typed into the form is kept.
     let link = |page: &str, label: String| {

@@ -5,7 +5,7 @@
 
 use firstcome_api_types::access_code::AccessCodesBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::action;
@@ -17,7 +17,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 
 /// Renders the button and form that create access codes for a sale.
-pub(super) fn button(v: &Visit, sale_id: &str) -> Markup {
+pub(super) fn button(v: &Visit, sale_id: &str) -> Html {
     action::button_filled(v, &path(sale_id), v.path(), &json!({ "uses": "1" }))
 }
 

@@ -8,7 +8,7 @@ use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
 use firstcome_domain::sale::admission::ADMIT_PER_SECOND;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Map, Value, json};
 
 use super::field::Field;
@@ -44,7 +44,7 @@ pub(super) const SETTING: Field =
 ///
 /// The admission rate, and the `limit_by` choices that identify buyers by a claim in a login token,
 /// appear only if they are already set. Staff can set them when they edit the sale.
-pub(super) fn inputs(v: &Visit, is_mode: bool, value: &dyn Fn(&str) -> String) -> Markup {
+pub(super) fn inputs(v: &Visit, is_mode: bool, value: &dyn Fn(&str) -> String) -> Html {
     let is_wanted = |field: &&Field| (field.0 == MODE.0) == is_mode;
     html! { @for field in OPENING.iter().chain(TERMS).filter(is_wanted) {
         @let text = value(field.name());

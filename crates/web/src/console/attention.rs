@@ -6,7 +6,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::{Acknowledgement, OrderBody};
 use firstcome_api_types::words::{OrderAction, OrderConcern, OrderStatus};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::order_lookup::path_of;
 use super::parts::{card, cell, table};
@@ -23,7 +23,7 @@ use crate::words::word;
 /// buyer's legal withdrawal from the purchase, to reject a buyer's request to cancel, and to acknowledge
 /// the other alerts. For a withdrawal that awaits a decision, also shows the dates of the withdrawal
 /// period.
-pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn notices(v: &Visit, order: &OrderBody) -> Html {
     let decide = |verdict: &str| {
         action::button_with(
             v,
@@ -65,7 +65,7 @@ pub(super) fn notices(v: &Visit, order: &OrderBody) -> Markup {
 }
 
 /// Renders a table of the buyer's legal withdrawals from this purchase, or nothing if there are none.
-pub(super) fn withdrawals(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn withdrawals(v: &Visit, order: &OrderBody) -> Html {
     let rows = order.withdrawals.iter().map(|statement| {
         let lines = statement.lines.iter().filter_map(|it| Some((line_of(order, it)?, it.quantity)));
         [
@@ -82,7 +82,7 @@ pub(super) fn withdrawals(v: &Visit, order: &OrderBody) -> Markup {
 
 /// Renders the button that acknowledges the `label_outdated`, `called_off` and `postponed` notices of these
 /// orders, if they have any and the visitor may acknowledge them.
-pub(super) fn seen_button(v: &Visit, orders: &[OrderBody], next: &str) -> Markup {
+pub(super) fn seen_button(v: &Visit, orders: &[OrderBody], next: &str) -> Html {
     let informs = |it: &OrderConcern| {
         matches!(
             it,

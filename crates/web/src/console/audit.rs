@@ -4,8 +4,9 @@
 use firstcome_api_types::audit::read_audit_entry;
 use firstcome_api_types::op;
 use firstcome_domain::audit::AuditEntry;
+use firstcome_domain::cluster::floor;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::parts::{Titles, cell, more, or_dash, table, titled};
@@ -28,7 +29,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
         [
             cell(entry.seq),
             exact_time(v, &shown.at),
-            if entry.actor == AuditEntry::CLUSTER {
+            if [AuditEntry::CLUSTER, floor::ACTOR].contains(&entry.actor) {
                 cell(word(v, "cluster"))
             } else {
                 titles.link(v, &entry.actor.to_string())
@@ -56,13 +57,13 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 
 /// Renders an audited action's translated label, if it has one, above its raw `name`, which the API
 /// and the audit entry's hash use.
-fn action(v: &Visit, name: &str) -> Markup {
+fn action(v: &Visit, name: &str) -> Html {
     html! { @if let Some(done) = lookup(v, &format!("done.{name}")) { (done) br; } small { code { (name) } } }
 }
 
 /// Renders the target of an audit entry as a link. Several order ids become a collapsed list of
 /// links.
-fn targets(v: &Visit, titles: &Titles, target: &str) -> Markup {
+fn targets(v: &Visit, titles: &Titles, target: &str) -> Html {
     if !target.starts_with("ord_") || !target.contains(' ') {
         return titles.link(v, target);
     }

@@ -4,7 +4,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::sale_totals::CallOffBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::Value;
 
 use super::parts::titled;
@@ -57,7 +57,7 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
 
 /// Renders the progress of canceling a sale: the remaining orders and waitlist entries, the orders that
 /// were shipped or need attention, and the state of the mail to buyers.
-pub(super) fn progress(v: &Visit, sale_id: &str, it: &CallOffBody) -> Markup {
+pub(super) fn progress(v: &Visit, sale_id: &str, it: &CallOffBody) -> Html {
     html! {
         div.waiting {
             p { (text!(v, "console-call-off-left", orders = it.orders_left, entries = it.entries_left)) }

@@ -6,7 +6,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::parts::{Head, cell, more, search, table};
@@ -31,7 +31,7 @@ pub(super) async fn sales(v: &Visit) -> Result<Page, PageError> {
 
 /// Renders a table of sales. A sale is marked as a draft if it is unpublished, or if its product is
 /// unpublished according to `products`.
-pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Markup {
+pub(super) fn sale_rows(v: &Visit, sales: &[SaleBody], products: &[ProductBody]) -> Html {
     let rows = sales.iter().map(|sale| {
         let product = products.iter().find(|it| it.id == sale.product_id);
         let is_draft = sale.draft || product.is_some_and(|it| it.draft);
@@ -96,7 +96,7 @@ async fn available_in_sales(v: &Visit) -> Result<BTreeMap<String, u64>, PageErro
     Ok(units)
 }
 
-fn thumbnail(product: Option<&ProductBody>) -> Markup {
+fn thumbnail(product: Option<&ProductBody>) -> Html {
     let url = product.and_then(|it| it.image_url.as_deref()).map(picture::thumbnail);
     html! { span.picture { @if let Some(url) = url { img src=(url) alt="" loading="lazy"; } } }
 }

@@ -5,7 +5,7 @@ use firstcome_api_types::diagnosis::{
 };
 use firstcome_api_types::op;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::titled;
 use super::refused;
@@ -37,7 +37,7 @@ pub(super) async fn send_test_mail(v: &Visit) -> Result<Page, PageError> {
 
 /// Renders the unfinished items of the shop's setup checklist for the console's start page. Renders
 /// nothing if all are done, or the visitor may not see them.
-pub(super) async fn summary(v: &Visit) -> Markup {
+pub(super) async fn summary(v: &Visit) -> Html {
     let checklist = v.send(op::get_checklist().local()).await.ok();
     let Some(ChecklistBody { items, .. }) = checklist.filter(|it| !it.done) else {
         return html! {};
@@ -58,7 +58,7 @@ pub(super) async fn summary(v: &Visit) -> Markup {
 
 /// Renders the checklist, preceded by the result of a test mail if one was sent. `to` prefills the
 /// recipient of the next test mail.
-async fn list(v: &Visit, to: &str, test: Option<&MailTestBody>) -> Result<Markup, PageError> {
+async fn list(v: &Visit, to: &str, test: Option<&MailTestBody>) -> Result<Html, PageError> {
     let mut checklist = v.send(op::get_checklist()).await?;
     // Mark the mail item as not done after a failed test mail. The API checks only the mail settings and
     // the queue, and does not remember tests.
@@ -80,7 +80,7 @@ async fn list(v: &Visit, to: &str, test: Option<&MailTestBody>) -> Result<Markup
 
 /// Renders a checklist item with what is missing and where to fix it. The mail item has a test form
 /// with the recipient `to`.
-fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Markup {
+fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Html {
     let (title, remedy) = title_and_remedy(v, &item.name);
     html! {
         li id=(item.name) {
@@ -106,7 +106,7 @@ fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Markup {
     }
 }
 
-fn title_and_remedy(v: &Visit, name: &str) -> (String, Markup) {
+fn title_and_remedy(v: &Visit, name: &str) -> (String, Html) {
     let link = |path: &str, label: String| html! { p { a href=(path) { (label) } } };
     let in_profile =
         |part: &str| link(&format!("/console/shop{part}"), text!(v, "checklist-edit-shop"));
@@ -187,7 +187,7 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
 }
 
 /// The result of a test mail, with the relay's reply.
-pub(super) fn report(v: &Visit, test: &MailTestBody) -> Markup {
+pub(super) fn report(v: &Visit, test: &MailTestBody) -> Html {
     let (class, verdict) = match (test.transport.as_str(), test.accepted) {
         ("smtp", true) => ("won", text!(v, "checklist-test-accepted")),
         ("file", true) => ("waiting", text!(v, "checklist-test-file", node = test.node.as_str())),

@@ -3,7 +3,7 @@
 use firstcome_api_types::checkout_test::{CheckoutFinding, NewCheckoutTest};
 use firstcome_api_types::op;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::titled;
 use crate::error::PageError;
@@ -15,7 +15,7 @@ use crate::words::word;
 
 /// Renders the button that tests a sale's checkout in the external shop, if one is connected and
 /// the visitor may run the test.
-pub(super) async fn button(v: &Visit, sale: &str) -> Markup {
+pub(super) async fn button(v: &Visit, sale: &str) -> Html {
     let methods = v.send_public(op::list_payment_methods()).await;
     html! {
         @if v.may(op::test_checkout::OPERATION) && methods.is_ok_and(|all| all.data.iter().any(|it| it.provider.as_str() == "external")) {
@@ -40,7 +40,7 @@ pub(super) async fn show(v: &Visit, sale: &str) -> Result<Page, PageError> {
 }
 
 /// Renders one problem that a test of the external shop's checkout has found.
-fn finding(v: &Visit, it: &CheckoutFinding) -> Markup {
+fn finding(v: &Visit, it: &CheckoutFinding) -> Html {
     html! {
         @if let Some(sku) = &it.sku { code { (sku) } " " }
         (word(v, format!("finding-{}", it.code)))

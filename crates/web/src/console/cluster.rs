@@ -5,7 +5,7 @@ use std::time::Duration;
 use firstcome_api_types::cluster::{ClusterBody, MemberBody};
 use firstcome_api_types::op;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::action;
 use super::parts::{cell, or_dash, table, titled};
@@ -58,7 +58,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 
 /// Fetches the unexpired invitations for hosts to join the cluster, and renders them as a table
 /// with the command that revokes one. Renders nothing if there are none, or they cannot be listed.
-async fn invitations(v: &Visit) -> Markup {
+async fn invitations(v: &Visit) -> Html {
     let listed = if v.may(op::list_invitations::OPERATION) {
         v.send(op::list_invitations().local()).await.ok()
     } else {
@@ -88,7 +88,7 @@ pub(super) fn role<'m>(cluster: &ClusterBody, member: &'m MemberBody) -> &'m str
     if cluster.leader.as_ref() == Some(&member.name) { "leader" } else { member.role.as_str() }
 }
 
-pub(super) fn member_table(v: &Visit, cluster: &ClusterBody, members: &[MemberBody]) -> Markup {
+pub(super) fn member_table(v: &Visit, cluster: &ClusterBody, members: &[MemberBody]) -> Html {
     let rows = members.iter().map(|it| {
         [
             html! { a href={ "/console/cluster/members/" (it.id) } { (it.name) } },

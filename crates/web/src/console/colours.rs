@@ -4,7 +4,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::{NewProductImage, ProductBody, ProductChange, ProductImageBody};
 use firstcome_api_types::variant::ProductVariantBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::parts::titled;
@@ -77,7 +77,7 @@ pub(super) fn is_offered(v: &Visit, product: &ProductBody) -> bool {
 }
 
 /// Renders a picture field for each colour, with the submitted pictures or else the current ones.
-pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
+pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Html {
     html! { @for colour in colours(product) {
         @let field = colour.field(v);
         @let text = v.form().get(&field).cloned().unwrap_or_else(|| Kind::List.text(&json!(colour.images())));

@@ -8,7 +8,7 @@ use firstcome_api_types::operation::Request;
 use firstcome_api_types::order::OrderBody;
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::history;
 use super::order_lookup::{load, path_of};
@@ -26,7 +26,7 @@ const VERSION: &str = "seen_version";
 const REVISION: &str = "seen_revision";
 
 /// Renders the hidden fields that say which version of an order a form was rendered from.
-pub(super) fn seen(order: &OrderBody) -> Markup {
+pub(super) fn seen(order: &OrderBody) -> Html {
     html! {
         (form::hidden(ORDER, &order.id))
         (form::hidden(VERSION, &order.version.to_string()))
@@ -36,7 +36,7 @@ pub(super) fn seen(order: &OrderBody) -> Markup {
 
 /// Renders the hidden order version fields with their submitted values, for a form that is shown
 /// again after a validation error.
-pub(super) fn still_seen(v: &Visit) -> Markup {
+pub(super) fn still_seen(v: &Visit) -> Html {
     html! {
         @for name in [ORDER, VERSION, REVISION] {
             @if let Some(value) = v.form().get(name) { (form::hidden(name, value)) }
@@ -68,7 +68,7 @@ pub(super) fn is_conflict(v: &Visit, error: &PageError) -> bool {
 pub(super) async fn page(
     v: &Visit,
     title: &str,
-    form: impl FnOnce(&OrderBody) -> Markup,
+    form: impl FnOnce(&OrderBody) -> Html,
 ) -> Result<Page, PageError> {
     let order = load(v, v.form_value(ORDER)).await?;
     let seen = form::hidden_number::<u64>(v, REVISION)?.unwrap_or(order.ticket);
@@ -94,7 +94,7 @@ pub(super) async fn page(
 }
 
 /// Lists the order's current status, shipment, transfers and refunds.
-fn facts(v: &Visit, order: &OrderBody) -> Markup {
+fn facts(v: &Visit, order: &OrderBody) -> Html {
     let payment = &order.payment;
     html! {
         dl.pairs {

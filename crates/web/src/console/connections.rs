@@ -4,7 +4,7 @@
 use firstcome_api_types::connection::ConnectionBody;
 use firstcome_api_types::op;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::titled;
 use crate::error::PageError;
@@ -24,7 +24,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// Renders one external service's connection as a list item, with its state and how to change it.
-fn item(v: &Visit, connection: &ConnectionBody) -> Markup {
+fn item(v: &Visit, connection: &ConnectionBody) -> Html {
     let ConnectionBody { name, state, source, summary, problem, stored_at, .. } = connection;
     let title = match &**name {
         "stripe" => "Stripe".to_owned(),

@@ -9,7 +9,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_i18n::text;
 use http::Method;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::if_allowed;
 use crate::error::PageError;
@@ -24,7 +24,7 @@ const TIMEOUT: Duration = Duration::from_secs(5);
 pub(super) async fn of(
     v: &Visit,
     orders: &[OrderBody],
-) -> Result<(Vec<OrderCustomerBody>, Markup), PageError> {
+) -> Result<(Vec<OrderCustomerBody>, Html), PageError> {
     of_ids(v, orders.iter().map(|order| order.id.clone()).collect()).await
 }
 
@@ -32,7 +32,7 @@ pub(super) async fn of(
 pub(super) async fn of_ids(
     v: &Visit,
     order_ids: Vec<String>,
-) -> Result<(Vec<OrderCustomerBody>, Markup), PageError> {
+) -> Result<(Vec<OrderCustomerBody>, Html), PageError> {
     if !v.shop.details.show_customers || order_ids.is_empty() || v.method() == Method::HEAD {
         return Ok((Vec::new(), html! {}));
     }
@@ -50,7 +50,7 @@ pub(super) async fn of_ids(
 
 /// Renders a customer's name and e-mail address, or a dash if there is neither, as after an
 /// erasure.
-pub(super) fn name(customer: &OrderCustomerBody) -> Markup {
+pub(super) fn name(customer: &OrderCustomerBody) -> Html {
     html! {
         @if let Some(name) = &customer.name { bdi { (name) } " " }
         @if let Some(email) = &customer.email { small.email { (email) } }

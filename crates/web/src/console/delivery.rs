@@ -1,14 +1,14 @@
 //! The table of a webhook's deliveries.
 
 use firstcome_api_types::webhook::DeliveryBody;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::{or_dash, table};
 use crate::format::exact_time;
 use crate::visit::Visit;
 use crate::words::badge;
 
-pub(super) fn deliveries(v: &Visit, all: impl IntoIterator<Item = DeliveryBody>) -> Markup {
+pub(super) fn deliveries(v: &Visit, all: impl IntoIterator<Item = DeliveryBody>) -> Html {
     let rows = all.into_iter().map(|it| {
         [
             exact_time(v, &it.at),

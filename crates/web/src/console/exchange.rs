@@ -5,7 +5,7 @@ use firstcome_api_types::order::{LineBody, OrderBody};
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{Availability, OrderAction};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::order_lookup::{load, path_of};
@@ -18,7 +18,7 @@ use crate::visit::Visit;
 
 /// Renders the link for exchanging an order line for another variant, or nothing if that is not
 /// possible.
-pub(super) fn link(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
+pub(super) fn link(v: &Visit, order: &OrderBody, line: &LineBody) -> Html {
     let is_possible = order.allows(&OrderAction::Exchange)
         && !line.options.is_empty()
         && line.refunded_quantity < line.quantity;

@@ -7,7 +7,7 @@ use firstcome_api_types::operation::{Document, Request};
 use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
 use futures_util::{StreamExt as _, stream};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::field::{self, Field, Kind};
 use super::orders::STATUSES;
@@ -28,7 +28,7 @@ const PRE_ORDERS: Field = Field("with_pre_orders", Kind::Flag);
 const PACKED: Field = Field("with_packed", Kind::Flag);
 
 /// Renders a button for each export that the visitor may use.
-pub(super) async fn forms(v: &Visit) -> Result<Markup, PageError> {
+pub(super) async fn forms(v: &Visit) -> Result<Html, PageError> {
     let sales = sales(v).await?;
     Ok(html! {
         h2 { (text!(v, "console-export-title")) }
@@ -49,7 +49,7 @@ pub(super) async fn forms(v: &Visit) -> Result<Markup, PageError> {
 
 /// Renders the form that downloads the export named `what`. It uses POST, because an export of
 /// addresses is written to the audit log.
-pub(super) fn export_form(what: &str, fields: &Markup, label: &str) -> Markup {
+pub(super) fn export_form(what: &str, fields: &Html, label: &str) -> Html {
     html! {
         form method="post" action={ "/console/exports/" (what) } data-download {
             (form::hidden("next", "/console/files"))
@@ -59,7 +59,7 @@ pub(super) fn export_form(what: &str, fields: &Markup, label: &str) -> Markup {
     }
 }
 
-fn orders_form(v: &Visit, sales: &[SaleBody]) -> Markup {
+fn orders_form(v: &Visit, sales: &[SaleBody]) -> Html {
     let fields = html! {
         p.hint { (text!(v, "console-export-orders-note")) }
         div.fields {
@@ -76,7 +76,7 @@ fn orders_form(v: &Visit, sales: &[SaleBody]) -> Markup {
     export_form("orders", &fields, &text!(v, "console-export-download"))
 }
 
-fn transactions_form(v: &Visit) -> Markup {
+fn transactions_form(v: &Visit) -> Html {
     let fields = html! {
         p.hint { (text!(v, "console-export-transactions-note")) }
         div.fields { @for field in BOOKED { (field.input(v, v.form_value(field.0), false)) } }
@@ -86,13 +86,13 @@ fn transactions_form(v: &Visit) -> Markup {
 
 /// Renders the button that downloads a sale's guest list. Renders nothing if the visitor may not use
 /// that export.
-pub(super) fn door_list_button(v: &Visit, sale_id: &str) -> Markup {
+pub(super) fn door_list_button(v: &Visit, sale_id: &str) -> Html {
     let label = text!(v, "console-export-door-list");
     let given = html! { (form::hidden("sale_id", sale_id)) (form::hidden("reason", &label)) };
     html! { @if v.may(op::export_door_list::OPERATION) { (export_form("door-list", &given, &label)) } }
 }
 
-fn labels_form(v: &Visit, sales: &[SaleBody]) -> Markup {
+fn labels_form(v: &Visit, sales: &[SaleBody]) -> Html {
     let reason =
         v.optional_form_value("reason").unwrap_or_else(|| text!(v, "console-export-labels"));
     let fields = html! {
@@ -122,7 +122,7 @@ fn chosen_sale(v: &Visit) -> Option<String> {
     v.optional_form_value("sale_id").or_else(|| v.query_param("sale_id"))
 }
 
-fn sale_input(v: &Visit, sales: &[SaleBody]) -> Markup {
+fn sale_input(v: &Visit, sales: &[SaleBody]) -> Html {
     let chosen = chosen_sale(v);
     html! {
         label { span { (text!(v, "console-export-sale")) }

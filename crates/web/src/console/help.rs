@@ -1,13 +1,13 @@
 //! Links from the console into the manual, which is in English whatever the console's language.
 
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::Visit;
 
 /// Renders the link to the page of the manual that explains the console page being shown. The link
 /// opens a new tab, and leads to the manual's index if no page fits.
-pub(super) fn help_link(v: &Visit) -> Markup {
+pub(super) fn help_link(v: &Visit) -> Html {
     let parts: Vec<_> = v.path().split('/').skip(2).collect();
     let page = match parts[..] {
         [] => "/manual/sell/shop#the-console",
@@ -61,7 +61,7 @@ pub(super) fn help_link(v: &Visit) -> Markup {
 
 /// Renders the remedy of an alarm. Advice that ends with a colon and the path of a manual page
 /// becomes a link to that page. Any other text is shown as it is.
-pub(super) fn remedy(text: &str) -> Markup {
+pub(super) fn remedy(text: &str) -> Html {
     let linked = text.rsplit_once(": ").filter(|(_, page)| page.starts_with("/manual/"));
     html! { @if let Some((advice, page)) = linked { a href=(page) { (advice) } } @else { (text) } }
 }

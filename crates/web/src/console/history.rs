@@ -9,7 +9,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize as _;
 
 use super::parts::{Titles, card};
@@ -24,7 +24,7 @@ use crate::words::word;
 const READS_MAX: usize = 10;
 
 /// Renders an order's event history under a heading, or nothing if the visitor may not read events.
-pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
+pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Html, PageError> {
     let history = since(v, order, order.ticket.saturating_sub(1)).await?;
     Ok(card(&text!(v, "console-history-history"), &history.unwrap_or_default()))
 }
@@ -36,7 +36,7 @@ pub(super) async fn since(
     v: &Visit,
     order: &OrderBody,
     revision: u64,
-) -> Result<Option<Markup>, PageError> {
+) -> Result<Option<Html>, PageError> {
     match search(v, order, revision.saturating_add(1)).await {
         Err(PageError::Refused(problem)) if problem.status == 403 => Ok(None),
         Err(PageError::Refused(problem)) if problem.code == Code::CursorExpired => {
@@ -51,7 +51,7 @@ pub(super) async fn since(
 /// Loads and renders the order's events from revision `first` on, resuming at the URL's `cursor` if
 /// it has one. If `READS_MAX` pages are not enough, adds a link that continues the search, and the
 /// events of the latest change.
-async fn search(v: &Visit, order: &OrderBody, first: u64) -> Result<Markup, PageError> {
+async fn search(v: &Visit, order: &OrderBody, first: u64) -> Result<Html, PageError> {
     let from = |revision: u64| {
         op::list_events().query("order_id", &order.id).query("after", revision.saturating_sub(1))
     };
@@ -78,7 +78,7 @@ async fn search(v: &Visit, order: &OrderBody, first: u64) -> Result<Markup, Page
     })
 }
 
-async fn items(v: &Visit, order: &OrderBody, events: &[EventBody]) -> Markup {
+async fn items(v: &Visit, order: &OrderBody, events: &[EventBody]) -> Html {
     let others = events.iter().filter(|event| event.actor != order.customer_id);
     let ids = others.flat_map(|event| [Some(&*event.actor), event.data["new_order_id"].as_str()]);
     let titles = Titles::of(v, ids.flatten().collect()).await;
@@ -105,7 +105,7 @@ async fn items(v: &Visit, order: &OrderBody, events: &[EventBody]) -> Markup {
 }
 
 /// Renders an event's details for an order's history, such as the tracking number or the amount.
-fn details(v: &Visit, titles: &Titles, event: &EventBody) -> Markup {
+fn details(v: &Visit, titles: &Titles, event: &EventBody) -> Html {
     let data = &event.data;
     let code =
         |name: &str| html! { @if let Some(text) = data[name].as_str() { " " code { (text) } } };

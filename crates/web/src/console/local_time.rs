@@ -6,7 +6,7 @@ use firstcome_domain::Millis;
 use firstcome_i18n::LocalTimeError::{Invalid, Repeated, Skipped};
 use firstcome_i18n::text;
 use firstcome_input::blank;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::Visit;
 
@@ -45,7 +45,7 @@ pub(super) fn input_text(v: &Visit, text: &str) -> String {
 
 /// Renders radio buttons for the two possible instants if a clock change skips or repeats the local
 /// time in `text`. Otherwise renders nothing.
-pub(super) fn question(v: &Visit, name: &str, text: &str) -> Markup {
+pub(super) fn question(v: &Visit, name: &str, text: &str) -> Html {
     let Err(Skipped { earlier, later } | Repeated { earlier, later }) =
         v.shop.zone.parse_local(&input_text(v, text))
     else {

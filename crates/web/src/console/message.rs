@@ -9,7 +9,7 @@ use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::MessageStatus;
 use firstcome_domain::mailing::command::{SUBJECT_CHARS_MAX, TEXT_CHARS_MAX};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::field::{Field, Kind};
 use super::parts::{Titles, cell, more, table, titled};
@@ -23,7 +23,7 @@ use crate::words::word;
 
 /// Renders the link for writing to the buyers of the current page's sale or product, if the visitor
 /// may do that.
-pub(super) fn button(v: &Visit) -> Markup {
+pub(super) fn button(v: &Visit) -> Html {
     html! {
         @if v.may(op::send_sale_message::OPERATION) {
             a.button.quiet href={ (v.path()) "/messages" } { (text!(v, "console-message-write")) }
@@ -89,7 +89,7 @@ fn audiences(v: &Visit, people: &AudienceBody) -> Vec<(&'static str, MessageAudi
     called_off.into_iter().chain(usual).collect()
 }
 
-fn editor(v: &Visit, people: &AudienceBody) -> Markup {
+fn editor(v: &Visit, people: &AudienceBody) -> Html {
     let input = |field: Field| field.input(v, v.form_value(field.0), true);
     html! {
         form.message method="post" action=(v.path()) {

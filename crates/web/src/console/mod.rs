@@ -75,7 +75,7 @@ use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::operation::{Operation, Request};
 use http::{Method, StatusCode};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::de::DeserializeOwned;
 
 pub(crate) use self::alarms::with_alarms;
@@ -204,19 +204,19 @@ async fn if_allowed<T: DeserializeOwned>(
 }
 
 /// Renders a rejected form again with the submitted values, and shows each error beside its input.
-fn redisplay(v: &Visit, title: &str, problem: &Problem, form: impl FnOnce() -> Markup) -> Page {
+fn redisplay(v: &Visit, title: &str, problem: &Problem, form: impl FnOnce() -> Html) -> Page {
     v.mark(problem);
     refused(v, title, problem, &form())
 }
 
 /// Builds a page that shows the error `problem` above `body`, with the problem's HTTP status.
-fn refused(v: &Visit, title: &str, problem: &Problem, body: &Markup) -> Page {
+fn refused(v: &Visit, title: &str, problem: &Problem, body: &Html) -> Page {
     let body = html! { h1 { (title) } (form::problem_alert(v, Some(problem))) (body) };
     let status = StatusCode::from_u16(problem.status).unwrap_or(StatusCode::BAD_REQUEST);
     Page::Html(HtmlPage { status, ..HtmlPage::new(title, body) })
 }
 
 /// Renders the "test" badge for an order that was paid through the sandbox provider.
-fn test_mark(v: &Visit, is_test: bool) -> Markup {
+fn test_mark(v: &Visit, is_test: bool) -> Html {
     html! { @if is_test { " " (badge(v, "test")) } }
 }

@@ -5,7 +5,7 @@ use firstcome_api_types::op;
 use firstcome_i18n::text;
 use jiff::ToSpan as _;
 use jiff::civil::Date;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::export;
 use super::parts::{cell, or_dash, table, titled};
@@ -47,7 +47,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 
 /// Renders a table of net, tax and gross per country and tax rate, for the amounts that `part` selects.
 /// Omits rows whose amounts are zero.
-fn rows(v: &Visit, lines: &[MonthLine], part: fn(&MonthLine) -> &TaxedAmount) -> Markup {
+fn rows(v: &Visit, lines: &[MonthLine], part: fn(&MonthLine) -> &TaxedAmount) -> Html {
     let rows = lines
         .iter()
         .filter(|it| part(it).gross.amount != 0 || part(it).tax.amount != 0)

@@ -4,7 +4,7 @@
 use firstcome_api_types::name::NameBody;
 use firstcome_api_types::op;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::titled;
 use crate::error::PageError;
@@ -34,7 +34,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 fn item(
     v: &Visit,
     NameBody { name, primary, addresses, problem, certificate, .. }: &NameBody,
-) -> Markup {
+) -> Html {
     let problems: Vec<&String> = problem.iter().chain(&certificate.problem).collect();
     let ips: Vec<&str> = addresses.iter().map(|it| it.ip.as_str()).collect();
     html! {

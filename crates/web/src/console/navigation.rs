@@ -6,7 +6,7 @@
 
 use firstcome_api_types::op;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::help::help_link;
 use crate::form;
@@ -27,7 +27,7 @@ const SYSTEM: &[&str] = &[
     "audit",
 ];
 
-pub(crate) fn navigation(v: &Visit) -> Markup {
+pub(crate) fn navigation(v: &Visit) -> Html {
     let current = match v.path().split('/').nth(2) {
         None => "today",
         Some("drops") => "sales",

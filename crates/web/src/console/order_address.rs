@@ -7,7 +7,7 @@ use firstcome_api_types::order::OrderAddress;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderAction;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use super::confirmation::is_confirmed;
@@ -42,7 +42,7 @@ const SHOWN: &str = "shown_";
 
 /// Renders the button that opens the form for changing an order's address, prefilled with
 /// `current` if that has been revealed.
-pub(super) fn button(v: &Visit, order: &OrderBody, current: Option<&DeliveryAddress>) -> Markup {
+pub(super) fn button(v: &Visit, order: &OrderBody, current: Option<&DeliveryAddress>) -> Html {
     let shown = json!(current);
     let values =
         current.map_or_else(|| json!({ "country": v.shop.home_country().code() }), |it| json!(it));
@@ -62,7 +62,7 @@ pub(super) fn button(v: &Visit, order: &OrderBody, current: Option<&DeliveryAddr
 
 /// Renders hidden fields that record the order's version and, if staff were shown it, its address. They
 /// are used to detect concurrent changes.
-fn seen(order: &OrderBody, address: &Value) -> Markup {
+fn seen(order: &OrderBody, address: &Value) -> Html {
     html! {
         (conflict::seen(order))
         @for (Field(name, _), _) in FIELDS.iter().filter(|_| !address.is_null()) {
@@ -79,8 +79,8 @@ fn address_form(
     order_path: &str,
     is_shipped: bool,
     values: &Value,
-    seen: &Markup,
-) -> Markup {
+    seen: &Html,
+) -> Html {
     html! {
         form method="post" action={ (order_path) (if is_shipped { REDIRECT } else { "/address" }) } {
             (form::key()) (form::hidden("next", order_path)) (seen)

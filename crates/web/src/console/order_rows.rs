@@ -3,7 +3,7 @@
 use firstcome_api_types::audit::OrderCustomerBody;
 use firstcome_api_types::order::{LineBody, OrderBody};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::{cell, or_dash, table};
 use super::{customers, test_mark};
@@ -23,7 +23,7 @@ pub(super) fn rows(
     orders: &[OrderBody],
     customers: &[OrderCustomerBody],
     is_selectable: bool,
-) -> Markup {
+) -> Html {
     let rows = orders.iter().map(|order| {
         let customer = customers.iter().find(|it| it.order_id == order.id);
         [
@@ -50,7 +50,7 @@ pub(super) fn rows(
 
 /// Renders an order line with its unrefunded quantity, or with its original quantity if the whole order
 /// was refunded.
-fn item(order: &OrderBody, line: &LineBody) -> Markup {
+fn item(order: &OrderBody, line: &LineBody) -> Html {
     let is_all_refunded = order.lines.iter().all(|line| units_left(line) == 0);
     html! {
         @if is_all_refunded { (line.full_name()) " × " (line.quantity) }
@@ -61,7 +61,7 @@ fn item(order: &OrderBody, line: &LineBody) -> Markup {
 
 /// Renders an order's badges: its status, details such as "only reserved" or "being packed", and any
 /// reasons why it needs attention from staff.
-pub(super) fn marks(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn marks(v: &Visit, order: &OrderBody) -> Html {
     html! {
         (badge(v, &order.status))
         @if order.reservation { " " (badge(v, "only_reserved")) }

@@ -8,7 +8,7 @@ use firstcome_api_types::order_search::OrderSearchBody;
 use firstcome_domain::order::OrderNumber;
 use firstcome_i18n::text;
 use firstcome_input::code;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::order_filter::{BEING_PACKED, OrderFilter};
 use super::parts::{Head, Tab, more, search, tabs};
@@ -148,7 +148,7 @@ fn head<'t>(v: &Visit, title: &'t str, filter: &OrderFilter, has_orders: bool) -
 
 /// Renders the order list's tabs, and below them links to the current tab's sub-lists. The tab for all
 /// orders shows the search form there instead.
-fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Markup {
+fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Html {
     let is_search = filter.get("q").is_some();
     let is_shown = |queue: &Queue| !is_search && filter.has(queue.query);
     let tab = |name, queues: &[Queue], counted: usize| Tab {
@@ -180,7 +180,7 @@ fn queue_tabs(v: &Visit, filter: &OrderFilter, counts: &OrderCountsBody) -> Mark
 }
 
 /// Renders how far back a search has looked, and a link that continues it if older orders remain.
-fn search_reach(v: &Visit, filter: &OrderFilter, search: &OrderSearchBody) -> Markup {
+fn search_reach(v: &Visit, filter: &OrderFilter, search: &OrderSearchBody) -> Html {
     html! {
         @if search.similar { p.waiting { (text!(v, "console-search-similar")) } }
         @if let Some(at) = &search.searched_back_to {

@@ -5,7 +5,7 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::payment::{DisputeBody, PaymentDetailsBody};
 use firstcome_api_types::words::{OrderStatus, PaymentProvider, RefundProgress};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::{Tab, card, cell, more, or_dash, table, tabs, titled};
 use super::{action, conflict, if_allowed, test_mark, transfers};
@@ -47,7 +47,7 @@ pub(super) async fn list(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// Renders a table of payments.
-fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetailsBody>) -> Markup {
+fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetailsBody>) -> Html {
     let rows = all.into_iter().map(|details| {
         let payment = &details.payment;
         [
@@ -64,13 +64,13 @@ fn rows<'p>(v: &Visit, all: impl IntoIterator<Item = &'p PaymentDetailsBody>) ->
 /// Renders the payment section of an order's page: any review, dispute or refund owed, the buttons
 /// that resolve them, and the transfers and refunds. Renders nothing if the visitor may not read
 /// payments.
-pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
+pub(super) async fn of(v: &Visit, order: &OrderBody) -> Result<Html, PageError> {
     let Some(details) = if_allowed(v, op::get_any_payment(&order.payment.id)).await? else {
         return Ok(html! {});
     };
     let payment = &details.payment;
     let here = format!("/console/orders/{}", order.id);
-    let button = |step: &str, given: Markup| {
+    let button = |step: &str, given: Html| {
         let given = html! { (given) (conflict::seen(order)) };
         action::button_with(v, &format!("payments/{}/{step}", payment.id), &here, &given)
     };

@@ -7,7 +7,7 @@ use firstcome_api_types::stock::Numbers;
 use firstcome_api_types::variant::{ProductVariantBody, full_name};
 use firstcome_api_types::words::Availability;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::field::IMAGES;
@@ -18,7 +18,7 @@ use crate::format::{money, time};
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
-use crate::{form, url};
+use crate::{form, markup, url};
 
 pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     require_staff(v).await?;
@@ -36,7 +36,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         stock::variant_select(v, product.variants.iter().map(|it| (it.id.as_str(), &it.options)));
     let new_drop =
         html! { @if product.parent_id.is_none() { (new_drop::button(v, Some(&product))) } };
-    let (main, other) = if new_drop.0.is_empty() {
+    let (main, other) = if markup::is_empty(&new_drop) {
         (edit::button(v), html! {})
     } else {
         (new_drop, edit::button(v))
@@ -61,7 +61,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// Renders all units of a product, whether they are in a sale or not, and the grid of its variants.
-fn units(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup {
+fn units(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Html {
     let of_variant =
         |variant: &ProductVariantBody| stock::everywhere(&variant.id, &variant.stock, sales);
     let own = stock::everywhere(&product.id, &product.stock, sales);
@@ -89,7 +89,7 @@ fn units(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup {
 
 /// Renders a badge with the product's status as buyers see it. `available` must include the units in the
 /// product's sales.
-pub(super) fn status(v: &Visit, product: &ProductBody, available: u64) -> Markup {
+pub(super) fn status(v: &Visit, product: &ProductBody, available: u64) -> Html {
     let status = match product.status {
         Availability::Discontinued => product.status.as_str(),
         _ if product.draft => "draft",
@@ -101,7 +101,7 @@ pub(super) fn status(v: &Visit, product: &ProductBody, available: u64) -> Markup
 }
 
 /// Renders a notice that buyers do not see a draft, with the buttons that preview and publish it.
-pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
+pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Html {
     // This notice also appears on a sale's page. Derive the preview URL from the current path, so that
     // the button there previews the sale instead of the product.
     let preview =
@@ -125,7 +125,7 @@ pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Markup {
 /// Renders the button that sets a product's `sale_only` flag, so that it can be bought only in sales,
 /// and then returns to the current page. Renders nothing for a variant, which follows its parent
 /// product's setting.
-pub(super) fn sale_only_button(v: &Visit, product: &ProductBody) -> Markup {
+pub(super) fn sale_only_button(v: &Visit, product: &ProductBody) -> Html {
     let can_change = v.may(op::update_product::OPERATION);
     html! { @if can_change && product.parent_id.is_none() {
         form method="post" action={ "/console/products/" (product.id) "/edit" } {
@@ -136,7 +136,7 @@ pub(super) fn sale_only_button(v: &Visit, product: &ProductBody) -> Markup {
     } }
 }
 
-fn facts(v: &Visit, product: &ProductBody) -> Markup {
+fn facts(v: &Visit, product: &ProductBody) -> Html {
     html! {
         p.facts {
             (status(v, product, product.sales.iter().flatten().filter_map(|it| it.stock.numbers).map(|it| it.available).sum())) span { (money(v, &product.price)) }
@@ -156,7 +156,7 @@ fn facts(v: &Visit, product: &ProductBody) -> Markup {
 
 /// Renders the button that adds a variant to a product. Renders nothing if the product is itself a
 /// variant. A product can get its first variant only if it has never had stock and has no sale.
-fn add_variant(v: &Visit, product: &ProductBody) -> Markup {
+fn add_variant(v: &Visit, product: &ProductBody) -> Html {
     if product.parent_id.is_some() || (product.variants.is_empty() && !stock::is_unused(product)) {
         return html! {};
     }
@@ -171,7 +171,7 @@ fn add_variant(v: &Visit, product: &ProductBody) -> Markup {
     action::render(v, "products/variant", v.path(), &given, &values)
 }
 
-fn drops(v: &Visit, sales: &[SaleBody], is_draft: bool) -> Markup {
+fn drops(v: &Visit, sales: &[SaleBody], is_draft: bool) -> Html {
     let rows = sales.iter().map(|sale| {
         [
             html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },

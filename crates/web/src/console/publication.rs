@@ -6,7 +6,7 @@ use firstcome_api_types::product::{ProductBody, ProductChange};
 use firstcome_api_types::sale::{SaleBody, SaleChange};
 use firstcome_api_types::words::{SaleState, SaleWarningCode};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{consequence, product};
 use crate::error::PageError;
@@ -16,7 +16,7 @@ use crate::words::word;
 use crate::{form, url};
 
 /// Renders the notice that a sale or its product is a draft, and the sale's warnings.
-pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
+pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Html {
     let warnings = sale.warnings.as_deref().unwrap_or_default();
     // The page's script replaces the forms only when this `data-live` version changes.
     let shown =
@@ -43,7 +43,7 @@ pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>)
 }
 
 /// Renders the notice that buyers do not see a sale yet, with the buttons that preview and publish it.
-fn draft_notice(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
+fn draft_notice(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Html {
     let is_sold_beside = product.is_some_and(|it| !it.sale_only && it.parent_id.is_none());
     html! {
         form.waiting method="post" action={ "/console/sales/" (sale.id) "/publication" } {

@@ -7,7 +7,7 @@ use firstcome_api_types::refund::NewRefund;
 use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
 use firstcome_input::number;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use super::confirmation::{Preview, SHOWN_AMOUNT, amount_for, is_confirmed, units_left};
@@ -28,7 +28,7 @@ use crate::words::word;
 pub(super) const FIELDS: [&str; 4] = ["amount", "lines", "restock", "reason"];
 
 /// Renders the button that opens the refund form.
-pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn button(v: &Visit, order: &OrderBody) -> Html {
     dialog(
         v,
         &order.id,
@@ -52,7 +52,7 @@ fn units_field(position: usize) -> String {
     format!("units{position}")
 }
 
-fn refund_form(v: &Visit, order: &OrderBody, values: &Value, seen: &Markup) -> Markup {
+fn refund_form(v: &Visit, order: &OrderBody, values: &Value, seen: &Html) -> Html {
     let value = |name: &str| values[name].as_str().unwrap_or_default();
     let lines = order.lines.iter().zip(units_left(order)).enumerate();
     let lines: Vec<_> = lines.filter(|(_, (_, left))| *left > 0).collect();

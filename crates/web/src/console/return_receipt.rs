@@ -3,7 +3,7 @@
 use firstcome_api_types::op;
 use firstcome_api_types::order::{OrderBody, ReceivedLine, ReturnReceipt};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::confirmation::{Preview, amount_for, is_confirmed};
 use super::order_lookup::{load, path_of};
@@ -16,7 +16,7 @@ use crate::page::Page;
 use crate::visit::Visit;
 
 /// Renders the button for receiving part of a return, if more than one unit is being returned.
-pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn button(v: &Visit, order: &OrderBody) -> Html {
     let announced: u32 = order.lines.iter().map(|line| line.returning_quantity).sum();
     html! {
         @if announced > 1 && v.may(op::receive_return::OPERATION) {
@@ -28,7 +28,7 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
 /// Renders the form that asks how many returned units are good and how many damaged, for each line
 /// that has units coming back. All count as good unless other values were submitted. `seen` holds
 /// the hidden fields with the order's version.
-fn receipt_form(v: &Visit, order: &OrderBody, seen: &Markup) -> Markup {
+fn receipt_form(v: &Visit, order: &OrderBody, seen: &Html) -> Html {
     let input = |name: String, label: String, default: u32| {
         let value = v.form().get(&name).cloned().unwrap_or_else(|| default.to_string());
         html! { label { span { (label) } (form::count_input(v, &name, &value)) } }

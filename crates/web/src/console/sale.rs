@@ -12,7 +12,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{Availability, SaleAccess, SaleState};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::cluster::{self};
@@ -113,7 +113,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// Renders the dates and the limits of a sale.
-fn terms(v: &Visit, sale: &SaleBody, ships_from: Option<&String>) -> Markup {
+fn terms(v: &Visit, sale: &SaleBody, ships_from: Option<&String>) -> Html {
     html! {
         p.facts.hint {
             span { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
@@ -143,7 +143,7 @@ async fn head<'s>(
     let is_over = matches!(sale.state, SaleState::Closed | SaleState::Discontinued);
     let is_spent = matches!(sale.state, SaleState::Closed | SaleState::SoldOut);
     let can_call_off = call_off::is_offered(v, sale).await;
-    let button_with = |step: &str, given: &Markup| {
+    let button_with = |step: &str, given: &Html| {
         action::button_with(v, &format!("sales/{}/{step}", sale.id), v.path(), given)
     };
     let button = |step: &str| button_with(step, &html! {});
@@ -214,16 +214,16 @@ async fn head<'s>(
 
 /// Renders the `iframe` snippet for embedding the sale on another site, or a hint if the shop has
 /// no URL.
-fn embedding(v: &Visit, sale: &SaleBody) -> Markup {
+fn embedding(v: &Visit, sale: &SaleBody) -> Html {
     let tag = v.shop.absolute(&url::page_of(&sale.id)).map(|page| {
         html! { iframe src={ (page) "/embed" } title=(sale.title) width="360" height="540" style="border:0;max-width:100%" {} }
     });
-    html! { @if let Some(tag) = tag { pre.command { (tag.0) } } @else { p.hint { (text!(v, "console-embed-needs-url")) } } }
+    html! { @if let Some(tag) = tag { pre.command { (tag.into_string()) } } @else { p.hint { (text!(v, "console-embed-needs-url")) } } }
 }
 
 /// Renders the button that adds one of the product's variants to a sale. Returns `None` if none is
 /// left to add, or if the sale has a draw and has opened.
-fn add_variant(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<Markup> {
+fn add_variant(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<Html> {
     let lacks = |id: &str| sale.variants.iter().all(|it| it.product_id != id);
     let others = product.variants.iter().filter(|it| it.status != Availability::Discontinued);
     let others: Vec<_> = others.filter(|it| lacks(&it.id)).collect();
@@ -244,7 +244,7 @@ fn add_variant(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<Mark
     Some(action::render(v, &path, v.path(), &given, &json!({ "currency": currency })))
 }
 
-fn chart(v: &Visit, id: &str, title: &str, series: [&str; 3]) -> Markup {
+fn chart(v: &Visit, id: &str, title: &str, series: [&str; 3]) -> Html {
     html! {
         figure id=(id) data-leads=(text!(v, "console-chart-leader", node = "{}")) data-ago=(text!(v, "console-chart-seconds-ago", seconds = "{}")) {
             figcaption {
@@ -256,7 +256,7 @@ fn chart(v: &Visit, id: &str, title: &str, series: [&str; 3]) -> Markup {
     }
 }
 
-fn nodes(v: &Visit, cluster: &ClusterBody) -> Markup {
+fn nodes(v: &Visit, cluster: &ClusterBody) -> Html {
     let rows = cluster.members.iter().map(|member| {
         let rate = |name: &str| html! { span data-node=(member.name) data-rate=(name) { "–" } };
         [
@@ -270,7 +270,7 @@ fn nodes(v: &Visit, cluster: &ClusterBody) -> Markup {
 }
 
 /// Renders the grid of a sale's variants. Each has its available units, which link to its ledger.
-fn variants(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Markup {
+fn variants(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Html {
     let can_reprice = v.may(op::update_sale::OPERATION)
         && sale.state != SaleState::Closed
         && (sale.paused || !has_opened(sale));

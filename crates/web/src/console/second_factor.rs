@@ -10,7 +10,7 @@ use firstcome_api_types::second_factor::{
 use firstcome_api_types::user::StaffUserBody;
 use firstcome_api_types::words::Role;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use qrcodegen::{QrCode, QrCodeEcc};
 
 use super::parts::dialog;
@@ -65,7 +65,7 @@ pub(super) async fn page(v: &Visit, parts: &[&str], is_form: bool) -> Result<Pag
 }
 
 /// Renders whether a user's second factor is on or off. A customer without one gets a dash.
-pub(super) fn state(v: &Visit, user: &StaffUserBody) -> Markup {
+pub(super) fn state(v: &Visit, user: &StaffUserBody) -> Html {
     html! {
         @if user.second_factor { (text!(v, "second-factor-on")) }
         @else if user.role == Role::Customer { "–" }
@@ -75,7 +75,7 @@ pub(super) fn state(v: &Visit, user: &StaffUserBody) -> Markup {
 
 /// Renders the button that resets a user's second factor, if they have one. For the visitor's own
 /// account, renders a link to their second-factor page instead.
-pub(super) async fn reset_button(v: &Visit, user: &StaffUserBody) -> Result<Markup, PageError> {
+pub(super) async fn reset_button(v: &Visit, user: &StaffUserBody) -> Result<Html, PageError> {
     if !user.second_factor {
         return Ok(html! {});
     }
@@ -202,7 +202,7 @@ fn codes_page(v: &Visit, codes: &RecoveryCodesBody) -> Page {
 
 /// Renders `text` as an SVG QR code, or nothing if it is too long. It is always black on white,
 /// because not every app reads an inverted code.
-fn qr_code(text: &str, label: &str) -> Markup {
+fn qr_code(text: &str, label: &str) -> Html {
     let Ok(qr) = QrCode::encode_text(text, QrCodeEcc::Medium) else { return html! {} };
     let mut dark = String::new();
     for (x, y) in (0..qr.size()).flat_map(|y| (0..qr.size()).map(move |x| (x, y))) {

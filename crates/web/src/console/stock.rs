@@ -6,7 +6,7 @@ use firstcome_api_types::stock::{Numbers, StockBody};
 use firstcome_api_types::variant::{Options, options_text};
 use firstcome_api_types::words::SaleState;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts;
 use crate::url;
@@ -59,13 +59,13 @@ pub(super) fn on_hand(product: &ProductBody) -> u64 {
 
 /// Renders the counts of sold units, held units and waiting buyers for a cell of a variant grid,
 /// omitting any that is zero.
-pub(super) fn others(v: &Visit, numbers: Numbers) -> Markup {
+pub(super) fn others(v: &Visit, numbers: Numbers) -> Html {
     let counts =
         [("sold", numbers.sold), ("held", numbers.held), ("waiting", numbers.waiting.into())];
     html! { @for (name, count) in counts { @if count > 0 { small { (word(v, name)) ": " (count) } } } }
 }
 
-pub(super) fn figures(v: &Visit, numbers: Numbers) -> Markup {
+pub(super) fn figures(v: &Visit, numbers: Numbers) -> Html {
     let Numbers { sold, held, available, waiting, .. } = numbers;
     let counts =
         [("sold", sold), ("held", held), ("available", available), ("waiting", waiting.into())];
@@ -73,7 +73,7 @@ pub(super) fn figures(v: &Visit, numbers: Numbers) -> Markup {
 }
 
 /// Renders a stacked SVG bar that shows the sold and held units as shares of all stocked units.
-pub(super) fn bar(v: &Visit, numbers: Numbers) -> Markup {
+pub(super) fn bar(v: &Visit, numbers: Numbers) -> Html {
     let Numbers { stocked, sold, held, available, .. } = numbers;
     let label = text!(v, "console-stock-summary", sold = sold, held = held, available = available);
     let part = |units: u64| units.saturating_mul(1000) / stocked.max(1);
@@ -88,7 +88,7 @@ pub(super) fn bar(v: &Visit, numbers: Numbers) -> Markup {
 }
 
 /// Renders a label, which links to the ledger of a sale or product if the visitor may read that.
-pub(super) fn ledger_link(v: &Visit, id: &str, label: &str) -> Markup {
+pub(super) fn ledger_link(v: &Visit, id: &str, label: &str) -> Html {
     html! {
         @if v.may(op::list_ledger::OPERATION) { a href={ "/console" (url::page_of(id)) "/ledger" } { (label) } } @else { span { (label) } }
     }
@@ -99,7 +99,7 @@ pub(super) fn ledger_link(v: &Visit, id: &str, label: &str) -> Markup {
 pub(super) fn variant_select<'v>(
     v: &Visit,
     variants: impl ExactSizeIterator<Item = (&'v str, &'v Options)>,
-) -> Markup {
+) -> Html {
     if variants.len() == 0 {
         return html! {};
     }
@@ -112,7 +112,7 @@ pub(super) fn variant_select<'v>(
 
 /// Renders a badge with the sale's state. A canceled (called-off) sale gets its own badge instead of
 /// "closed". An unpublished sale shows "draft" instead of "open" or "scheduled", whatever its dates are.
-pub(super) fn sale_state(v: &Visit, sale: &SaleBody, is_draft: bool) -> Markup {
+pub(super) fn sale_state(v: &Visit, sale: &SaleBody, is_draft: bool) -> Html {
     let state = match sale.state {
         _ if sale.called_off_at.is_some() => "called_off",
         SaleState::Closed => sale.state.as_str(),

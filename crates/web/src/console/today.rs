@@ -12,7 +12,7 @@ use firstcome_api_types::order_counts::OrderCount;
 use firstcome_api_types::revenue::RevenueBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::order_filter::OrderFilter;
 use super::orders::{AWAITING_PAYMENT, TO_LOOK_AT, TO_SHIP, tally};
@@ -76,7 +76,7 @@ pub(super) async fn show(v: &Visit) -> Result<Page, PageError> {
 
 /// Renders a start page tile with the number of pending items, linked to their list at `path`. Renders
 /// nothing if the count is 0.
-fn tile(v: &Visit, name: &str, path: &str, count: OrderCount) -> Markup {
+fn tile(v: &Visit, name: &str, path: &str, count: OrderCount) -> Html {
     html! { @if let Some(count) = tally([count]) { div { dt { a href=(path) { (word(v, name)) } } dd { (count) } } } }
 }
 
@@ -107,7 +107,7 @@ fn sums(revenue: &RevenueBody) -> BTreeMap<&str, (i64, i64)> {
     sums
 }
 
-fn by_day(v: &Visit, days: &str, revenue: &RevenueBody) -> Markup {
+fn by_day(v: &Visit, days: &str, revenue: &RevenueBody) -> Html {
     let sums = sums(revenue);
     let rows = revenue.days.iter().map(|day| {
         let best = sums[day.net.currency.as_str()].1;

@@ -4,7 +4,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::sale_totals::SaleTotalsBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::action;
 use super::parts::titled;
@@ -21,7 +21,7 @@ const LIVE_UNITS_MAX: u64 = 1000;
 /// Renders a sale's totals for its live view, with a retry button if refunds have failed. Renders
 /// only a link to the totals if the sale is large or loading fails, so that an error cannot break
 /// the view.
-pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
+pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Html {
     let is_small = sale.stock.numbers.is_some_and(|it| it.stocked <= LIVE_UNITS_MAX);
 
     let totals =
@@ -38,7 +38,7 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
     }
 }
 
-fn retry_button(v: &Visit, sale_id: &str) -> Markup {
+fn retry_button(v: &Visit, sale_id: &str) -> Html {
     action::button(v, &format!("sales/{sale_id}/refund-retries"))
 }
 
@@ -51,7 +51,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     Ok(titled(&text!(v, "console-totals-title"), &body))
 }
 
-fn figures(v: &Visit, totals: &SaleTotalsBody) -> Markup {
+fn figures(v: &Visit, totals: &SaleTotalsBody) -> Html {
     let SaleTotalsBody { paid, refunded, owed, charged_back, net, tax, refunded_tax, .. } = totals;
     let sums = [
         Some(("paid", paid)),

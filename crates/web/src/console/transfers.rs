@@ -4,7 +4,7 @@
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::transfer::TransferBody;
 use firstcome_api_types::words::OrderAction;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::order_lookup::path_of;
@@ -31,7 +31,7 @@ pub(super) fn step(order: &OrderBody) -> Option<&'static str> {
 
 /// Renders a table of the bank transfers recorded for an order, or nothing if there are none. Adds
 /// a button for reversing one, if that is possible.
-pub(super) fn section(v: &Visit, order: &OrderBody, transfers: &[TransferBody]) -> Markup {
+pub(super) fn section(v: &Visit, order: &OrderBody, transfers: &[TransferBody]) -> Html {
     let rows = transfers.iter().map(|it| {
         let status = cell(word(v, format!("transfer.{}", it.status)));
         [

@@ -5,7 +5,7 @@ use firstcome_api_types::product::{ProductBody, ProductChange};
 use firstcome_api_types::variant::options_text;
 use firstcome_domain::value::VARIANTS_MAX;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::dialog;
 use super::{redisplay, require_staff};
@@ -14,7 +14,7 @@ use crate::form::{self, Errors};
 use crate::page::Page;
 use crate::visit::Visit;
 
-pub(super) fn button(v: &Visit, product: &ProductBody) -> Markup {
+pub(super) fn button(v: &Visit, product: &ProductBody) -> Html {
     html! {
         @if v.may(op::update_product::OPERATION) && product.variants.len() > 1 {
             (dialog(v, &product.id, &text!(v, "console-variants-sort"), &order_form(v, product)))
@@ -22,7 +22,7 @@ pub(super) fn button(v: &Visit, product: &ProductBody) -> Markup {
     }
 }
 
-fn order_form(v: &Visit, product: &ProductBody) -> Markup {
+fn order_form(v: &Visit, product: &ProductBody) -> Html {
     let page = format!("/console/products/{}", product.id);
     html! {
         form method="post" action={ (page) "/variant-order" } {

@@ -10,7 +10,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{DrawState, SaleAccess};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::parts::{cell, table};
 use crate::format::time;
@@ -21,7 +21,7 @@ use crate::words::word;
 
 /// Renders the settings that restrict how a sale admits buyers: a draw, a limit per second, or an access
 /// code. Renders nothing for a plain first-come, first-served sale that is open to everybody.
-pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
+pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Html {
     let opening = &sale.opening;
     html! {
         @if let Some(randomness) = &opening.randomness { span { (word(v, format!("line.{randomness}"))) } }
@@ -33,7 +33,7 @@ pub(super) fn terms(v: &Visit, sale: &SaleBody) -> Markup {
 
 /// Renders the draw section of a sale's live view, or nothing if the sale has no draw. Errors are
 /// ignored, so that they cannot break the view.
-pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
+pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Html {
     let is_never_drawn = sale.called_off_at.as_ref().is_some_and(|at| *at < sale.opens_at);
     if !sale.opening.is_draw() || is_never_drawn {
         return html! {};
@@ -63,7 +63,7 @@ pub(super) async fn section(v: &Visit, sale: &SaleBody) -> Markup {
 
 /// Renders a draw's state, its number of entries, and the position in the drawn order that is served
 /// next.
-fn figures(v: &Visit, line: &WaitlistBody) -> Markup {
+fn figures(v: &Visit, line: &WaitlistBody) -> Html {
     html! {
         dl.figures {
             div { dt { (word(v, "line.draw")) } dd { (state(v, line)) } }
@@ -74,7 +74,7 @@ fn figures(v: &Visit, line: &WaitlistBody) -> Markup {
 }
 
 /// Renders a table with the draw and waitlist figures of each variant.
-fn rows(v: &Visit, sale: &SaleBody, lines: &[WaitlistBody]) -> Markup {
+fn rows(v: &Visit, sale: &SaleBody, lines: &[WaitlistBody]) -> Html {
     let rows = lines.iter().map(|line| {
         let page = url::with_variant(v.path(), Some(&line.sale_id));
         [
@@ -91,7 +91,7 @@ fn rows(v: &Visit, sale: &SaleBody, lines: &[WaitlistBody]) -> Markup {
 
 /// Renders a draw's outcome, any interventions by staff, notes on its source of randomness, and a
 /// link to the public verification page, which has the hashes.
-fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) -> Markup {
+fn proof(v: &Visit, sale: &SaleBody, draw: &DrawBody, outcome: Option<Outcome>) -> Html {
     html! {
         @if let Some(name) = variant_name(sale, &draw.sale_id) { h3 { (text!(v, "console-line-of-variant", variant = name)) } }
         @if let Some(outcome) = outcome.filter(|it| !matches!(it, Outcome::Early)) {

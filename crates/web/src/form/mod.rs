@@ -11,7 +11,7 @@ mod read;
 
 use firstcome_api_types::code::Code;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 pub(super) use self::read::{Errors, clean, count, flag, hidden_number, invalid};
 use crate::field_error::Place;
@@ -21,7 +21,7 @@ use crate::words::lookup;
 
 /// Renders a hidden field with a new idempotency key, so that the form takes effect only once, however
 /// often it is submitted.
-pub(super) fn key() -> Markup {
+pub(super) fn key() -> Html {
     hidden("key", &new_key())
 }
 
@@ -29,7 +29,7 @@ pub(super) fn new_key() -> String {
     format!("{:032x}", rand::random::<u128>())
 }
 
-pub(super) fn hidden(name: &str, value: &str) -> Markup {
+pub(super) fn hidden(name: &str, value: &str) -> Html {
     html! { input type="hidden" name=(name) value=(value); }
 }
 
@@ -42,7 +42,7 @@ pub(super) fn field(
     kind: &str,
     value: &str,
     complete: &str,
-) -> Markup {
+) -> Html {
     let keyboard = Some(kind).filter(|kind| matches!(*kind, "email" | "numeric"));
     let is_verbatim = keyboard.is_some() || complete == "one-time-code";
     html! {
@@ -57,7 +57,7 @@ pub(super) fn field(
 }
 
 /// Renders the field for a phone number, which may stay empty.
-pub(super) fn phone(v: &Visit, value: &str, is_required: bool) -> Markup {
+pub(super) fn phone(v: &Visit, value: &str, is_required: bool) -> Html {
     html! {
         label {
             (text!(v, "common-phone")) @if !is_required { span.optional { " " (text!(v, "address-optional")) } }
@@ -68,7 +68,7 @@ pub(super) fn phone(v: &Visit, value: &str, is_required: bool) -> Markup {
 }
 
 /// Renders an unlabelled input for a whole number, followed by its error messages.
-pub(super) fn count_input(v: &Visit, name: &str, value: &str) -> Markup {
+pub(super) fn count_input(v: &Visit, name: &str, value: &str) -> Html {
     html! {
         input name=(name) value=(value) inputmode="numeric" placeholder=" " autocomplete="off"
             aria-invalid=[is_invalid(v, name)];
@@ -82,12 +82,12 @@ pub(super) fn is_invalid(v: &Visit, name: &str) -> Option<&'static str> {
 }
 
 /// Renders the error messages of the input `name`. Place them in its label, after the input.
-pub(super) fn error(v: &Visit, name: &str) -> Markup {
+pub(super) fn error(v: &Visit, name: &str) -> Html {
     html! { @for why in v.errors_of(name) { small.error data-field=(name) { (why) } } }
 }
 
 /// Renders a problem's field errors as a list, each with its field's label.
-pub(super) fn errors(v: &Visit, problem: &Problem) -> Markup {
+pub(super) fn errors(v: &Visit, problem: &Problem) -> Html {
     html! {
         @if !problem.errors.is_empty() {
             ul.errors { @for error in &problem.errors {
@@ -98,7 +98,7 @@ pub(super) fn errors(v: &Visit, problem: &Problem) -> Markup {
 }
 
 /// Renders the alert that explains why a form was refused, or nothing without a `problem`.
-pub(super) fn problem_alert(v: &Visit, problem: Option<&Problem>) -> Markup {
+pub(super) fn problem_alert(v: &Visit, problem: Option<&Problem>) -> Html {
     html! {
         @if let Some(problem) = problem {
             div.refused role="alert" data-code=(problem.code) {
@@ -112,7 +112,7 @@ pub(super) fn problem_alert(v: &Visit, problem: Option<&Problem>) -> Markup {
 
 /// Renders a link to the order that a refusal names, and one to the buyer's orders if they have
 /// reached a purchase limit or have too many unpaid orders. Otherwise renders nothing.
-pub(super) fn related_orders(v: &Visit, problem: &Problem) -> Markup {
+pub(super) fn related_orders(v: &Visit, problem: &Problem) -> Html {
     let orders = format!("{}/orders", v.home().trim_end_matches('/'));
     html! {
         @if let Some(id) = &problem.order_id {

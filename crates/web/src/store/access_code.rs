@@ -2,7 +2,7 @@
 //! never cached, and the code is kept out of the `Referer` header.
 
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form::{self, hidden};
 use crate::page::{HtmlPage, Page};
@@ -10,13 +10,13 @@ use crate::problem::Problem;
 use crate::visit::{ACCESS_CODE, Visit};
 
 /// Renders the access code input, prefilled from the URL or the submitted form.
-pub(super) fn field(v: &Visit) -> Markup {
+pub(super) fn field(v: &Visit) -> Html {
     let code = v.access_code().unwrap_or_default();
     form::field(v, &text!(v, "access-code-label"), ACCESS_CODE, "text", &code, "one-time-code")
 }
 
 /// Renders this request's access code as a hidden input, if there is one.
-pub(super) fn kept(v: &Visit) -> Markup {
+pub(super) fn kept(v: &Visit) -> Html {
     html! { @if let Some(code) = v.access_code() { (hidden(ACCESS_CODE, &code)) } }
 }
 

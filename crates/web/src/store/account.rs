@@ -5,7 +5,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::user::UserBody;
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{address_form, buy, place, shipping};
 use crate::error::PageError;
@@ -97,7 +97,7 @@ pub(super) async fn export(v: &Visit) -> Result<Page, PageError> {
     Ok(Page::Download { name: "my-data.json", body: v.get_stream(op::export_me()).await? })
 }
 
-fn address_row(v: &Visit, address: &AddressBody) -> Markup {
+fn address_row(v: &Visit, address: &AddressBody) -> Html {
     let button = |step: &str, label: &str| {
         html! {
             form method="post" action={ "/account/addresses/" (address.id) "/" (step) } {
@@ -115,7 +115,7 @@ fn address_row(v: &Visit, address: &AddressBody) -> Markup {
     }
 }
 
-fn new_address_form(v: &Visit, user: &UserBody) -> Markup {
+fn new_address_form(v: &Visit, user: &UserBody) -> Html {
     html! {
         form.address method="post" action="/account/addresses" {
             (form::key())

@@ -8,7 +8,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::user::UserBody;
 use firstcome_i18n::text;
 use http::Method;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 use xxhash_rust::xxh3::xxh3_64;
 
@@ -121,7 +121,7 @@ fn label(v: &Visit, name: &str) -> String {
 /// Renders the inputs of an address form, prefilled from `address`. The country list has the countries
 /// that the shop ships to, plus the address's own. `currency` is the order's currency, if the address is
 /// for an order.
-pub(super) fn fields(v: &Visit, address: &DeliveryAddress, currency: Option<&str>) -> Markup {
+pub(super) fn fields(v: &Visit, address: &DeliveryAddress, currency: Option<&str>) -> Html {
     let named = address.country.as_ref().and_then(|code| code.parse().ok());
     let chosen = named.unwrap_or_else(|| v.shop.home_country());
     let is_open = named.is_none() && !v.shop.can_guess_country(currency);

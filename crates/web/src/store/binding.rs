@@ -9,7 +9,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{NewCommitment, OrderBody};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::legal;
 use crate::error::PageError;
@@ -40,7 +40,7 @@ pub(super) fn label(v: &Visit, order: &OrderBody) -> String {
 
 /// Renders the order's delivery time, and links to the shop's terms and return policy if it has
 /// them.
-pub(super) fn conditions(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn conditions(v: &Visit, order: &OrderBody) -> Html {
     let links: Vec<_> =
         ["terms", "returns"].into_iter().filter_map(|it| legal::link(v, it)).collect();
     html! {
@@ -70,7 +70,7 @@ fn delivery_time(v: &Visit, order: &OrderBody) -> String {
 
 /// Renders the button that turns a reservation into a binding order without a payment provider: for
 /// a free order or a bank transfer. `page` is the path of the current page.
-pub(super) fn form(v: &Visit, order: &OrderBody, page: &str) -> Markup {
+pub(super) fn form(v: &Visit, order: &OrderBody, page: &str) -> Html {
     html! {
         form method="post" action={ (url::order(&order.id)) "/commitments" } {
             (form::key()) (hidden("next", page))

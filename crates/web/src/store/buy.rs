@@ -15,7 +15,7 @@ use firstcome_domain::value::LINE_QUANTITY_MAX;
 use firstcome_http::DefaultAddress;
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{access_code, shipping, unfinished};
 use crate::error::PageError;
@@ -33,7 +33,7 @@ pub(super) const AMONG: &str = "among";
 
 /// Renders hidden inputs with the displayed price and `no_shipping`, which [`shown_subtotal`] and
 /// [`order`] read back.
-pub(super) fn price_fields(price: &MoneyBody, no_shipping: bool) -> Markup {
+pub(super) fn price_fields(price: &MoneyBody, no_shipping: bool) -> Html {
     html! {
         (hidden("price", &price.amount.to_string())) (hidden("currency", &price.currency))
         @if no_shipping { (hidden("no_shipping", "true")) }

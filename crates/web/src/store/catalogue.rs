@@ -7,7 +7,7 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::{Availability, SaleState};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::product::{Offer, current_sales, is_sale_of, stock_text, successor};
 use super::{load, polling, terms};
@@ -90,7 +90,7 @@ pub(super) async fn home(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// Renders the home page's cover picture and introduction, if the shop has any.
-fn introduction(v: &Visit) -> Markup {
+fn introduction(v: &Visit) -> Html {
     let intro = &v.shop.details.intro;
     let cover = v.shop.details.cover.as_ref();
     let cover = cover.and_then(|id| id.parse().ok()).map(image::path);
@@ -169,7 +169,7 @@ fn sale_card(
     sale: &SaleBody,
     product: Option<&ProductBody>,
     target: Option<&str>,
-) -> Markup {
+) -> Html {
     html! {
         a.card href=(url::page_of(&sale.id)) target=[target] {
             (tile(v, product, &sale.title, "35rem"))
@@ -197,7 +197,7 @@ fn sale_card(
 }
 
 /// Renders a large card for a product that has no sale, with the same layout as a sale's card.
-fn large_product_card(v: &Visit, product: &ProductBody) -> Markup {
+fn large_product_card(v: &Visit, product: &ProductBody) -> Html {
     html! {
         a.card href=(url::page_of(&product.id)) target=[NEW_TAB] {
             (tile(v, Some(product), &product.name, "35rem"))
@@ -218,7 +218,7 @@ pub(super) fn is_for_sale(product: &ProductBody) -> bool {
     product.status == Availability::Available && !product.sale_only
 }
 
-fn product_card(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup {
+fn product_card(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Html {
     let is_for_sale = is_for_sale(product);
     let sale = sales.iter().find(|sale| !is_for_sale && is_sale_of(sale, product));
     let offer = sale.map_or_else(|| Offer::of_product(product, &[]), Offer::of_sale);
@@ -241,7 +241,7 @@ fn product_card(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Markup 
 
 /// Renders a product's picture, or the first letter of `name` if it has none. Screen readers skip
 /// it, because the name is shown beside it.
-pub(super) fn tile(v: &Visit, product: Option<&ProductBody>, name: &str, width: &str) -> Markup {
+pub(super) fn tile(v: &Visit, product: Option<&ProductBody>, name: &str, width: &str) -> Html {
     html! {
         span.picture aria-hidden="true" {
             @if let Some(url) = product.and_then(|it| it.image_url.as_ref()) { (picture::photo(v, url, "", width, true)) }

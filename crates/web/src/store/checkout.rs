@@ -12,7 +12,7 @@ use firstcome_api_types::payment::{Confirmation, NewPayment};
 use firstcome_api_types::payment_method::MethodBody;
 use firstcome_api_types::words::{OrderStatus, PaymentProvider};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::binding::{self, is_not_payable, total_changed};
 use super::order::summary;
@@ -23,7 +23,7 @@ use crate::format::money;
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::words::{lookup, word};
-use crate::{assets, form, url};
+use crate::{assets, form, markup, url};
 
 const TOSS_SCRIPT: &str = "https://js.tosspayments.com/v2/standard";
 /// The content security policy of the Toss payment page. It must allow for the Toss window navigating to
@@ -57,7 +57,7 @@ pub(super) fn choices(
     order: &OrderBody,
     methods: &[MethodBody],
     shows_transfer: bool,
-) -> Markup {
+) -> Html {
     let refusals = &order.payment.refusals;
     let offers = |name: &str| {
         methods.iter().any(|it| it.available && it.provider.as_str() == name)
@@ -94,7 +94,7 @@ pub(super) fn choices(
             (button("sandbox", "declined", &text!(v, "checkout-try-declined-card")))
         }
     };
-    let has_provider = !buttons.0.is_empty();
+    let has_provider = !markup::is_empty(&buttons);
     let is_suspended = methods.iter().any(|it| it.suspended);
     let instructions = v.shop.details.payment_instructions.as_ref();
     let transfer = instructions.map(|it| transfer::offer(v, order, it, !has_provider));
@@ -120,7 +120,7 @@ pub(super) fn choices(
 /// Renders an alert that says why checkout did not complete: a changed total, a missing payment
 /// link, the error that the provider redirected back with, or its decline code. Renders nothing if
 /// none applies.
-pub(super) fn failure(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn failure(v: &Visit, order: &OrderBody) -> Html {
     let is_payable = order.status == OrderStatus::PaymentPending;
     if is_payable && v.query_param("changed").is_some() {
         return html! { p.refused role="alert" { (text!(v, "checkout-total-changed")) } };

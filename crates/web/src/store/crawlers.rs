@@ -5,7 +5,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::SaleState;
-use maud::{PreEscaped, html};
+use maud::{Html, html};
 
 use super::catalogue::is_for_sale;
 use super::product::successor::is_public;
@@ -61,7 +61,7 @@ pub(super) async fn sitemap(v: &Visit) -> Result<Page, PageError> {
     let of_products = products.iter().filter(|it| !is_behind_code(it, &sales)).map(|it| &it.id);
     let urls = of_sales.chain(of_products).filter_map(|id| v.shop.absolute(&url::page_of(id)));
     let xml = html! {
-        (PreEscaped("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
+        (Html::from_already_escaped_const("<?xml version=\"1.0\" encoding=\"UTF-8\"?>\n"))
         urlset xmlns="http://www.sitemaps.org/schemas/sitemap/0.9" {
             @for address in std::iter::once(home).chain(urls) { url { loc { (address) } } "\n" }
         }

@@ -7,7 +7,7 @@ use firstcome_api_types::operation::Request;
 use firstcome_api_types::password::Password;
 use firstcome_i18n::text;
 use http::Method;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::de::DeserializeOwned;
 
 use crate::auth::{code, form_page, password, redisplay};
@@ -23,7 +23,7 @@ use crate::visit::Visit;
 pub(super) async fn change<T: DeserializeOwned>(
     v: &Visit,
     (title, button): (&str, &str),
-    input: impl Fn() -> Markup,
+    input: impl Fn() -> Html,
     request: impl FnOnce(Option<Password>, Option<String>) -> Request<T>,
 ) -> Result<Option<Page>, PageError> {
     let user = v.send(op::get_me()).await?;

@@ -13,7 +13,7 @@ use firstcome_api_types::variant::options_text;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words::{DrawState, SaleState};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::load;
 use super::room::{receipt_of, removal};
@@ -75,7 +75,7 @@ async fn visible_sale(v: &Visit, id: &str) -> Result<Option<Arc<SaleBody>>, Page
     }
 }
 
-fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Markup) -> Markup {
+fn frame(v: &Visit, sale: Option<&SaleBody>, line: &str, content: &Html) -> Html {
     html! {
         div.column {
             @if let Some(sale) = sale {
@@ -97,7 +97,7 @@ async fn variants(
     v: &Visit,
     sale: Option<&SaleBody>,
     lines: &WaitlistsBody,
-) -> Result<Markup, PageError> {
+) -> Result<Html, PageError> {
     let mut outcomes = Vec::new();
     for it in &lines.lines {
         if outcomes.len() >= UNPACED_READS {
@@ -139,7 +139,7 @@ async fn checks(
     v: &Visit,
     line: &str,
     entry: Option<&WaitlistEntryBody>,
-) -> Result<Markup, PageError> {
+) -> Result<Html, PageError> {
     let draw = &*v.get_local(op::get_draw(line)).await?;
     let outcome = Outcome::of(v, draw).await?;
     Ok(html! {
@@ -191,7 +191,7 @@ fn is_quicknet(v: &Visit, draw: &DrawBody) -> bool {
     draw.beacon == Some(BeaconBody::of(&v.host.quicknet()))
 }
 
-fn draw_steps(v: &Visit, draw: &DrawBody) -> Markup {
+fn draw_steps(v: &Visit, draw: &DrawBody) -> Html {
     let run = text!(v, "check-list-run", count = "{count}", megabytes = "{megabytes}");
     let list =
         html! { (text!(v, "check-list-how")) button.quiet type="button" data-run=(run) hidden {} };
@@ -216,7 +216,7 @@ fn draw_steps(v: &Visit, draw: &DrawBody) -> Markup {
 /// Renders the verification step that uses the copies of the draw and of the entrant's receipt that this
 /// browser saved earlier, with links to download them. It stays hidden unless the page's script finds
 /// such copies.
-fn witness_steps(v: &Visit) -> Markup {
+fn witness_steps(v: &Visit) -> Html {
     let how = html! {
         span data-saved="before" hidden { (text!(v, "check-witness-before")) }
         span data-saved="after" hidden { (text!(v, "check-witness-after")) }
@@ -230,7 +230,7 @@ fn witness_steps(v: &Visit) -> Markup {
     }
 }
 
-fn entry_steps(v: &Visit, draw: &DrawBody, entry: Option<&WaitlistEntryBody>) -> Markup {
+fn entry_steps(v: &Visit, draw: &DrawBody, entry: Option<&WaitlistEntryBody>) -> Html {
     let place = html! {
         (text!(v, "check-place-how")) " " strong data-found=(text!(v, "check-place-found", place = "{}")) {}
     };
@@ -256,7 +256,7 @@ fn entry_steps(v: &Visit, draw: &DrawBody, entry: Option<&WaitlistEntryBody>) ->
     }
 }
 
-fn step(v: &Visit, name: &str, claim: &str, how: &impl maud::Render) -> Markup {
+fn step(v: &Visit, name: &str, claim: &str, how: &impl maud::ToHtml) -> Html {
     html! {
         li data-step=(name) data-result="skipped" {
             span.name { (claim) } " "
@@ -268,7 +268,7 @@ fn step(v: &Visit, name: &str, claim: &str, how: &impl maud::Render) -> Markup {
 
 /// Renders the section that explains what the browser cannot verify about a draw, and the command
 /// that verifies more.
-fn limits(v: &Visit, draw: &DrawBody, has_receipt: bool) -> Markup {
+fn limits(v: &Visit, draw: &DrawBody, has_receipt: bool) -> Html {
     let origin = v.shop.absolute("").unwrap_or_else(|| "https://SHOP".to_owned());
     html! {
         h2 { (text!(v, "check-limits-heading")) }
@@ -295,7 +295,7 @@ fn limits(v: &Visit, draw: &DrawBody, has_receipt: bool) -> Markup {
     }
 }
 
-fn numbers(v: &Visit, draw: &DrawBody, has_outcome: bool) -> Markup {
+fn numbers(v: &Visit, draw: &DrawBody, has_outcome: bool) -> Html {
     let rows = [
         (text!(v, "check-data-root"), draw.root.as_ref()),
         (text!(v, "check-data-commitment"), draw.commitment.as_ref()),

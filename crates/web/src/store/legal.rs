@@ -2,7 +2,7 @@
 
 use firstcome_api_types::shop::SellerBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::error::PageError;
 use crate::language;
@@ -50,13 +50,13 @@ pub(crate) fn page(v: &Visit, name: &str) -> Result<Page, PageError> {
 }
 
 /// Renders a link to the legal page `name`, or returns `None` if the shop has no content for it.
-pub(super) fn link(v: &Visit, name: &str) -> Option<Markup> {
+pub(super) fn link(v: &Visit, name: &str) -> Option<Html> {
     title(v, name).map(|title| html! { a href={ "/legal/" (name) } { (title) } })
 }
 
 /// Renders the storefront's footer: the seller's name, custom and legal links, and the language
 /// buttons.
-pub(crate) fn footer(v: &Visit) -> Markup {
+pub(crate) fn footer(v: &Visit) -> Html {
     let withdrawal = v
         .shop
         .details
@@ -83,7 +83,7 @@ pub(crate) fn footer(v: &Visit) -> Markup {
 }
 
 /// Renders the seller's postal address, contact details and registration numbers.
-pub(crate) fn seller(v: &Visit, seller: &SellerBody) -> Markup {
+pub(crate) fn seller(v: &Visit, seller: &SellerBody) -> Html {
     let SellerBody { email, phone, registration, .. } = seller;
     html! {
         address { (postal_lines(v, seller)) }
@@ -98,7 +98,7 @@ pub(crate) fn seller(v: &Visit, seller: &SellerBody) -> Markup {
 }
 
 /// Renders the seller's address for returns and a link to the returns policy, each if it is set.
-pub(super) fn return_address(v: &Visit) -> Markup {
+pub(super) fn return_address(v: &Visit) -> Html {
     html! {
         @if v.shop.details.seller.address.is_some() {
             p { (text!(v, "legal-send-returns-to")) }
@@ -108,7 +108,7 @@ pub(super) fn return_address(v: &Visit) -> Markup {
     }
 }
 
-fn postal_lines(v: &Visit, SellerBody { legal_name, address, .. }: &SellerBody) -> Markup {
+fn postal_lines(v: &Visit, SellerBody { legal_name, address, .. }: &SellerBody) -> Html {
     html! {
         strong { (legal_name.as_ref().unwrap_or(&v.shop.name)) }
         @for line in address.iter().flat_map(|text| text.lines()) { br; (line) }

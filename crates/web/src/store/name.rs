@@ -6,7 +6,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_i18n::text;
 use http::Method;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::auth::{form_page, redisplay};
 use crate::error::PageError;
@@ -49,7 +49,7 @@ pub(super) async fn change(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// Renders the form for the buyer's name, with the extra fields in `more`.
-fn form(v: &Visit, name: &str, next: &str, more: &Markup) -> Markup {
+fn form(v: &Visit, name: &str, next: &str, more: &Html) -> Html {
     html! {
         form method="post" action=(PATH) {
             (hidden("next", next))
@@ -81,7 +81,7 @@ pub(super) fn comes_first(order: &OrderBody) -> bool {
 
 /// Renders the form that asks for the buyer's name on an order's page. `is_step` means that the checkout
 /// cannot continue without the name.
-pub(super) fn request(v: &Visit, order: &OrderBody, is_step: bool) -> Markup {
+pub(super) fn request(v: &Visit, order: &OrderBody, is_step: bool) -> Html {
     let back = url::order(&order.id);
     if !is_step {
         return html! { div.waiting #name { p { (text!(v, "order-name-wanted")) } (form(v, "", &back, &html! {})) } };

@@ -7,7 +7,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::Availability;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::product::successor;
 use super::{buy, clicked_item, load};
@@ -37,7 +37,7 @@ pub(super) fn button(
     product: &ProductBody,
     old: Option<&SaleBody>,
     is_main: bool,
-) -> Markup {
+) -> Html {
     html! { @if is_offered(product, old) {
         button.big.quiet[!is_main] formaction=(path(&product.id)) formnovalidate { (text!(v, "next-drop-ask")) }
     } }
@@ -49,7 +49,7 @@ pub(super) fn form(
     product: &ProductBody,
     old: Option<&SaleBody>,
     is_main: bool,
-) -> Markup {
+) -> Html {
     html! { @if is_offered(product, old) {
         form.buy[is_main] method="post" action=(path(&product.id)) {
             (hidden("next", &url::page_of(old.map_or(&product.id, |sale| &sale.id))))

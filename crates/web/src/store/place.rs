@@ -7,7 +7,7 @@ use firstcome_api_types::variant::full_name;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words::WaitlistEntryStatus;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{load, room, terms, waitlist};
 use crate::error::PageError;
@@ -37,7 +37,7 @@ pub(super) async fn confirmation(v: &Visit, id: &str) -> Result<Page, PageError>
 }
 
 /// Loads a waitlist entry's sale and product, and renders the entry as the content of a list item.
-pub(super) async fn row(v: &Visit, place: &WaitlistEntryBody) -> Markup {
+pub(super) async fn row(v: &Visit, place: &WaitlistEntryBody) -> Html {
     let sale = match &place.sale_id {
         Some(id) => load::sale(v, id).await.ok(),
         None => None,
@@ -62,7 +62,7 @@ fn render(
     sale: Option<&SaleBody>,
     product: Option<&ProductBody>,
     is_not_drawn: bool,
-) -> Markup {
+) -> Html {
     let name = product.map_or_else(
         || place.name.clone().unwrap_or_else(|| text!(v, "waitlist-unnamed-item")),
         |it| full_name(sale.map_or(&it.name, |sale| &sale.title), &it.options),

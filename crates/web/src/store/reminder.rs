@@ -8,7 +8,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::{ReminderStatus, SaleState};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{access_code, buy, clicked_item, load};
 use crate::error::PageError;
@@ -25,7 +25,7 @@ pub(super) fn path(sale: &str) -> String {
 
 /// Renders the button that books a reminder, styled as the primary button if `is_main`. It goes
 /// inside the sale's form, so that the chosen variant and access code are submitted too.
-pub(super) fn button(v: &Visit, sale: &SaleBody, is_main: bool) -> Markup {
+pub(super) fn button(v: &Visit, sale: &SaleBody, is_main: bool) -> Html {
     html! {
         button.big.quiet[!is_main] formaction=(path(&sale.id)) formnovalidate data-prepare[!sale.opening.is_draw()] {
             (label(v, sale))
@@ -39,7 +39,7 @@ pub(super) fn label(v: &Visit, sale: &SaleBody) -> String {
 }
 
 /// Renders the sentence that says when a sale opens, or when the entries of a draw close.
-pub(super) fn opening(v: &Visit, sale: &SaleBody) -> Markup {
+pub(super) fn opening(v: &Visit, sale: &SaleBody) -> Html {
     let sentence = if sale.opening.is_draw() {
         text!(v, "draw-at", time = SLOT)
     } else {

@@ -3,7 +3,7 @@
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::shop::ShippingRuleBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::format::money;
 use crate::visit::Visit;
@@ -15,7 +15,7 @@ pub(super) fn fee_text(v: &Visit, fee: &MoneyBody) -> String {
 
 /// Renders the label for the shipping fee to a country, with the threshold for free shipping if
 /// there is one.
-pub(super) fn label(v: &Visit, country: &str) -> Markup {
+pub(super) fn label(v: &Visit, country: &str) -> Html {
     html! {
         @if let Some(rule) = v.shop.details.shipping_rule(country) {
             (text!(v, "costs-shipping-to", country = v.locale.country(country))) (free_from(v, rule))
@@ -25,7 +25,7 @@ pub(super) fn label(v: &Visit, country: &str) -> Markup {
 
 /// Renders a shipping rule's threshold for free shipping, or nothing if it has no threshold or no
 /// fee.
-pub(super) fn free_from(v: &Visit, rule: &ShippingRuleBody) -> Markup {
+pub(super) fn free_from(v: &Visit, rule: &ShippingRuleBody) -> Html {
     let least = rule.free_from.as_ref().filter(|_| rule.fee.amount > 0);
     html! { @if let Some(least) = least { span.term { (text!(v, "costs-free-from", amount = money(v, least))) } } }
 }

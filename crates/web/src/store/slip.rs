@@ -2,7 +2,7 @@
 
 use firstcome_api_types::order_batch::Slip;
 use firstcome_i18n::{Locale, text};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::legal;
 use crate::format::{address_lines, time};
@@ -12,7 +12,7 @@ use crate::visit::Visit;
 
 /// Renders an order's packing slip: the shop's logo, the recipient, the sender and the items, without
 /// prices. Leaves out order lines that need no shipping or have no units left.
-pub(crate) fn render(v: &Visit, Slip { order, customer, is_copy }: &Slip) -> Markup {
+pub(crate) fn render(v: &Visit, Slip { order, customer, is_copy }: &Slip) -> Html {
     // The "copy" mark is for the person who packs, so it is in the staff member's language, not the
     // buyer's.
     let copy =

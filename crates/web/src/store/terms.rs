@@ -6,7 +6,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_domain::order::short_hold::TURN_HOLD_MS;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{buy, shipping};
 use crate::format::{is_ahead, money, ms_until, time};
@@ -15,13 +15,13 @@ use crate::words::{SLOT, fill, word};
 
 /// Renders a product's pre-order date, whether it can be returned, and any limit on canceling. If `sale`
 /// is given, uses the terms that apply in that sale.
-pub(super) fn of_product(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) -> Markup {
+pub(super) fn of_product(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) -> Html {
     html! { (labels(v, product, sale)) (returns(v, product)) }
 }
 
 /// Renders the labels that mark a product as a pre-order or as an item to pick up. If `sale` is given,
 /// uses the terms that apply in that sale.
-pub(super) fn labels(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) -> Markup {
+pub(super) fn labels(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) -> Html {
     html! {
         @if let Some(day) = product.ships_from_in(sale) { (pre_order(v, day, product.no_shipping)) }
         @if pick_up(v, product, sale).is_some() { strong.term { (text!(v, "terms-pick-up")) } }
@@ -29,7 +29,7 @@ pub(super) fn labels(v: &Visit, product: &ProductBody, sale: Option<&SaleBody>) 
 }
 
 /// Renders whether a product can be returned, and any limit on canceling.
-pub(super) fn returns(v: &Visit, product: &ProductBody) -> Markup {
+pub(super) fn returns(v: &Visit, product: &ProductBody) -> Html {
     html! {
         @if product.returnable { span.term { (text!(v, "terms-returnable")) } }
         @else { (final_sale(v)) }
@@ -39,7 +39,7 @@ pub(super) fn returns(v: &Visit, product: &ProductBody) -> Markup {
 
 /// Renders the notes on an order line: final sale, units being returned, or a called-off sale. If
 /// `is_unshipped`, also renders its pre-order date and any limit on canceling.
-pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup {
+pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Html {
     html! {
         @if let Some(date) = line.ships_from.as_ref().filter(|_| is_unshipped) {
             (pre_order(v, date, line.no_shipping))
@@ -55,14 +55,14 @@ pub(super) fn of_line(v: &Visit, line: &LineBody, is_unshipped: bool) -> Markup 
 /// Renders a notice that the whole parcel will ship only when its last pre-ordered item is ready. `days`
 /// has each item's first shipping day, or `None` if it ships at once. Renders nothing if all days are
 /// equal, or if the last of them has been reached.
-pub(super) fn pre_order_delay_notice(v: &Visit, days: &[Option<&str>]) -> Markup {
+pub(super) fn pre_order_delay_notice(v: &Visit, days: &[Option<&str>]) -> Html {
     let Some(last) = days.iter().copied().max().flatten() else { return html! {} };
     let holds_others_up = is_ahead(v, last) && days.iter().any(|day| *day != Some(last));
     html! { @if holds_others_up { p.waiting { (text!(v, "terms-all-waits", date = v.locale.calendar_date(last))) } } }
 }
 
 /// Renders the label of a pre-order, until its first day of shipping has come.
-fn pre_order(v: &Visit, day: &str, no_shipping: bool) -> Markup {
+fn pre_order(v: &Visit, day: &str, no_shipping: bool) -> Html {
     let date = v.locale.calendar_date(day);
     html! { @if is_ahead(v, day) {
         strong.term {
@@ -88,7 +88,7 @@ pub(super) fn pick_up<'a>(
 
 /// Renders a note that a paid order can never be canceled, or only `until` a given time. Renders
 /// nothing if neither applies.
-fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Markup {
+fn cancellation(v: &Visit, is_never: bool, until: Option<&str>) -> Html {
     let has_passed = until.is_some_and(|at| ms_until(v, at) <= 0);
     html! {
         @if has_passed || is_never { strong.term { (text!(v, "terms-not-cancelable")) } }
@@ -104,7 +104,7 @@ pub(super) fn of_entry(
     entry: &WaitlistEntryBody,
     sale: Option<&SaleBody>,
     product: Option<&ProductBody>,
-) -> Markup {
+) -> Html {
     html! {
         @if !entry.on_offer { p.waiting { (text!(v, "waitlist-not-on-offer")) } }
         @else if let Some(product) = product.filter(|_| entry.terms_changed_at.is_some()) {
@@ -123,7 +123,7 @@ fn current(
     entry: &WaitlistEntryBody,
     sale: Option<&SaleBody>,
     product: &ProductBody,
-) -> Markup {
+) -> Html {
     let price = sale.map_or(&product.price, |sale| {
         let own = sale.variants.iter().find(|it| entry.sale_id.as_ref() == Some(&it.sale_id));
         own.map_or(&sale.price, |it| &it.price)
@@ -176,6 +176,6 @@ pub(super) fn time_at_turn(v: &Visit, seconds: i64, is_entrant: bool) -> String 
     }
 }
 
-fn final_sale(v: &Visit) -> Markup {
+fn final_sale(v: &Visit) -> Html {
     html! { strong.term { (text!(v, "terms-not-returnable")) } }
 }

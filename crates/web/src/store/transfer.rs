@@ -5,7 +5,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::OrderAction;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::order::{progress, summary};
 use super::{bank_details, binding, name};
@@ -22,7 +22,7 @@ use crate::words::{SLOT, fill};
 /// A buyer who has not committed to the order sees no bank details yet. They see the button that commits
 /// them to a transfer if `is_alone`, and otherwise a link to the transfer page. After committing, they
 /// see the bank details, in a collapsible section unless `is_alone`.
-pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: bool) -> Markup {
+pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: bool) -> Html {
     let title = text!(v, "checkout-transfer");
     html! {
         @match (order.reservation, is_alone) {
@@ -38,7 +38,7 @@ pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: 
 
 /// Renders the bank details of an unpaid order whose buyer has chosen to pay by transfer, or has paid a part.
 /// They are what the buyer needs next, so they go at the top of the page. Returns `None` for other orders.
-pub(super) fn awaited(v: &Visit, order: &OrderBody) -> Option<Markup> {
+pub(super) fn awaited(v: &Visit, order: &OrderBody) -> Option<Html> {
     let is_chosen = order.committed_at.is_some() || order.payment.missing.is_some();
     let instructions = v.shop.details.payment_instructions.as_ref();
     let instructions =
@@ -82,7 +82,7 @@ fn path(order: &str) -> String {
 
 /// Renders the button that commits the buyer to a bank transfer, with a note that the bank details
 /// follow. `page` is the path to return to if the total has changed.
-fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Markup {
+fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Html {
     html! {
         p {
             (text!(v, "checkout-transfer-follows"))
@@ -94,7 +94,7 @@ fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Markup {
 
 /// Renders the shop's bank transfer instructions, the amount due and the payment reference. Each value
 /// that the buyer must enter in their bank's form has a copy button.
-fn details(v: &Visit, order: &OrderBody, instructions: &str) -> Markup {
+fn details(v: &Visit, order: &OrderBody, instructions: &str) -> Html {
     let button = |what: &str, copied: &str| {
         html! {
             button.quiet type="button" data-scripted hidden data-copy-text=(copied) data-done=(text!(v, "checkout-copied"))

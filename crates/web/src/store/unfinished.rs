@@ -10,7 +10,7 @@ use firstcome_api_types::words::OrderStatus;
 use firstcome_api_types::{op, rfc3339};
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use xxhash_rust::xxh3::xxh3_64;
 
 use crate::cookies::UNFINISHED_MAX;
@@ -80,10 +80,11 @@ pub(super) fn known(v: &Visit) -> Vec<String> {
 
 /// Renders the header's link to the newest unpaid order that the page does not already show or link
 /// to. It is hidden if there is none, and on public pages.
-pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Markup {
+pub(crate) fn banner(v: &Visit, shown: &HtmlPage) -> Html {
     let orders = if shown.is_public { Vec::new() } else { known(v) };
     let link = orders.iter().rev().map(|id| url::order(id)).find(|link| {
-        !v.path().starts_with(link) && !shown.body.0.contains(&format!("href=\"{link}\""))
+        !v.path().starts_with(link)
+            && !shown.body.clone().into_string().contains(&format!("href=\"{link}\""))
     });
     html! {
         a #unfinished hidden[link.is_none()] href=[link] {
@@ -132,7 +133,7 @@ pub(super) async fn ask_before_repeating(
 
 /// Renders a hidden field that passes the buyer's confirmation of a second order on to the next
 /// form, if they gave it.
-pub(super) fn answer(v: &Visit) -> Markup {
+pub(super) fn answer(v: &Visit) -> Html {
     html! { @if v.form().contains_key(ANOTHER) { (hidden(ANOTHER, "true")) } }
 }
 

@@ -10,7 +10,7 @@ use firstcome_api_types::waitlist::{NewWaitlistEntry, WaitlistEntryBody, Waitlis
 use firstcome_domain::value::LINE_QUANTITY_MAX;
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::access_code;
 use super::buy::{ask_for_address, default_address, key, post_with_address, quantity, target};
@@ -111,7 +111,7 @@ fn buy_instead(v: &Visit) -> Page {
 
 /// Renders the form that lowers a waitlist entry's quantity and then goes to the page `next`.
 /// Renders nothing if the quantity is 1.
-pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Markup {
+pub(super) fn lower_form(v: &Visit, entry: &WaitlistEntryBody, next: &str) -> Html {
     html! { @if entry.quantity > 1 {
         details.lower {
             summary { (text!(v, "waitlist-lower")) }
@@ -145,7 +145,7 @@ pub(super) async fn give_up(v: &Visit, id: &str) -> Result<(), PageError> {
 
 /// Renders the form that joins the waitlist of the sale or product `target`. With `asks_for_code`,
 /// it has an input for an access code; otherwise it passes on this request's code.
-pub(crate) fn waitlist_form(v: &Visit, target: &str, asks_for_code: bool) -> Markup {
+pub(crate) fn waitlist_form(v: &Visit, target: &str, asks_for_code: bool) -> Html {
     html! {
         form method="post" action="/places" {
             input type="hidden" name="target" value=(target);

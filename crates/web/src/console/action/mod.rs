@@ -13,7 +13,7 @@ use firstcome_api_types::operation::Operation;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::webhook::WebhookWithSecret;
 use firstcome_i18n::{Locale, text};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize as _;
 use serde::de::DeserializeOwned;
 use serde_json::{Value, json};
@@ -36,19 +36,19 @@ pub(super) fn fields(path: &str) -> Option<(&'static Operation, Vec<Field>)> {
 
 /// Renders the button of the console action at `path`, or nothing if the action is unavailable. An
 /// action with inputs or a note opens a dialog.
-pub(super) fn button(v: &Visit, path: &str) -> Markup {
+pub(super) fn button(v: &Visit, path: &str) -> Html {
     button_with(v, path, v.path(), &html! {})
 }
 
 /// Renders the button of the console action at `path`, with the extra inputs `given`. After the action
 /// has run, the browser is redirected to `next`.
-pub(super) fn button_with(v: &Visit, path: &str, next: &str, given: &Markup) -> Markup {
+pub(super) fn button_with(v: &Visit, path: &str, next: &str, given: &Html) -> Html {
     render(v, path, next, given, &Value::Null)
 }
 
 /// Renders the button of a console action, with its fields prefilled from `values`. After the action has
 /// run, the browser is redirected to `next`.
-pub(super) fn button_filled(v: &Visit, path: &str, next: &str, values: &Value) -> Markup {
+pub(super) fn button_filled(v: &Visit, path: &str, next: &str, values: &Value) -> Html {
     render(v, path, next, &html! {}, values)
 }
 
@@ -56,7 +56,7 @@ pub(super) fn button_filled(v: &Visit, path: &str, next: &str, values: &Value) -
 /// `next` is the page to return to, `given` holds extra inputs, and `values` the initial values.
 /// Prices are in the `currency` of `values`, or else in the shop's. Panics if the action is
 /// unknown.
-pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Markup, values: &Value) -> Markup {
+pub(super) fn render(v: &Visit, path: &str, next: &str, given: &Html, values: &Value) -> Html {
     action(v.locale, path).expect("pages offer listed actions").button(v, path, next, given, values)
 }
 
@@ -67,27 +67,21 @@ pub(super) fn render_as(
     (label, note): (String, String),
     path: &str,
     next: &str,
-    given: &Markup,
+    given: &Html,
     values: &Value,
-) -> Markup {
+) -> Html {
     let usual = action(v.locale, path).expect("pages offer listed actions");
     Action { label, note: Some(note), ..usual }.button(v, path, next, given, values)
 }
 
 /// Renders the form of the console action at `path`, without the button that normally opens it.
 /// `given` is extra markup, and `values` prefills the inputs. Panics for an unknown action.
-pub(super) fn unfolded(
-    v: &Visit,
-    path: &str,
-    next: &str,
-    given: &Markup,
-    values: &Value,
-) -> Markup {
+pub(super) fn unfolded(v: &Visit, path: &str, next: &str, given: &Html, values: &Value) -> Html {
     action(v.locale, path).expect("pages offer listed actions").form(v, path, next, given, values)
 }
 
 impl Action {
-    fn button(&self, v: &Visit, path: &str, next: &str, given: &Markup, values: &Value) -> Markup {
+    fn button(&self, v: &Visit, path: &str, next: &str, given: &Html, values: &Value) -> Html {
         if !self.is_offered(v) {
             return html! {};
         }
@@ -113,7 +107,7 @@ impl Action {
 
     /// Renders the submitted form again with the values that the user entered. `seen` is the markup of
     /// hidden fields that say which version of the order the user is looking at.
-    fn as_typed(&self, v: &Visit, path: &str, seen: &Markup) -> Markup {
+    fn as_typed(&self, v: &Visit, path: &str, seen: &Html) -> Html {
         let given = html! {
             (seen)
             @for name in ["parent_id", "product_id", "currency", "variant", "outcome", "from", "to"] {
@@ -123,7 +117,7 @@ impl Action {
         self.form(v, path, &v.next(), &given, &json!(v.form()))
     }
 
-    fn form(&self, v: &Visit, path: &str, next: &str, given: &Markup, values: &Value) -> Markup {
+    fn form(&self, v: &Visit, path: &str, next: &str, given: &Html, values: &Value) -> Html {
         let currency = values["currency"].as_str().or(v.shop.details.currency.as_deref());
         let input = |field: &Field, is_required| {
             let text = values[field.name()].as_str().unwrap_or_default();

@@ -10,7 +10,7 @@ use firstcome_api_types::order_batch::{
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::words::BatchAction;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::console::order_filter::OrderFilter;
 use crate::console::order_rows::SELECTED;
@@ -143,7 +143,7 @@ impl Batch {
     }
 
     /// Renders the hidden fields that carry the batch to its next step.
-    pub(super) fn fields(&self) -> Markup {
+    pub(super) fn fields(&self) -> Html {
         let request = &self.request;
         let orders: Vec<_> =
             self.orders.iter().map(|it| format!("{}:{}", it.id, it.version)).collect();
@@ -162,7 +162,7 @@ impl Batch {
 
     /// Renders a button that submits the batch. Its form is multipart, because the list of orders can be
     /// too long for a plain form.
-    pub(super) fn button(&self, label: &str) -> Markup {
+    pub(super) fn button(&self, label: &str) -> Html {
         html! {
             form method="post" action=(PATH) enctype=(pictures::ENCODING) data-download[self.request.action == BatchAction::Export] {
                 (self.fields()) button.quiet { (label) }
@@ -183,12 +183,12 @@ impl Batch {
     }
 
     /// Renders a notice if the batch holds only some of the orders that match the order list's filter.
-    pub(super) fn cut_short_notice(&self, v: &Visit) -> Markup {
+    pub(super) fn cut_short_notice(&self, v: &Visit) -> Html {
         html! { @if self.is_cut_short { p.waiting { (text!(v, "console-batch-cut-short")) } } }
     }
 
     /// Renders a console page for one step of a batch action, with a link back to the order list.
-    pub(super) fn page(&self, v: &Visit, body: &Markup) -> Page {
+    pub(super) fn page(&self, v: &Visit, body: &Html) -> Page {
         let back = html! { p { a href=(self.filter.path()) { (text!(v, "console-batch-back")) } } };
         titled(&self.title(v), &html! { (body) (self.cut_short_notice(v)) (back) })
     }
@@ -240,7 +240,7 @@ impl LeftOut {
     }
 
     /// Renders the hidden field that passes the skipped orders on to the batch's next step.
-    pub(super) fn field(&self) -> Markup {
+    pub(super) fn field(&self) -> Html {
         let entries = self.0.iter().flat_map(|(reason, orders)| {
             orders.iter().map(move |(id, name)| format!("{reason}:{id}:{name}"))
         });
@@ -249,7 +249,7 @@ impl LeftOut {
 
     /// Renders each reason why the batch action skipped orders, with links to those orders. Renders
     /// nothing if it skipped none.
-    pub(super) fn render(&self, v: &Visit) -> Markup {
+    pub(super) fn render(&self, v: &Visit) -> Html {
         let explained = |reason: &str| {
             let of_problem = || v.locale.lookup(&format!("problem-{reason}-title"), None);
             lookup(v, &format!("left_out.{reason}"))
@@ -268,19 +268,19 @@ impl LeftOut {
     }
 }
 
-fn order_link(id: &str, name: &str) -> Markup {
+fn order_link(id: &str, name: &str) -> Html {
     html! { a href={ "/console/orders/" (crate::url::encode(id)) } { code { (name) } } " " }
 }
 
 /// Renders links to the orders that the batch did not skip, and for which `is_meant` is true.
-pub(super) fn links(results: &[BatchResult], is_meant: impl Fn(&BatchResult) -> bool) -> Markup {
+pub(super) fn links(results: &[BatchResult], is_meant: impl Fn(&BatchResult) -> bool) -> Html {
     html! { @for it in results.iter().filter(|it| it.left_out.is_none() && is_meant(it)) {
         (order_link(&it.order_id, it.number.as_ref().unwrap_or(&it.order_id)))
     } }
 }
 
 /// Renders each warning from a batch action, with links to the orders that it applies to.
-pub(super) fn warnings(v: &Visit, results: &[BatchResult]) -> Markup {
+pub(super) fn warnings(v: &Visit, results: &[BatchResult]) -> Html {
     let included = results.iter().filter(|result| result.left_out.is_none());
     let kinds: BTreeSet<_> = included.flat_map(|result| &result.warnings).collect();
     html! { @for kind in kinds {

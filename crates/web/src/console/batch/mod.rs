@@ -10,7 +10,7 @@ mod run;
 use firstcome_api_types::op;
 use firstcome_api_types::words::BatchAction;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::list::{ALL, Batch, FILTER, NEWEST, ORDERS, PATH};
 use super::field::{Field, Kind};
@@ -28,8 +28,8 @@ pub(super) fn selection(
     v: &Visit,
     filter: &OrderFilter,
     newest: Option<&str>,
-    rows: &Markup,
-) -> Markup {
+    rows: &Html,
+) -> Html {
     let button = |action: &str, label: String| {
         html! { button.quiet name="action" value=(action) data-download[action == "export"] { (label) } }
     };
@@ -71,17 +71,17 @@ pub(super) fn selection(
 }
 
 /// Renders the button that prints the packing slips of all orders that are waiting to be packed.
-pub(super) fn print_all_button(v: &Visit, filter: &OrderFilter) -> Markup {
+pub(super) fn print_all_button(v: &Visit, filter: &OrderFilter) -> Html {
     html! { @if can_print(v) { (all_button("print", filter, &text!(v, "console-batch-print-all"))) } }
 }
 
 /// Renders the button that downloads the courier's file for the orders that are being packed.
-pub(super) fn export_packed_button(v: &Visit) -> Markup {
+pub(super) fn export_packed_button(v: &Visit) -> Html {
     let filter = OrderFilter::parse(BEING_PACKED);
     html! { @if can_export(v) { (all_button("export", &filter, &text!(v, "console-batch-export"))) } }
 }
 
-fn all_button(action: &str, filter: &OrderFilter, label: &str) -> Markup {
+fn all_button(action: &str, filter: &OrderFilter, label: &str) -> Html {
     html! {
         form method="post" action=(PATH) data-download[action == "export"] {
             (hidden("action", action)) (hidden(ALL, "true")) (hidden(FILTER, &filter.query()))
@@ -91,7 +91,7 @@ fn all_button(action: &str, filter: &OrderFilter, label: &str) -> Markup {
 }
 
 /// Renders the button that prints the slip of one order, even if it is already being packed.
-pub(super) fn print_one_button(v: &Visit, id: &str, version: u64) -> Markup {
+pub(super) fn print_one_button(v: &Visit, id: &str, version: u64) -> Html {
     html! { @if can_print(v) {
         form method="post" action=(PATH) {
             (hidden("action", "print")) (hidden(ORDERS, &format!("{id}:{version}"))) (hidden("include_packed", "true"))

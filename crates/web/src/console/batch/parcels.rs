@@ -4,7 +4,7 @@ use axum::body::Body;
 use firstcome_api_types::order_batch::{BatchResult, ORDERS_MAX};
 use firstcome_api_types::words::BatchAction;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::list::{Batch, LeftOut, warnings};
 use super::run::is_passing;
@@ -125,7 +125,7 @@ fn is_packed(result: &BatchResult) -> bool {
 
 /// Renders a button that repeats the batch action, this time including the orders that were skipped
 /// because they are already being packed. Renders nothing if `results` has no such order.
-fn packed_too_button(v: &Visit, batch: &Batch, results: &[BatchResult]) -> Markup {
+fn packed_too_button(v: &Visit, batch: &Batch, results: &[BatchResult]) -> Html {
     let mut batch = batch.clone();
     batch.request.include_packed = true;
     html! { @if results.iter().any(is_packed) { div.steps { (batch.button(&text!(v, "console-batch-packed-too"))) } } }

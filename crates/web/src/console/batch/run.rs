@@ -8,7 +8,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::order_batch::{BatchResult, ORDERS_MAX};
 use firstcome_api_types::words::BatchAction;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::list::{Batch, LeftOut, PATH, links, warnings};
 use crate::console::pictures;
@@ -71,7 +71,7 @@ pub(super) async fn confirmation(v: &Visit, batch: Batch) -> Result<Page, PageEr
     Ok(batch.page(v, &body))
 }
 
-fn promise(v: &Visit, batch: &Batch, count: usize) -> Markup {
+fn promise(v: &Visit, batch: &Batch, count: usize) -> Html {
     match &batch.request.pay_by {
         Some(at) => {
             fill(&text!(v, "console-batch-will-extend", count = count, time = SLOT), &time(v, at))
@@ -149,7 +149,7 @@ pub(super) fn is_passing(error: &PageError) -> bool {
     }
 }
 
-fn progress_fields(batch: &Batch, done: usize, left_out: &LeftOut) -> Markup {
+fn progress_fields(batch: &Batch, done: usize, left_out: &LeftOut) -> Html {
     html! {
         (batch.fields()) (hidden("done", &done.to_string())) (left_out.field())
         noscript { (hidden(UNSCRIPTED, "true")) }

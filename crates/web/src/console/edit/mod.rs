@@ -15,7 +15,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_api_types::words::{Availability, SaleState, UserStatus};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::de::IgnoredAny;
 use serde_json::{Map, Value, json};
 
@@ -54,7 +54,7 @@ struct Edit {
 }
 
 /// Renders the "Edit" link for the current page's object, if the visitor may edit it.
-pub(super) fn button(v: &Visit) -> Markup {
+pub(super) fn button(v: &Visit) -> Html {
     let object: Vec<_> = v.path().split('/').skip(2).take(2).collect();
     html! { @if fields(&object).is_some_and(|it| v.may(it.0)) { a.button.quiet href={ (v.path()) "/edit" } { (word(v, "edit")) } } }
 }
@@ -209,7 +209,7 @@ impl Edit {
 
     /// Renders the fields that somebody else has changed since the form was rendered, with their
     /// current values. Renders nothing if there are none.
-    fn changes_by_others(&self, v: &Visit) -> Markup {
+    fn changes_by_others(&self, v: &Visit) -> Html {
         let changed = self
             .offered
             .iter()
@@ -222,7 +222,7 @@ impl Edit {
     /// Renders the edit form, filled with the submitted values or else the object's current ones. Two
     /// hidden inputs detect concurrent edits. `version` is the object's version, and `shown` has the
     /// hashes of the values that the form first displayed.
-    fn form(&self, v: &Visit, version: &str, shown: &str) -> Markup {
+    fn form(&self, v: &Visit, version: &str, shown: &str) -> Html {
         let input = |field: &Field| {
             let text = field.typed_or(v, &self.current);
             field.input_in(v, &text, self.is_required(*field), self.currency())

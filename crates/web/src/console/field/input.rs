@@ -2,7 +2,7 @@
 
 use firstcome_i18n::text;
 use firstcome_input::flag;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{Field, Kind, scopes};
 use crate::console::{decimal, local_time};
@@ -12,7 +12,7 @@ use crate::words::{lookup, word};
 
 impl Field {
     /// Renders the field's labelled input, prefilled with `text`.
-    pub(in crate::console) fn input(self, v: &Visit, text: &str, is_required: bool) -> Markup {
+    pub(in crate::console) fn input(self, v: &Visit, text: &str, is_required: bool) -> Html {
         self.input_in(v, text, is_required, v.shop.details.currency.as_deref())
     }
 
@@ -23,7 +23,7 @@ impl Field {
         text: &str,
         is_required: bool,
         currency: Option<&str>,
-    ) -> Markup {
+    ) -> Html {
         let name = self.name();
         let label = word(v, self.0);
         let hint = match self.1 {
@@ -135,7 +135,7 @@ fn with_blank(list: Vec<(String, String)>, current: &str) -> Vec<(String, String
     all
 }
 
-fn scope_boxes(v: &Visit, label: &str) -> Markup {
+fn scope_boxes(v: &Visit, label: &str) -> Html {
     html! {
         fieldset.scopes { legend { (label) }
             @for scope in scopes() { label.check {

@@ -12,7 +12,7 @@ use firstcome_api_types::variant::{Options, options_text};
 use firstcome_domain::Permission;
 use firstcome_i18n::text;
 use firstcome_input::{blank, date, number};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::Deserialize as _;
 use serde_json::{Map, Value, json};
 
@@ -190,7 +190,7 @@ impl Field {
     }
 
     /// Renders a value from the API, formatted for display.
-    pub(super) fn shown(self, v: &Visit, value: &Value) -> Markup {
+    pub(super) fn shown(self, v: &Visit, value: &Value) -> Html {
         let text = self.text(value);
         match (self.1, MoneyBody::deserialize(value)) {
             (Kind::NumberOr(empty), _) if value.is_null() => cell(word(v, empty)),

@@ -4,7 +4,7 @@
 use firstcome_api_types::import::ImportedFile;
 use firstcome_api_types::operation::Request;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form;
 use crate::multipart::Part;
@@ -47,7 +47,7 @@ impl Mapping {
         request.filter("sheet", self.sheet.as_ref())
     }
 
-    pub(super) fn inputs(&self, v: &Visit, file: &ImportedFile) -> Markup {
+    pub(super) fn inputs(&self, v: &Visit, file: &ImportedFile) -> Html {
         let unread = text!(v, "console-import-unread");
         html! {
             @if let Some(name) = &self.sheet { (form::hidden("checked_sheet", name)) }

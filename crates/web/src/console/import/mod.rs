@@ -15,7 +15,7 @@ use firstcome_api_types::import::ImportedFile;
 use firstcome_api_types::op;
 use firstcome_api_types::operation::Operation;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use tokio::sync::Semaphore;
 
 use self::mapping::Mapping;
@@ -41,7 +41,7 @@ const SAME_NAME: [&str; 3] = ["refuse", "update", "create"];
 /// Limits concurrent uploads, because each stays in memory until its response is sent.
 static UPLOADS: Semaphore = Semaphore::const_new(4);
 
-pub(super) fn forms(v: &Visit) -> Markup {
+pub(super) fn forms(v: &Visit) -> Html {
     html! {
         h2 { (text!(v, "console-import-title")) }
         div.steps { @for (what, _) in KINDS { (button(v, what)) } }
@@ -49,7 +49,7 @@ pub(super) fn forms(v: &Visit) -> Markup {
 }
 
 /// Renders the button that opens the form for this kind of file, if the visitor may import it.
-pub(super) fn button(v: &Visit, what: &str) -> Markup {
+pub(super) fn button(v: &Visit, what: &str) -> Html {
     let is_offered = KINDS.iter().any(|(kind, operation)| *kind == what && v.may(operation));
     html! { @if is_offered { (dialog(v, what, &title(v, what), &upload_form(v, what, SAME_NAME[0]))) } }
 }
@@ -58,7 +58,7 @@ fn title(v: &Visit, what: &str) -> String {
     word(v, format!("import.{what}"))
 }
 
-fn upload_form(v: &Visit, what: &str, same_name: &str) -> Markup {
+fn upload_form(v: &Visit, what: &str, same_name: &str) -> Html {
     let (note, label) = match what {
         "products" => (text!(v, "console-import-products-note"), text!(v, "console-import-file")),
         "shipments" => (text!(v, "console-import-shipments-note"), text!(v, "console-import-file")),
@@ -115,7 +115,7 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
         .into_iter()
         .find(|choice| what == "products" && upload.text("same_name") == Some(choice));
     let publish = upload.text("publish").filter(|_| what == "products");
-    let again = |content: &Markup, outline: &ImportedFile, is_wrong: bool| {
+    let again = |content: &Html, outline: &ImportedFile, is_wrong: bool| {
         let settings = html! {
             @if what == "statements" { (statement::settings(v, &upload)) }
             (mapping.inputs(v, outline))

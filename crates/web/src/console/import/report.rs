@@ -2,7 +2,7 @@
 
 use firstcome_api_types::import::{ImportBody, MAPPING_HINT, UNREAD_VALUES};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::upload::pager;
 use crate::console::parts::{cell, figures, or_dash, table};
@@ -15,7 +15,7 @@ use crate::{form, format};
 const LINES_SHOWN_MAX: usize = 500;
 
 /// Renders an import's errors as a table of line, column and message.
-pub(super) fn wrong_lines(v: &Visit, problem: &Problem) -> Markup {
+pub(super) fn wrong_lines(v: &Visit, problem: &Problem) -> Html {
     let rows = problem.errors.iter().map(|error| {
         let mut place = error.pointer.split('/').skip(2);
         let line = place.next();
@@ -29,7 +29,7 @@ pub(super) fn wrong_lines(v: &Visit, problem: &Problem) -> Markup {
 
 /// Renders an import's report: what it did or, for a dry run, what it would do and the button that runs
 /// it.
-pub(super) fn render(v: &Visit, done: &ImportBody, page: usize) -> Markup {
+pub(super) fn render(v: &Visit, done: &ImportBody, page: usize) -> Html {
     let imported = if done.dry_run { "to_import" } else { "imported" };
     let refused = done.refused.iter().map(|it| {
         let title = v.locale.lookup(&format!("problem-{}-title", it.code), None);
@@ -59,7 +59,7 @@ pub(super) fn render(v: &Visit, done: &ImportBody, page: usize) -> Markup {
 
 /// Renders an import's notes about particular lines of the file, and lists the sheets and columns that
 /// the import ignored.
-fn notes(v: &Visit, done: &ImportBody) -> Markup {
+fn notes(v: &Visit, done: &ImportBody) -> Html {
     let notes = done.notes.iter().filter(|note| !note.lines.is_empty());
     let rows = notes.clone().map(|note| {
         let text = if note.code == UNREAD_VALUES {
@@ -84,7 +84,7 @@ fn notes(v: &Visit, done: &ImportBody) -> Markup {
 
 /// Renders a table of what an import does with each line. Lines that overwrite data come first,
 /// because a long table has several pages.
-fn lines(v: &Visit, done: &ImportBody, page: usize) -> Markup {
+fn lines(v: &Visit, done: &ImportBody, page: usize) -> Html {
     let mut lines: Vec<_> = done.lines.iter().collect();
     lines.sort_by_key(|line| line.changed.is_empty());
     let rows = lines.iter().skip(page * LINES_SHOWN_MAX).take(LINES_SHOWN_MAX).map(|line| {

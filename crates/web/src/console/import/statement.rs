@@ -10,7 +10,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::statement::{StatementBody, StatementLineBody, StatementOrder};
 use firstcome_api_types::words::{OrderStatus, StatementOutcome};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::mapping::Mapping;
 use super::statement_choices::{self, CHOICE, Choices, LEAVE_OUT, TYPED};
@@ -23,6 +23,7 @@ use crate::console::{batch, choices, customers};
 use crate::error::PageError;
 use crate::form::hidden;
 use crate::format::money;
+use crate::markup;
 use crate::visit::Visit;
 use crate::words::{lookup, word};
 
@@ -40,9 +41,9 @@ const CHECKED: &str = "checked_settings";
 pub(super) struct Report {
     /// The markup that shows which bank transfers the import recorded, and what staff can do next. It
     /// contains its own forms.
-    pub(super) next_steps: Markup,
+    pub(super) next_steps: Html,
     /// The content of the form that records the bank statement's lines as transfers.
-    pub(super) lines: Markup,
+    pub(super) lines: Html,
     pub(super) file: ImportedFile,
 }
 
@@ -75,7 +76,7 @@ pub(super) async fn run(
     let statement = v.send(request(&choices, true)).await?;
     let lines = lines(v, &statement, &choices, upload.page()).await?;
     let lines = html! {
-        @if next_steps.0.is_empty() { p.waiting { (text!(v, "console-statement-checked")) } }
+        @if markup::is_empty(&next_steps) { p.waiting { (text!(v, "console-statement-checked")) } }
         (hidden(CHECKED, &settings_of(upload))) (lines)
     };
     Ok(Report { next_steps, lines, file: statement.file })
@@ -87,7 +88,7 @@ fn settings_of(upload: &Upload) -> String {
 
 /// Renders the inputs for details that a bank statement file may leave open: the order of day and month
 /// in dates, and the currency.
-pub(super) fn settings(v: &Visit, upload: &Upload) -> Markup {
+pub(super) fn settings(v: &Visit, upload: &Upload) -> Html {
     html! { div.fields { @for field in SETTINGS { (field.input(v, upload.text(field.0).unwrap_or_default(), false)) } } }
 }
 
@@ -99,7 +100,7 @@ fn date_orders(v: &Visit) -> Vec<(String, String)> {
 
 /// Renders the result of importing a bank statement: how many transfers were recorded, and each line
 /// that staff chose to record but the API refused.
-fn result(v: &Visit, done: &StatementBody, choices: &Choices) -> Markup {
+fn result(v: &Visit, done: &StatementBody, choices: &Choices) -> Html {
     let is_chosen = |line: &StatementLineBody| {
         choices.by_line.get(&line.line).is_some_and(|it| it != LEAVE_OUT)
     };
@@ -119,7 +120,7 @@ async fn lines(
     statement: &StatementBody,
     choices: &Choices,
     page: usize,
-) -> Result<Markup, PageError> {
+) -> Result<Html, PageError> {
     let chosen = |line: &StatementLineBody| choices.by_line.get(&line.line).map(String::as_str);
     let mut all: Vec<_> = statement.lines.iter().collect();
     all.sort_by_key(|line| match line.outcome {
@@ -179,7 +180,7 @@ async fn lines(
 
 /// Renders a link to the order that a bank statement line matches. If staff must resolve the line
 /// manually, also renders why.
-fn outcome(v: &Visit, line: &StatementLineBody) -> Markup {
+fn outcome(v: &Visit, line: &StatementLineBody) -> Html {
     html! {
         @if let Some(order) = &line.order { a href={ "/console/orders/" (order.id) } target="_blank" { code { (order.name()) } } }
         @if line.reason.is_some() { small.note.problem { (reason(v, line)) } }
@@ -202,7 +203,7 @@ fn inputs(
     line: &StatementLineBody,
     chosen: Option<&str>,
     customers: &[OrderCustomerBody],
-) -> Markup {
+) -> Html {
     if line.outcome == StatementOutcome::Known {
         return cell(word(v, "recorded_earlier"));
     }

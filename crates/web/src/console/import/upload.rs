@@ -5,7 +5,7 @@ use base64::engine::general_purpose::STANDARD;
 use bytes::Bytes;
 use firstcome_i18n::text;
 use firstcome_input::sheet::limits::FILE_BYTES_MAX;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::form;
 use crate::multipart::{self, Part};
@@ -61,7 +61,7 @@ impl Upload {
 
     /// Renders the uploaded file as a hidden field: as plain text if a browser can submit that text back
     /// intact, and otherwise as Base64.
-    pub(super) fn carried(&self) -> Markup {
+    pub(super) fn carried(&self) -> Html {
         let file = &self.file;
         let is_kept = |text: &&str| {
             let is_plain =
@@ -79,7 +79,7 @@ impl Upload {
 
 /// Renders a report's pagination: the range of lines shown out of `total`, and buttons for the previous
 /// and next page. Renders nothing if all lines fit on one page.
-pub(super) fn pager(v: &Visit, page: usize, total: usize, per_page: usize) -> Markup {
+pub(super) fn pager(v: &Visit, page: usize, total: usize, per_page: usize) -> Html {
     let last = total.min((page + 1) * per_page);
     html! { @if total > per_page { div.steps {
         @if page > 0 { button.quiet name=(PAGE) value=(page - 1) { (text!(v, "console-previous-page")) } }

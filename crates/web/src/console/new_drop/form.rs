@@ -5,7 +5,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
 use firstcome_input::flag;
 use http::Method;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::pay_time::{PAY_SECONDS, PAY_UNIT, PAY_WITHIN};
 use super::plan::{IN_STOCK, SHIPS_FROM, defaults};
@@ -28,7 +28,7 @@ pub(super) fn empty(
     product: Option<&ProductBody>,
     last: Option<&SaleBody>,
     now: &str,
-) -> Markup {
+) -> Html {
     let default = |name: &str| match name {
         "now" => now.to_owned(),
         "title" => product.map_or_default(|it| it.name.clone()),
@@ -56,12 +56,12 @@ pub(super) fn as_sent(
     product: Option<&ProductBody>,
     last: Option<&SaleBody>,
     key: &str,
-) -> Markup {
+) -> Html {
     Form { v, product, last, value: &|name| v.form_value(name).to_owned() }.render(key)
 }
 
 /// Renders a product selector that opens the "New drop" form for the chosen product.
-pub(super) fn chooser(v: &Visit, products: &[ProductBody]) -> Markup {
+pub(super) fn chooser(v: &Visit, products: &[ProductBody]) -> Html {
     html! {
         form.chooser action="/console/sales/new" {
             label { span { (text!(v, "drop-existing-product")) }
@@ -75,7 +75,7 @@ pub(super) fn chooser(v: &Visit, products: &[ProductBody]) -> Markup {
 }
 
 /// Renders the link to the drop form's style sheet.
-pub(super) fn style() -> Markup {
+pub(super) fn style() -> Html {
     html! { link rel="stylesheet" href=(assets::path("drop.css")); }
 }
 
@@ -92,7 +92,7 @@ struct Form<'a> {
 impl Form<'_> {
     /// Renders the whole "New drop" form, with `key` as its idempotency key. For a new product, a
     /// notice comes first if the shop has no time zone or no currency.
-    fn render(&self, key: &str) -> Markup {
+    fn render(&self, key: &str) -> Html {
         let v = self.v;
         let shop = &self.v.shop.details;
         let (action, next) = self.product.map_or_else(
@@ -118,7 +118,7 @@ impl Form<'_> {
         }
     }
 
-    fn input(&self, field: Field, is_required: bool) -> Markup {
+    fn input(&self, field: Field, is_required: bool) -> Html {
         let own = self.product.map(|it| it.price.currency.as_str());
         let currency = own.or(self.v.shop.details.currency.as_deref());
         field.input_in(self.v, &(self.value)(field.name()), is_required, currency)
@@ -129,7 +129,7 @@ impl Form<'_> {
         flag::read(&(self.value)(name)) == Ok(true)
     }
 
-    fn checkbox(&self, name: &str, hint: &str) -> Markup {
+    fn checkbox(&self, name: &str, hint: &str) -> Html {
         html! {
             label.check {
                 input type="checkbox" name=(name) value="true" checked[self.is_set(name)];
@@ -145,7 +145,7 @@ impl Form<'_> {
     }
 
     /// Renders the fields that describe a new product.
-    fn new_product(&self) -> Markup {
+    fn new_product(&self) -> Html {
         let v = self.v;
         html! {
             div.fields {
@@ -166,7 +166,7 @@ impl Form<'_> {
 
     /// Renders the chosen product's name and price. Adds the option to sell it only in sales, if
     /// the form can set that flag and it is still off.
-    fn existing_product(&self, product: &ProductBody) -> Markup {
+    fn existing_product(&self, product: &ProductBody) -> Html {
         let v = self.v;
         html! {
             (hidden("product_id", &product.id))
@@ -182,7 +182,7 @@ impl Form<'_> {
     /// creating variants and a single count. The same applies to an existing product that has never had
     /// stock or variants, or if the submitted form included that grid. Otherwise there is one count per
     /// variant, or a single count if the product has no variants.
-    fn units(&self) -> Markup {
+    fn units(&self) -> Html {
         let v = self.v;
         let plain = |label: String| {
             html! { div.fields { div.field { label { span { (label) } (count_input(v, "units", &(self.value)("units"))) } } } }
@@ -210,7 +210,7 @@ impl Form<'_> {
 
     /// Renders notes on where the sale's units come from, and on the units that the product's other
     /// sales still hold.
-    fn stock_notes(&self, product: &ProductBody) -> Markup {
+    fn stock_notes(&self, product: &ProductBody) -> Html {
         let v = self.v;
         html! {
             @if stocked::can_restock(v) { p.hint { (text!(v, "drop-new-units")) } }
@@ -231,7 +231,7 @@ impl Form<'_> {
 
     /// Renders the sale's times, per-customer limit, first day of shipping and waitlist, plus title and price for an
     /// existing product.
-    fn sale(&self) -> Markup {
+    fn sale(&self) -> Html {
         html! {
             @if self.product.is_some() { p.hint { (text!(self.v, "console-action-create-sale-note")) } }
             div.fields {
@@ -252,7 +252,7 @@ impl Form<'_> {
     /// Renders notes on what happens if the shipping start date is left empty. If the product's last
     /// sale is a pre-order that has not begun to ship, staff must either enter a date or confirm that
     /// the new units are in stock, so this adds a checkbox for that.
-    fn first_day_notes(&self) -> Markup {
+    fn first_day_notes(&self) -> Html {
         let v = self.v;
         let Some(product) = self.product else { return html! {} };
         html! {
@@ -268,7 +268,7 @@ impl Form<'_> {
     /// Renders the fields for how buyers are admitted, and the sale's advanced settings. Adds a
     /// warning if the shop's default time to pay is too short for the bank transfers that it
     /// accepts.
-    fn admission(&self) -> Markup {
+    fn admission(&self) -> Html {
         let v = self.v;
         // Unfold the advanced settings if any has an unusual value, so that terms copied from the last
         // sale do not apply without staff seeing them.
@@ -301,7 +301,7 @@ impl Form<'_> {
     /// Renders the publish button, and a "save draft" button if the product or the sale can be a draft. The
     /// draft button comes first, so that pressing Enter in a field saves instead of publishing. It
     /// posts to the path `action`.
-    fn buttons(&self, action: &str) -> Markup {
+    fn buttons(&self, action: &str) -> Html {
         let v = self.v;
         let is_public = self.product.is_some_and(|it| !it.draft);
         let can_save = is_public || self.has_flags();

@@ -13,7 +13,7 @@ use firstcome_api_types::product::NewProductImage;
 use firstcome_api_types::variant::Options;
 use firstcome_domain::value::{OPTION_CHARS_MAX, STOCK_QUANTITY_MAX, VARIANTS_MAX};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::console::field::{Field, Kind};
 use crate::console::pictures;
@@ -87,7 +87,7 @@ fn is_column_used(v: &Visit, column: usize) -> bool {
 
 /// Renders the grid of sizes and colours. `value` gives the text of each field by its name. Adds a
 /// picture field for each colour.
-pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
+pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Html {
     let rows = (ROWS..VARIANTS_MAX).rfind(|row| is_row_used(v, *row)).map_or(ROWS, |last| last + 1);
     // Only unused columns get the class that lets the style sheet hide them, so a column that was
     // submitted with content stays visible.
@@ -130,7 +130,7 @@ pub(super) fn inputs(v: &Visit, value: &dyn Fn(&str) -> String) -> Markup {
 
 /// Renders the picture field of a colour column. The style sheet shows it once the colour has a
 /// name, and a script puts that name in its label.
-fn picture_field(v: &Visit, column: usize) -> Markup {
+fn picture_field(v: &Visit, column: usize) -> Html {
     let name = format!("images{column}");
     let colour = format!("colour{column}");
     let numbered = format!("{} {}", word(v, "colour"), column + 1);

@@ -20,7 +20,7 @@ use firstcome_api_types::sale::{NewSaleVariant, SaleBody};
 use firstcome_api_types::time::TimeBody;
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::de::DeserializeOwned;
 
 use self::grid::Cell;
@@ -47,7 +47,7 @@ pub(super) fn fields() -> Vec<Field> {
 
 /// Renders the "New drop" link, with `product` preselected if given. Renders nothing if the visitor
 /// may not create sales.
-pub(super) fn button(v: &Visit, product: Option<&ProductBody>) -> Markup {
+pub(super) fn button(v: &Visit, product: Option<&ProductBody>) -> Html {
     let path = match product {
         Some(product) => url::with("/console/sales/new", "product_id", &product.id),
         None => "/console/drops/new".to_owned(),

@@ -8,7 +8,7 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::{SaleBody, SaleVariantBody};
 use firstcome_api_types::words::SaleState;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::json;
 
 use super::pay_time::{PAY_SECONDS, PAY_UNIT, PAY_UNITS, PAY_WITHIN};
@@ -140,13 +140,13 @@ pub(super) fn draft(product: &ProductBody) -> Option<&SaleBody> {
 
 /// Renders the notice that the product already has the unpublished sale `draft`, and so cannot have a
 /// second one.
-pub(super) fn draft_notice(v: &Visit, draft: &SaleBody) -> Markup {
+pub(super) fn draft_notice(v: &Visit, draft: &SaleBody) -> Html {
     html! { p.waiting data-code="has_draft" { (text!(v, "drop-has-draft")) " " a href={ "/console/sales/" (draft.id) } { (draft.title) } } }
 }
 
 /// Renders how many people are waiting for more of the product: on the waitlists of its sales, and for
 /// its next drop.
-pub(super) fn demand(v: &Visit, product: &ProductBody) -> Markup {
+pub(super) fn demand(v: &Visit, product: &ProductBody) -> Html {
     html! {
         @for sale in product.sales.iter().flatten().filter(|it| it.state != SaleState::Closed) {
             @let count = audience::waiting(&sale.stock);

@@ -9,7 +9,7 @@ use firstcome_api_types::variant::{Options, ProductVariantBody, options_text};
 use firstcome_api_types::words::Availability;
 use firstcome_domain::value::{OPTION_CHARS_MAX, STOCK_QUANTITY_MAX};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::grid::Cell;
 use crate::console::parts::Grid;
@@ -77,7 +77,7 @@ fn row_option<'g>(grid: &'g Grid<'_>) -> Option<&'g String> {
 /// submitted value or else its available stock. The input of a variant without stock is left empty,
 /// which keeps it out of the sale. An extra row and an extra column let staff add a new size and a new
 /// colour.
-pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Markup {
+pub(super) fn inputs(v: &Visit, product: &ProductBody) -> Html {
     let variants = offered(product);
     let grid = grid_of(product);
     let can_add = can_restock(v) && v.may(op::create_product::OPERATION);
@@ -152,7 +152,7 @@ pub(super) fn price_inputs(
     v: &Visit,
     product: &ProductBody,
     value: &dyn Fn(&str) -> String,
-) -> Markup {
+) -> Html {
     let variants = offered(product);
     let grid = grid_of(product);
     let can_add = can_restock(v) && v.may(op::create_product::OPERATION);

@@ -3,7 +3,7 @@
 use firstcome_api_types::order::{LineBody, OrderBody};
 use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::console::exchange;
 use crate::console::parts::{Titles, cell};
@@ -14,11 +14,11 @@ use crate::words::{badge, word};
 use crate::{picture, url};
 
 /// Renders the order's lines with their pictures.
-pub(super) fn goods(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn goods(v: &Visit, order: &OrderBody) -> Html {
     html! { ul.goods { @for line in &order.lines { li { (good(v, order, line)) } } } }
 }
 
-fn good(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
+fn good(v: &Visit, order: &OrderBody, line: &LineBody) -> Html {
     html! {
         span.picture { @if let Some(url) = &line.image_url { img src=(picture::thumbnail(url)) alt=""; } }
         div {
@@ -42,7 +42,7 @@ fn good(v: &Visit, order: &OrderBody, line: &LineBody) -> Markup {
 
 /// Renders the breakdown of an order's total, the tax included, and the amounts that are still unpaid,
 /// already refunded or owed to the buyer.
-pub(super) fn sums(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn sums(v: &Visit, order: &OrderBody) -> Html {
     let payment = &order.payment;
     html! {
         dl.pairs.sums {
@@ -63,7 +63,7 @@ pub(super) fn sums(v: &Visit, order: &OrderBody) -> Markup {
 }
 
 /// Renders the details of an order's payment, shipment and return.
-pub(super) fn details(v: &Visit, order: &OrderBody, titles: &Titles) -> Markup {
+pub(super) fn details(v: &Visit, order: &OrderBody, titles: &Titles) -> Html {
     let pay_by = order.pay_by.as_deref().filter(|_| order.status == OrderStatus::PaymentPending);
     let at = |time: Option<&String>| time.map(|it| exact_time(v, it));
     let facts = [

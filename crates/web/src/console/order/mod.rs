@@ -10,7 +10,7 @@ use firstcome_api_types::order::{OrderBody, StaffNote};
 use firstcome_api_types::payment::ExternalBody;
 use firstcome_api_types::words::{LinkState, OrderAction, OrderStatus};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::field::{Field, Kind};
 use super::order_lookup::{load, path_of};
@@ -84,7 +84,7 @@ fn is_held_back(it: &ExternalBody) -> bool {
 
 /// Renders informational notices about an order, such as that it is a test order or still needs an
 /// address. None of them asks staff for a decision.
-fn notices(v: &Visit, order: &OrderBody, titles: &Titles) -> Markup {
+fn notices(v: &Visit, order: &OrderBody, titles: &Titles) -> Html {
     html! {
         @if order.test { p.waiting { (text!(v, "console-order-test")) } }
         @if order.status_assumed { p.waiting { (text!(v, "console-order-assumed-note")) } }
@@ -119,7 +119,7 @@ fn customer_box(
     order: &OrderBody,
     customer: Option<&OrderCustomerBody>,
     address: Option<Option<&DeliveryAddress>>,
-) -> Markup {
+) -> Html {
     html! {
         @if let Some(address) = address {
             div.customer {
@@ -139,7 +139,7 @@ fn customer_box(
 }
 
 /// Renders the order's private staff note, with the button that changes it.
-fn note_box(v: &Visit, order: &OrderBody) -> Markup {
+fn note_box(v: &Visit, order: &OrderBody) -> Html {
     let note = order.staff_note.as_deref();
     let label =
         if note.is_some() { text!(v, "console-note-change") } else { text!(v, "console-note-add") };
@@ -151,7 +151,7 @@ fn note_box(v: &Visit, order: &OrderBody) -> Markup {
     }
 }
 
-fn note_form(v: &Visit, id: &str, note: &str, seen: &Markup) -> Markup {
+fn note_form(v: &Visit, id: &str, note: &str, seen: &Html) -> Html {
     html! {
         form method="post" action={ "/console/orders/" (id) "/staff-note" } {
             (form::key()) (seen)

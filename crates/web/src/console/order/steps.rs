@@ -4,7 +4,7 @@ use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::{OrderAction, OrderStatus};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use crate::console::order_lookup::path_of;
@@ -12,6 +12,7 @@ use crate::console::{
     action, batch, conflict, decimal, order_address, refund, return_receipt, transfers,
 };
 use crate::form;
+use crate::markup;
 use crate::order_lines::has_parcel;
 use crate::visit::Visit;
 
@@ -42,11 +43,11 @@ pub(super) fn render(
     v: &Visit,
     order: &OrderBody,
     address: Option<&DeliveryAddress>,
-) -> (Markup, Markup) {
+) -> (Html, Html) {
     let allowed = STEPS.iter().filter(|action| order.allows(action));
     let mut buttons: Vec<_> =
         allowed.map(|action| (action, button(v, order, action, address))).collect();
-    buttons.retain(|(_, button)| !button.0.is_empty());
+    buttons.retain(|(_, button)| !markup::is_empty(button));
     let next = next_steps(order)
         .iter()
         .find_map(|next| buttons.iter().position(|(action, _)| *action == next));
@@ -78,7 +79,7 @@ fn button(
     order: &OrderBody,
     action: &OrderAction,
     address: Option<&DeliveryAddress>,
-) -> Markup {
+) -> Html {
     let was_shipped =
         order.lines.iter().any(|line| !line.no_shipping) || order.tracking_no.is_some();
     let step = match action {
@@ -114,7 +115,7 @@ fn button(
 
 /// Renders the button that records a bank transfer for an order. If the order is unpaid, the form is
 /// prefilled with the amount due.
-fn transfer_button(v: &Visit, order: &OrderBody) -> Markup {
+fn transfer_button(v: &Visit, order: &OrderBody) -> Html {
     let Some(step) = transfers::step(order) else { return html! {} };
     let path = format!("orders/{}/{step}", order.id);
     let mut values = json!({ "currency": order.total.currency });
@@ -130,6 +131,6 @@ fn transfer_button(v: &Visit, order: &OrderBody) -> Markup {
     action::render(v, &path, &path_of(order), &given(order), &values)
 }
 
-fn given(order: &OrderBody) -> Markup {
+fn given(order: &OrderBody) -> Html {
     html! { (conflict::seen(order)) (form::hidden("currency", &order.total.currency)) }
 }

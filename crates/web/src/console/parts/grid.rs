@@ -1,7 +1,7 @@
 //! The variants of a product as the seller thinks of them: sizes down the side, and colours along the top.
 
 use firstcome_api_types::variant::{Options, options_text};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 /// The layout of a product's variants in a grid of rows and columns.
 pub(in crate::console) struct Grid<'o> {
@@ -38,7 +38,7 @@ impl<'o> Grid<'o> {
 
     /// Renders the grid of variants. `cell` renders one variant, given its index in the list of
     /// variants.
-    pub(in crate::console) fn render(&self, cell: impl Fn(usize) -> Markup) -> Markup {
+    pub(in crate::console) fn render(&self, cell: impl Fn(usize) -> Html) -> Html {
         let row = |row: usize| {
             let variants = (0..self.columns.len()).map(|column| self.variant_at(row, column));
             variants.map(|variant| variant.map_or_default(&cell)).collect()
@@ -55,9 +55,9 @@ impl<'o> Grid<'o> {
     /// Renders a grid from its column headings and its rows, each given as a heading and cells.
     pub(in crate::console) fn table(
         &self,
-        columns: &[Markup],
-        rows: impl Iterator<Item = (Markup, Vec<Markup>)>,
-    ) -> Markup {
+        columns: &[Html],
+        rows: impl Iterator<Item = (Html, Vec<Html>)>,
+    ) -> Html {
         html! { div.variants { table {
             @if self.across.is_some() { thead { tr { td {} @for head in columns { th scope="col" { (head) } } } } }
             tbody { @for (head, cells) in rows { tr { th scope="row" { (head) } @for cell in cells { td { (cell) } } } } }

@@ -2,7 +2,7 @@
 
 use firstcome_api_types::list::List;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::url;
 use crate::visit::Visit;
@@ -23,7 +23,7 @@ pub(in crate::console) fn tabs(
     v: &Visit,
     label: &str,
     tabs: impl IntoIterator<Item = Tab>,
-) -> Markup {
+) -> Html {
     html! {
         nav.tabs aria-label=(label) { @for tab in tabs {
             a href=(tab.path) aria-current=[tab.is_current.then_some("page")] {
@@ -39,8 +39,8 @@ pub(in crate::console) fn tabs(
 pub(in crate::console) fn table<const N: usize>(
     v: &Visit,
     heads: [&str; N],
-    rows: impl IntoIterator<Item = [Markup; N]>,
-) -> Markup {
+    rows: impl IntoIterator<Item = [Html; N]>,
+) -> Html {
     let heads = heads.map(|head| (!head.is_empty()).then(|| word(v, head)));
     let mut rows = rows.into_iter().peekable();
     if rows.peek().is_none() {
@@ -59,18 +59,18 @@ pub(in crate::console) fn table<const N: usize>(
 }
 
 /// Renders a value as the content of a table cell.
-pub(in crate::console) fn cell(value: impl maud::Render) -> Markup {
-    value.render()
+pub(in crate::console) fn cell(value: impl maud::ToHtml) -> Html {
+    value.to_html()
 }
 
 /// Renders an optional value as the content of a table cell, with a dash for `None`.
-pub(in crate::console) fn or_dash(value: Option<impl maud::Render>) -> Markup {
+pub(in crate::console) fn or_dash(value: Option<impl maud::ToHtml>) -> Html {
     value.map_or_else(|| cell("–"), cell)
 }
 
 /// Renders the link to the next page of a list, if there is one. `kept` holds further query parameters
 /// for the link, each formatted as `&name=value`.
-pub(in crate::console) fn more<T>(v: &Visit, list: &List<T>, kept: &str) -> Markup {
+pub(in crate::console) fn more<T>(v: &Visit, list: &List<T>, kept: &str) -> Html {
     html! {
         @if let Some(cursor) = &list.next_cursor {
             p { a.button.quiet rel="next" href={ (v.path()) "?cursor=" (url::encode(cursor)) (kept) } {
@@ -86,7 +86,7 @@ pub(in crate::console) fn search(
     v: &Visit,
     (name, label): (&str, &str),
     (filter, words): (&str, &[&str]),
-) -> Markup {
+) -> Html {
     let chosen = v.query_param(filter).unwrap_or_default();
     html! {
         form.search role="search" {

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 
 use firstcome_api_types::op;
 use firstcome_api_types::title::{IDS_MAX, Title};
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::visit::Visit;
 use crate::words::word;
@@ -34,7 +34,7 @@ impl Titles {
     /// Renders the title of the object `id`, linked to its console page if the visitor may open that
     /// page. If the title is unknown, shows the last characters of the id. An id of a type that has no
     /// console page is shown in full, without a link.
-    pub(in crate::console) fn link(&self, v: &Visit, id: &str) -> Markup {
+    pub(in crate::console) fn link(&self, v: &Visit, id: &str) -> Html {
         let Some(folder) = folder(id) else { return html! { code { (id) } } };
         let known = self.0.get(id);
         let name =

@@ -19,7 +19,7 @@ use firstcome_api_types::product::NewProductImage;
 use firstcome_domain::ImageId;
 use firstcome_domain::value::{ALT_CHARS_MAX, IMAGES_MAX};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde::{Deserialize, Serialize};
 use serde_json::{Value, json};
 
@@ -51,7 +51,7 @@ struct Picture {
 }
 
 impl Picture {
-    fn thumbnail(&self) -> Markup {
+    fn thumbnail(&self) -> Html {
         let source = self.id.parse::<ImageId>().ok().map(|id| small(&image::path(id)));
         html! { img.thumbnail src=[source] alt=(self.alt.as_deref().unwrap_or_default()) loading="lazy"; }
     }
@@ -71,7 +71,7 @@ impl Kind {
 
     /// Renders a labelled picture upload field. `text` is the encoded value with its current
     /// pictures.
-    pub(super) fn input(self, v: &Visit, name: &str, label: &str, text: &str) -> Markup {
+    pub(super) fn input(self, v: &Visit, name: &str, label: &str, text: &str) -> Html {
         let (choose, hint) = match self {
             Self::List => (text!(v, "pictures-add"), text!(v, "pictures-hint", count = IMAGES_MAX)),
             Self::Single => (text!(v, "pictures-choose"), text!(v, "pictures-hint-single")),
@@ -100,7 +100,7 @@ impl Kind {
         }
     }
 
-    fn row(self, v: &Visit, name: &str, at: usize, picture: &Picture) -> Markup {
+    fn row(self, v: &Visit, name: &str, at: usize, picture: &Picture) -> Html {
         let part = |part: &str| format!("{name}.{at}.{part}");
         html! {
             li {
@@ -153,7 +153,7 @@ impl Kind {
     }
 
     /// Renders thumbnails of the pictures encoded in `text`, the value of a picture field.
-    pub(super) fn shown(self, text: &str) -> Markup {
+    pub(super) fn shown(self, text: &str) -> Html {
         let pictures = self.parse(text);
         html! {
             (style())
@@ -202,6 +202,6 @@ fn refusals<'v>(v: &'v Visit, name: &str) -> &'v str {
     v.form_value(&format!("{name}.refused"))
 }
 
-fn style() -> Markup {
+fn style() -> Html {
     html! { link rel="stylesheet" href=(assets::path("pictures.css")); }
 }

@@ -1,7 +1,7 @@
 //! The languages of the storefront: a main one, and a checkbox for each further one.
 
 use firstcome_i18n::{Locale, text};
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Value, json};
 
 use crate::visit::Visit;
@@ -33,7 +33,7 @@ pub(super) fn entered(v: &Visit) -> Option<Vec<&'static str>> {
 
 /// Renders the inputs for the shop's main language and its other languages. They show the submitted
 /// values if `keeps_typed` is set and the form has any, and otherwise the stored ones.
-pub(super) fn inputs(v: &Visit, keeps_typed: bool) -> Markup {
+pub(super) fn inputs(v: &Visit, keeps_typed: bool) -> Html {
     let typed = if keeps_typed { entered(v) } else { None };
     let tags =
         typed.unwrap_or_else(|| v.shop.languages.iter().map(|locale| locale.tag()).collect());

@@ -11,7 +11,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::shop::ShopBody;
 use firstcome_domain::sale::advice::TRANSFER_PAY_WITHIN_SECONDS;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use serde_json::{Map, Value, json};
 
 use super::field::Kind::{Choice, Flag, Paragraphs, Pictures, Text, TextOr};
@@ -118,7 +118,7 @@ async fn show(v: &Visit, part: &str) -> Result<Page, PageError> {
 
 /// Renders a warning if the shop's payment deadline is too short for a bank transfer to arrive, with a
 /// button that previews changing the setting to a longer one.
-async fn longer_time_to_pay(v: &Visit) -> Result<Markup, PageError> {
+async fn longer_time_to_pay(v: &Visit) -> Result<Html, PageError> {
     let Some(note) = consequence::transfer_time(v, None) else { return Ok(html! {}) };
     if !v.may(op::update_settings::OPERATION) {
         return Ok(html! { p.waiting { (note) } });
@@ -216,7 +216,7 @@ fn shop_form(
     version: &str,
     line: u64,
     kept: Option<&[&str]>,
-) -> Markup {
+) -> Html {
     let mut current = json!(shop);
     current["languages"] = languages::offered(v);
     let is_kept = |field: Field| kept.is_none_or(|names| names.contains(&field.0));
@@ -227,7 +227,7 @@ fn shop_form(
         || v.form_value(SHOWN).to_owned(),
         |_| shown::of(fields().chain([SHIPPING, LANGUAGES]), &current),
     );
-    let section = |id: &str, title: String, hint: String, content: Markup| {
+    let section = |id: &str, title: String, hint: String, content: Html| {
         html! { section id=(id) { h2 { (title) } @if !hint.is_empty() { p.hint { (hint) } } (content) } }
     };
     let inputs = |fields: &[Field]| {

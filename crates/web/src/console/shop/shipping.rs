@@ -7,7 +7,7 @@ use firstcome_api_types::shop::{REST_OF_WORLD, ShippingRuleBody, ShopBody};
 use firstcome_domain::shop::row::SHIPPING_RULES_MAX;
 use firstcome_i18n::{Locale, text};
 use firstcome_input::blank;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::console::decimal;
 use crate::form::{Errors, error, is_invalid};
@@ -26,7 +26,7 @@ const EU_MEMBERS: [&str; 27] = [
 
 /// Renders the editable rows of shipping rules, plus blank rows for new ones. They show the
 /// submitted values if `keeps_typed` is set and the form has any, and otherwise the stored rules.
-pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Markup {
+pub(super) fn rows(v: &Visit, shop: &ShopBody, keeps_typed: bool) -> Html {
     let price = |price: &MoneyBody| match shop.currency {
         Some(_) => decimal::price_text(price),
         None => format!("{} {}", decimal::price_text(price), price.currency),

@@ -16,7 +16,7 @@ use firstcome_api_types::wishlist::WishBody;
 use firstcome_domain::value::LINES_MAX;
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::buy::{self, price_fields};
 use super::{catalogue, load, shipping, terms};
@@ -27,7 +27,7 @@ use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::visit::{Visit, quantity_field_of};
 use crate::words::{SLOT, badge, fill};
-use crate::{form, url};
+use crate::{form, markup, url};
 
 /// Shows the cart page. If the last order placed from the cart has ended unpaid, first puts its items
 /// back into the cart.
@@ -140,7 +140,7 @@ fn obstacle(
     wish: &WishBody,
     sale: Option<(&SaleBody, u32)>,
     refusal: Option<&Problem>,
-) -> Markup {
+) -> Html {
     let ids = [Some(&wish.target_id), sale.and_then(|(it, _)| it.parent_id.as_ref())];
     let refusal = refusal.filter(|it| {
         it.sale_id.as_ref().or(it.product_id.as_ref()).is_some_and(|id| ids.contains(&Some(id)))
@@ -157,7 +157,7 @@ fn obstacle(
         }
         _ => html! { @if let Some(problem) = refusal { (problem.title) } },
     };
-    html! { @if !why.0.is_empty() { small.error { (why) } } }
+    html! { @if !markup::is_empty(&why) { small.error { (why) } } }
 }
 
 /// Renders one item of the cart. Its quantity input belongs to the checkout form, so that a typed
@@ -167,8 +167,8 @@ fn row(
     wish: &WishBody,
     product: Option<&ProductBody>,
     sale: Option<&SaleBody>,
-    note: &Markup,
-) -> Markup {
+    note: &Html,
+) -> Html {
     let name = wish.title.as_ref().unwrap_or(&wish.name);
     let field = if wish.target_id == v.form_value("target") {
         "quantity".to_owned()
@@ -202,7 +202,7 @@ fn row(
 }
 
 /// Renders the cart's total, with the subtotal and shipping fee if the fee for `country` is known.
-fn costs(v: &Visit, subtotal: &MoneyBody, country: Option<&str>) -> Markup {
+fn costs(v: &Visit, subtotal: &MoneyBody, country: Option<&str>) -> Html {
     let fee = country.and_then(|country| v.shop.details.shipping_fee(country, subtotal));
     let total = fee.as_ref().map_or_else(|| subtotal.clone(), |fee| shipping::total(subtotal, fee));
     html! {

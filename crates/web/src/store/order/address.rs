@@ -9,7 +9,7 @@ use firstcome_api_types::user::UserBody;
 use firstcome_api_types::words::OrderAction;
 use firstcome_domain::value::ADDRESSES_MAX;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 use xxhash_rust::xxh3::xxh3_64;
 
 use super::elsewhere;
@@ -40,7 +40,7 @@ pub(super) async fn section(
     v: &Visit,
     order: &OrderBody,
     refusal: Option<&Problem>,
-) -> Result<Markup, PageError> {
+) -> Result<Html, PageError> {
     let is_changeable = has_parcel(order)
         && order.allows(&OrderAction::SetAddress)
         && !elsewhere::is_closing(order);
@@ -89,7 +89,7 @@ fn forms(
     user: Option<&UserBody>,
     saved: &[AddressBody],
     refusal: Option<&Problem>,
-) -> Markup {
+) -> Html {
     let was_refused = refusal.is_some();
     let was_typed = was_refused && v.form_value("address_id").is_empty();
     let current = order.address.clone().filter(|_| !was_typed);

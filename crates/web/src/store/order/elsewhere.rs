@@ -5,7 +5,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::LinkHold;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::error::PageError;
 use crate::format::time;
@@ -54,7 +54,7 @@ pub(super) fn title(v: &Visit, order: &OrderBody) -> Option<String> {
 ///
 /// Also loads and shows a link to the external shop if the order is paid there, or if its payment has
 /// yet to clear and the payment link is not being closed.
-pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Markup, PageError> {
+pub(super) async fn section(v: &Visit, order: &OrderBody) -> Result<Html, PageError> {
     let Some(it) = &order.payment.external else { return Ok(html! {}) };
     let (shop, number) = names(v, order);
     let hold = it.hold.as_ref().filter(|_| !it.closing);

@@ -3,7 +3,7 @@
 
 use firstcome_api_types::order::OrderBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::format::{deadline, ms_until, time};
 use crate::order_lines::has_parcel;
@@ -16,7 +16,7 @@ use crate::words::{SLOT, fill};
 const COUNTDOWN_MS_MAX: i64 = 2 * 60 * 60 * 1_000;
 
 /// Renders the top of an unpaid order's page: the held items, the time left and the checkout steps.
-pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Markup {
+pub(in crate::store) async fn section(v: &Visit, order: &OrderBody) -> Html {
     let Some(first) = order.lines.first() else { return html! {} };
     // Ignore a failure to load the product, because the section also works without its picture.
     let product = load::product(v, &first.product_id).await.ok();
@@ -55,7 +55,7 @@ pub(super) fn is_free(v: &Visit, order: &OrderBody) -> bool {
 }
 
 /// Renders how long an unpaid order's units stay reserved, as a deadline or a countdown.
-pub(in crate::store) fn time_to_pay(v: &Visit, order: &OrderBody) -> Markup {
+pub(in crate::store) fn time_to_pay(v: &Visit, order: &OrderBody) -> Html {
     let Some(pay_by) = &order.pay_by else { return html! {} };
     let fixed = text!(v, "order-held-until", time = SLOT);
     if ms_until(v, pay_by) > COUNTDOWN_MS_MAX {

@@ -4,14 +4,14 @@ use firstcome_api_types::payment::{PaymentBody, RefundBody};
 use firstcome_api_types::words::RefundProgress;
 use firstcome_domain::payment::facts::RefundReason;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::format::{money, time};
 use crate::visit::Visit;
 
 /// Renders a payment's refunds for the buyer, each with its status and any reason that staff gave. Omits
 /// a failed refund if it was retried, or if the other refunds add up to the whole payment.
-pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Markup {
+pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Html {
     html! {
         @if !payment.refunds.is_empty() {
             h2 { (text!(v, "order-refunds")) }
@@ -27,7 +27,7 @@ pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Markup {
     }
 }
 
-fn row(v: &Visit, refund: &RefundBody) -> Markup {
+fn row(v: &Visit, refund: &RefundBody) -> Html {
     let amount = money(v, &refund.amount);
     html! {
         p.refused[refund.status == RefundProgress::Failed] {

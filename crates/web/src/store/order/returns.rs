@@ -2,7 +2,7 @@
 
 use firstcome_api_types::order::{NewLine, OrderBody};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::error::PageError;
 use crate::form::{self, Errors};
@@ -23,7 +23,7 @@ pub(super) fn returnable(order: &OrderBody) -> Vec<u32> {
 
 /// Renders a selector for how many units of each order line to return. `all` holds each line's
 /// maximum, which is also the default. Lines with a maximum of 0 are skipped.
-pub(super) fn inputs(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
+pub(super) fn inputs(v: &Visit, order: &OrderBody, all: &[u32]) -> Html {
     html! {
         @for (position, (line, &most)) in order.lines.iter().zip(all).enumerate().filter(|(_, it)| *it.1 > 0) {
             @let name = format!("units{position}");

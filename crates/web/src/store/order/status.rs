@@ -4,7 +4,7 @@
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::words::{OrderEnd, OrderStatus};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{has_parcel, is_confirming};
 use crate::format::{last_moment, money, time};
@@ -88,7 +88,7 @@ pub(super) fn next_step(v: &Visit, order: &OrderBody, awaits_transfer: bool) -> 
 
 /// Renders the details of an order's status: how it came about, where the parcel is, and what
 /// happens next.
-pub(super) fn details(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn details(v: &Visit, order: &OrderBody) -> Html {
     let has_parcel = has_parcel(order);
     html! {
         @if order.status == OrderStatus::Paid && !order.waits_for_decision() {
@@ -164,7 +164,7 @@ const fn may_have_transferred(order: &OrderBody) -> bool {
 }
 
 /// Renders what has become of the buyer's request to cancel, unless the order was canceled.
-fn cancellation_request(v: &Visit, order: &OrderBody) -> Markup {
+fn cancellation_request(v: &Visit, order: &OrderBody) -> Html {
     let request = order.cancellation_request.as_ref();
     let Some(request) = request.filter(|_| order.status != OrderStatus::Canceled) else {
         return html! {};

@@ -6,7 +6,7 @@ use firstcome_api_types::order::{NewReturn, OrderBody};
 use firstcome_api_types::words::{OrderAction, OrderStatus};
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{has_parcel, load, returns, withdrawal};
 use crate::error::PageError;
@@ -98,7 +98,7 @@ impl Step {
         }
     }
 
-    fn form(self, order: &OrderBody, content: &Markup) -> Markup {
+    fn form(self, order: &OrderBody, content: &Html) -> Html {
         html! {
             form method="post" action=(self.path(&order.id)) {
                 (form::key()) (hidden("next", &url::order(&order.id))) (content)
@@ -109,7 +109,7 @@ impl Step {
 
 /// Renders why the buyer cannot cancel a paid order, if its terms are the reason: a remaining item needs no
 /// shipping and is not returnable, or its `cancel_until` has passed.
-fn cancel_restriction(v: &Visit, order: &OrderBody) -> Option<Markup> {
+fn cancel_restriction(v: &Visit, order: &OrderBody) -> Option<Html> {
     if order.external || order.status != OrderStatus::Paid || order.allows(&OrderAction::Cancel) {
         return None;
     }
@@ -124,7 +124,7 @@ fn cancel_restriction(v: &Visit, order: &OrderBody) -> Option<Markup> {
 
 /// Renders a button for each action that the buyer can take on the order now, such as canceling or
 /// returning it.
-pub(super) fn buttons(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn buttons(v: &Visit, order: &OrderBody) -> Html {
     // Withdrawing from the contract, a buyer's legal right, has the same effect as canceling or
     // returning. So a withdrawal button replaces those two buttons. Canceling is offered instead if the
     // buyer has not committed to the order yet, or if a non-returnable item means that staff would have

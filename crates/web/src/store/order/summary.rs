@@ -4,7 +4,7 @@ use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::OrderStatus;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{has_parcel, is_unshipped, units_left};
 use crate::format::{is_ahead, money};
@@ -15,7 +15,7 @@ use crate::{picture, url};
 
 /// Renders the table of an order's lines and costs, as shown on the order's page, at checkout and on the
 /// receipt.
-pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
+pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Html {
     let is_fee_open = order.address_required && !v.shop.details.shipping.is_empty();
     let taxes = if order.payment.waived.is_some() { &order.paid_taxes } else { &order.taxes };
     let row = |label: String, value: String| {
@@ -72,7 +72,7 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Markup {
 }
 
 /// Renders the pick-up instructions for an order's items, until the items have been handed over.
-pub(in crate::store) fn pick_up(v: &Visit, order: &OrderBody) -> Markup {
+pub(in crate::store) fn pick_up(v: &Visit, order: &OrderBody) -> Html {
     let is_awaited =
         is_unshipped(order) || order.status == OrderStatus::Shipping || order.status_assumed;
     let mut places = Vec::new();

@@ -7,7 +7,7 @@ use firstcome_api_types::order::{LineBody, NewWithdrawal, OrderBody};
 use firstcome_api_types::withdrawal::WithdrawalBody;
 use firstcome_api_types::words::{OrderConcern, OrderStatus, WithdrawalEffect};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::{elsewhere, load, returns, status};
 use crate::auth::{form_page, redisplay};
@@ -80,7 +80,7 @@ pub(in crate::store) async fn list(v: &Visit) -> Result<Page, PageError> {
 }
 
 /// Renders the order's remaining items with their quantities.
-fn items(order: &OrderBody) -> Markup {
+fn items(order: &OrderBody) -> Html {
     let lines = order.lines.iter().zip(units_of(order)).filter(|(_, units)| *units > 0);
     html! { @for (line, units) in lines { (line.full_name()) " × " (units) br; } }
 }
@@ -129,7 +129,7 @@ async fn statement<'v>(
 ///
 /// `all` has the remaining units of each order line. The notice appears only if there is a line in which
 /// some of those units, but not all, are already withdrawn from or being returned.
-fn stated_so_far(v: &Visit, order: &OrderBody, all: &[u32]) -> Markup {
+fn stated_so_far(v: &Visit, order: &OrderBody, all: &[u32]) -> Html {
     let stated = |it: &LineBody| it.withdrawn_quantity.unwrap_or(0).max(it.returning_quantity);
     let has_more = order.lines.iter().zip(all).any(|(line, all)| (1..*all).contains(&stated(line)));
     html! {
@@ -174,12 +174,12 @@ pub(in crate::store) async fn submit(v: &Visit, id: &str) -> Result<Page, PageEr
 }
 
 /// Renders the link from an order's page to the form for withdrawing from that purchase.
-pub(super) fn button(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn button(v: &Visit, order: &OrderBody) -> Html {
     html! { a.button.quiet href=(path(order)) { (text!(v, "withdrawal-link")) } }
 }
 
 /// Renders the buyer's legal withdrawals from this purchase and their results, newest first.
-pub(super) fn section(v: &Visit, order: &OrderBody) -> Markup {
+pub(super) fn section(v: &Visit, order: &OrderBody) -> Html {
     html! {
         @if !order.withdrawals.is_empty() {
             section #withdrawals { @for it in order.withdrawals.iter().rev() { (row(v, order, it)) } }
@@ -190,7 +190,7 @@ pub(super) fn section(v: &Visit, order: &OrderBody) -> Markup {
 /// Renders a buyer's withdrawal from the contract: when it was received, its items and the name that the
 /// buyer gave. If the withdrawal needs a decision by staff, adds that decision or a note that it is
 /// pending.
-fn row(v: &Visit, order: &OrderBody, statement: &WithdrawalBody) -> Markup {
+fn row(v: &Visit, order: &OrderBody, statement: &WithdrawalBody) -> Html {
     let is_open = order.attention.contains(&OrderConcern::Withdrawal);
     html! {
         div.waiting role="status" data-effect=(statement.effect) {

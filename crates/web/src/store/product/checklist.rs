@@ -4,7 +4,7 @@
 use firstcome_api_types::product::ProductBody;
 use firstcome_domain::Millis;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::offer::{Offer, Variant};
 use crate::store::reminder;
@@ -31,7 +31,7 @@ fn ready_url(v: &Visit, offer: &Offer<'_>, variant: Option<&str>) -> String {
 
 /// Renders the button that lets a buyer log in before a sale opens. In the last hour before the opening,
 /// it is too late to mail a reminder, so callers show this button instead of the reminder button.
-pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Markup {
+pub(super) fn login_button(v: &Visit, offer: &Offer<'_>) -> Html {
     html! {
         a.button.big data-prepare href=(ready_url(v, offer, offer.chosen().map(|it| it.id)))
             data-choice=(ready_url(v, offer, Some(CHOICE))) { (text!(v, "reminder-log-in")) }
@@ -46,7 +46,7 @@ pub(super) fn section(
     product: &ProductBody,
     offer: &Offer<'_>,
     buyer: Option<&Buyer>,
-) -> Markup {
+) -> Html {
     let page = url::page_of(offer.id);
     let chosen = offer.chosen();
     let ready = |variant: Option<&str>| ready_url(v, offer, variant);

@@ -4,7 +4,7 @@
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::shop::REST_OF_WORLD;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::checklist::Buyer;
 use super::offer::Offer;
@@ -24,7 +24,7 @@ pub(super) fn section(
     product: &ProductBody,
     offer: &Offer<'_>,
     buyer: Option<&Buyer>,
-) -> Markup {
+) -> Html {
     let seconds = offer.sale.and_then(|sale| sale.pay_within_seconds);
     let seconds = seconds.unwrap_or(v.shop.pay_within_seconds);
     let codes = v.shop.details.shipping.iter().flat_map(|rule| &rule.countries);

@@ -4,7 +4,7 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::shop::{REST_OF_WORLD, ShippingRuleBody};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::offer::Offer;
 use crate::format::money;
@@ -13,7 +13,7 @@ use crate::visit::Visit;
 
 /// Renders an offer's price with a note on the included tax, and a pre-order's first day of shipping. The note names `country` if the tax
 /// rate depends on the destination.
-pub(super) fn price(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
+pub(super) fn price(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Html {
     let rule = v.shop.details.shipping_rule(country).filter(|_| !product.no_shipping);
     html! {
         p.price {
@@ -43,12 +43,7 @@ fn tax_text(v: &Visit, product: &ProductBody, rule: Option<&ShippingRuleBody>) -
 
 /// Renders the cost details on a product's page: shipping to `country`, the total, the limit per
 /// customer, the terms and the fees for other countries.
-pub(super) fn section(
-    v: &Visit,
-    product: &ProductBody,
-    offer: &Offer<'_>,
-    country: &str,
-) -> Markup {
+pub(super) fn section(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Html {
     let shop = &v.shop.details;
     let price = offer.price();
     let fee = shop.shipping_fee(country, price).filter(|_| !product.no_shipping);
@@ -106,7 +101,7 @@ pub(super) fn for_script(
         .join("\n")
 }
 
-fn rule_row(v: &Visit, product: &ProductBody, rule: &ShippingRuleBody) -> Markup {
+fn rule_row(v: &Visit, product: &ProductBody, rule: &ShippingRuleBody) -> Html {
     let name = |code: &String| {
         if code == REST_OF_WORLD { text!(v, "costs-rest-of-world") } else { v.locale.country(code) }
     };

@@ -3,7 +3,7 @@
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::SaleState;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use crate::format::{countdown, time};
 use crate::url;
@@ -12,7 +12,7 @@ use crate::words::{SLOT, fill};
 
 /// Renders the time at which a sale's draw (lottery) stops accepting entries. The page's script adds a
 /// countdown, and the buyer's local time if that differs from the shop's.
-pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
+pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Html {
     html! {
         div.timing {
             p data-scripted hidden {
@@ -29,7 +29,7 @@ pub(in crate::store) fn timing(v: &Visit, sale: &SaleBody) -> Markup {
 /// Renders a link to the visitor's own waitlist entry, which the sale's page cannot show because it is
 /// cached for all visitors. Also links to the calendar file if the sale is scheduled, and to the
 /// verification page if it has a draw.
-pub(super) fn links(v: &Visit, sale: &SaleBody) -> Markup {
+pub(super) fn links(v: &Visit, sale: &SaleBody) -> Html {
     let page = url::page_of(&sale.id);
     html! {
         p.links {

@@ -3,7 +3,7 @@
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::checklist;
 use super::offer::Offer;
@@ -21,7 +21,7 @@ const QUANTITY_MAX: u32 = 10;
 
 /// Renders the forms that fit an offer's current state: to buy, add to the cart, enter the draw or
 /// join the waitlist. `country` is the shipping destination.
-pub(super) fn all(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
+pub(super) fn all(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Html {
     html! {
         @if offer.is_collecting() { (draw_form(v, product, offer, country)) }
         @else if !offer.variants.is_empty() { (with_picker(v, product, offer, country)) }
@@ -45,7 +45,7 @@ pub(super) fn all(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: 
     }
 }
 
-fn draw_form(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
+fn draw_form(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Html {
     html! {
         form.buy method="post" action="/places" novalidate[!offer.variants.is_empty()] {
             @if offer.variants.is_empty() { (hidden("target", offer.id)) }
@@ -63,7 +63,7 @@ fn draw_form(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str)
     }
 }
 
-fn join_button(v: &Visit, offer: &Offer<'_>) -> Markup {
+fn join_button(v: &Visit, offer: &Offer<'_>) -> Html {
     let (label, hint) = if offer.sale.is_some_and(has_room) {
         (text!(v, "draw-join-back"), text!(v, "draw-join-back-hint"))
     } else {
@@ -75,7 +75,7 @@ fn join_button(v: &Visit, offer: &Offer<'_>) -> Markup {
     }
 }
 
-fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
+fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Html {
     let limit = offer.sale.map(|sale| sale.per_customer_limit);
     let most = limit.unwrap_or(QUANTITY_MAX).min(QUANTITY_MAX);
     let refused = v.form_value("quantity").parse().ok();
@@ -97,7 +97,7 @@ fn order_fields(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
 /// Renders the buy button. Before a sale opens, the button is disabled, and the page's script enables it
 /// at the opening. Until then, a button to book a reminder takes its place, or a login button if it is
 /// too late for a reminder. The buy button appears once the buyer has booked the reminder or logged in.
-fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
+fn buy_button(v: &Visit, offer: &Offer<'_>) -> Html {
     html! {
         button.big data-buy disabled[offer.is_early()] data-opens[offer.is_early()] {
             (text!(v, "catalogue-buy-now"))
@@ -112,7 +112,7 @@ fn buy_button(v: &Visit, offer: &Offer<'_>) -> Markup {
 /// Renders the buy form with a variant picker. While the chosen size is sold out, or its units are
 /// reserved for people on its waitlist, the style sheet replaces the buy button with the `.if-gone`
 /// element: a button to join the waitlist, or a note that the size is unavailable.
-fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Markup {
+fn with_picker(v: &Visit, product: &ProductBody, offer: &Offer<'_>, country: &str) -> Html {
     let can_buy = !offer.must_wait();
     html! {
         // `novalidate`: the page prompts for a missing size itself, and browser validation would

@@ -6,7 +6,7 @@
 use firstcome_api_types::product::{ProductBody, ProductImageBody};
 use firstcome_api_types::sale::SaleBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::offer::Offer;
 use crate::picture;
@@ -19,7 +19,7 @@ pub(in crate::store) fn of_line(
     product: &ProductBody,
     sale: &SaleBody,
     line: &str,
-) -> Markup {
+) -> Html {
     let variant = sale.variants.iter().find(|it| it.sale_id == line);
     gallery(v, product, variant.map_or_default(|it| it.images.as_slice()), None)
 }
@@ -27,7 +27,7 @@ pub(in crate::store) fn of_line(
 /// Renders the picture gallery for the currently shown colour of a product. The galleries of the other
 /// colours go into `template` elements, so that their pictures load only when the page's script shows
 /// them.
-pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Markup {
+pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> Html {
     if offer.variants.iter().all(|it| it.images.is_empty()) {
         return gallery(v, product, &[], None);
     }
@@ -53,12 +53,7 @@ pub(super) fn of_offer(v: &Visit, product: &ProductBody, offer: &Offer<'_>) -> M
 /// Renders a gallery of the pictures in `own`, which belong to the variants listed in `ids`. If `own` is
 /// empty, shows the product's pictures instead. Without any picture, shows the first letter of the
 /// product's name.
-fn gallery(
-    v: &Visit,
-    product: &ProductBody,
-    own: &[ProductImageBody],
-    ids: Option<&str>,
-) -> Markup {
+fn gallery(v: &Visit, product: &ProductBody, own: &[ProductImageBody], ids: Option<&str>) -> Html {
     let images = if own.is_empty() { &product.images } else { own };
     let uploaded = images.iter().map(|it| (it.url.as_str(), it.alt.as_deref()));
     let mut pictures: Vec<_> = uploaded.collect();

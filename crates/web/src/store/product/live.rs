@@ -5,7 +5,7 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::SaleState;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::checklist::Buyer;
 use super::offer::Offer;
@@ -42,7 +42,7 @@ fn state_text(v: &Visit, state: &SaleState) -> String {
 }
 
 /// Renders a sale's state as a badge.
-pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
+pub(super) fn state(v: &Visit, state: &SaleState) -> Html {
     html! { span.state.{ "is-" (state) } { (state_text(v, state)) } }
 }
 
@@ -51,7 +51,7 @@ pub(super) fn state(v: &Visit, state: &SaleState) -> Markup {
 ///
 /// A scheduled sale's badge already reads "on sale", so the caller must hide it until the sale opens. A
 /// sale that staff have called off is labelled as such, whatever its state.
-pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Markup {
+pub(super) fn badge(v: &Visit, sale: &SaleBody) -> Html {
     let shown = if sale.state == SaleState::Scheduled { &SaleState::Open } else { &sale.state };
     let is_live = !sale.opening.is_draw();
     let text = |it| is_live.then(|| state_text(v, &it));
@@ -76,7 +76,7 @@ pub(super) fn forms(
     (sale, product): (&SaleBody, &ProductBody),
     offer: &Offer<'_>,
     (buyer, country): (Option<&Buyer>, &str),
-) -> Markup {
+) -> Html {
     let render = |forms: Forms, offer: &Offer<'_>| match forms {
         Forms::Buy | Forms::Wait => {
             html! { (forms::all(v, product, offer, country)) (conditions::section(v, product, offer, buyer)) }
@@ -112,7 +112,7 @@ pub(super) fn forms(
 
 /// Renders the date of a sale that is paused before its opening, with a reminder button if a
 /// reminder can be booked. Empty for any other sale.
-fn announcement(v: &Visit, sale: &SaleBody, offer: &Offer<'_>) -> Markup {
+fn announcement(v: &Visit, sale: &SaleBody, offer: &Offer<'_>) -> Html {
     html! { @if offer.is_paused_early() {
         form method="post" action=(reminder::path(&sale.id)) data-announced data-until-over {
             p { (reminder::opening(v, sale)) }

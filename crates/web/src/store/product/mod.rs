@@ -24,7 +24,7 @@ use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{Availability, SaleState};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use self::checklist::Buyer;
 pub(super) use self::offer::{Offer, is_empty, is_sale_of, stock_text};
@@ -195,7 +195,7 @@ fn chosen(v: &Visit) -> Option<String> {
 
 /// Renders a sale's opening time. The page's script adds a countdown, and the buyer's local time if that
 /// differs from the shop's.
-fn opening(v: &Visit, sale: &SaleBody) -> Markup {
+fn opening(v: &Visit, sale: &SaleBody) -> Html {
     html! {
         div.opening {
             p data-scripted hidden {
@@ -249,7 +249,7 @@ fn product_page(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Page {
 }
 
 /// Renders the product's Markdown description, if it has one.
-fn about(product: &ProductBody) -> Markup {
+fn about(product: &ProductBody) -> Html {
     html! { @if let Some(text) = &product.description { div.about { (markdown::render(text)) } } }
 }
 
@@ -261,7 +261,7 @@ fn page(
     title: &str,
     offer: &Offer<'_>,
     product: &ProductBody,
-    panel: &Markup,
+    panel: &Html,
 ) -> HtmlPage {
     let is_gone = offer.is_sold_out || offer.variants.iter().any(|it| it.is_gone);
     let body = html! {

@@ -3,7 +3,7 @@
 
 use firstcome_api_types::product::ProductBody;
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::offer::{Offer, Variant, stock_text};
 use super::{costs, successor};
@@ -20,7 +20,7 @@ pub(super) fn picker<'a>(
     product: &ProductBody,
     offer: &Offer<'a>,
     country: &str,
-) -> Markup {
+) -> Html {
     let mut groups: Vec<(Option<&str>, Vec<&Variant<'_>>)> = Vec::new();
     for variant in &offer.variants {
         let colour = offer.colour_of(variant);
@@ -75,7 +75,7 @@ fn size(
     offer: &Offer<'_>,
     variant: &Variant<'_>,
     (country, label): (&str, &str),
-) -> Markup {
+) -> Html {
     // A buyer has only one entry in the draw, so do not let them waste it on a size that has no units.
     let is_futile = offer.is_collecting() && variant.is_gone;
     let is_chosen = !is_futile && offer.chosen().is_some_and(|it| it.id == variant.id);

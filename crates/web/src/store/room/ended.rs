@@ -5,7 +5,7 @@ use firstcome_api_types::op;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words::{OrderStatus, SaleState, WaitlistEntryEnd};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::entry::Entry;
 use crate::error::PageError;
@@ -16,7 +16,7 @@ use crate::visit::Visit;
 
 /// Renders the waiting room for an entry that has ended, with or without an order. Returns the
 /// page's title and content.
-pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), PageError> {
+pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Html), PageError> {
     let (title, content) = match &entry.body.order_id {
         Some(order) => turn(v, entry, order).await?,
         None => without_order(v, entry),
@@ -32,7 +32,7 @@ pub(super) async fn view(v: &Visit, entry: &Entry) -> Result<(String, Markup), P
 
 /// Renders the notice that the shop has removed a buyer's entry from a waitlist, with the reason.
 /// Returns `None` if the entry has not ended, or has ended in another way.
-pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<Markup> {
+pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<Html> {
     let text = match entry.reason.as_ref()? {
         WaitlistEntryEnd::RemovedByShop => text!(v, "room-removed"),
         WaitlistEntryEnd::UserBlocked => text!(v, "room-blocked"),
@@ -46,7 +46,7 @@ pub(in crate::store) fn removal(v: &Visit, entry: &WaitlistEntryBody) -> Option<
 
 /// Returns the page title and body for a waitlist entry that has become the order `id`, with a button to
 /// pay or view it. Also updates the cookie that reminds the buyer of an unpaid order.
-async fn turn(v: &Visit, entry: &Entry, id: &str) -> Result<(String, Markup), PageError> {
+async fn turn(v: &Visit, entry: &Entry, id: &str) -> Result<(String, Html), PageError> {
     let order = v.read_own(op::get_order(id)).await?;
     crate::store::unfinished::note(v, &order);
     if order.status != OrderStatus::PaymentPending {
@@ -66,7 +66,7 @@ async fn turn(v: &Visit, entry: &Entry, id: &str) -> Result<(String, Markup), Pa
     ))
 }
 
-fn without_order(v: &Visit, entry: &Entry) -> (String, Markup) {
+fn without_order(v: &Visit, entry: &Entry) -> (String, Html) {
     let refused = |why: String| (text!(v, "room-ended"), Some(why));
     let removal = removal(v, &entry.body);
     let (title, detail) = match &entry.body.reason {

@@ -17,7 +17,7 @@ use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words::{SaleState, WaitlistEntryStatus};
 use firstcome_i18n::text;
 use http::StatusCode;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 pub(super) use self::ended::removal;
 use self::entry::Entry;
@@ -89,7 +89,7 @@ pub(super) async fn was_not_drawn(v: &Visit, entry: &WaitlistEntryBody, sale: &S
 
 /// Renders a link to a draw entry's receipt and, with `has_check`, one to the page that verifies
 /// the draw. Renders nothing for other entries.
-fn draw_links(v: &Visit, entry: &WaitlistEntryBody, has_check: bool) -> Markup {
+fn draw_links(v: &Visit, entry: &WaitlistEntryBody, has_check: bool) -> Html {
     html! { @if entry.draw.is_some() {
         p.links {
             @if has_check { a href={ (url::place(&entry.id)) "/check" } { (text!(v, "room-check")) } " " }
@@ -100,7 +100,7 @@ fn draw_links(v: &Visit, entry: &WaitlistEntryBody, has_check: bool) -> Markup {
 
 /// Renders the alert that the `notice` query parameter selects, which explains why joining or
 /// changing an entry failed.
-fn notice(v: &Visit) -> Markup {
+fn notice(v: &Visit) -> Html {
     let text = match v.query_param("notice").as_deref() {
         Some("already") => text!(v, "error-already-waiting"),
         Some("late") => text!(v, "room-change-too-late"),

@@ -8,7 +8,7 @@ use firstcome_api_types::stock::StockBody;
 use firstcome_api_types::waitlist::WaitlistEntryBody;
 use firstcome_api_types::words::{SaleState, StockLevel};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::entry::Entry;
 use crate::format::number;
@@ -16,7 +16,7 @@ use crate::visit::Visit;
 
 /// Renders the number of entries in a draw and the available units. If the sale hides that figure,
 /// shows its stock level instead, or says that it is hidden.
-pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Markup {
+pub(super) fn before_draw(v: &Visit, line: &WaitlistBody) -> Html {
     html! {
         dl.facts {
             div { dt { (text!(v, "room-entries")) } dd data-entries { (number(v, line.entries)) } }
@@ -40,7 +40,7 @@ pub(super) fn in_line(
     entry: &Entry,
     line: &WaitlistBody,
     per_second: Option<u32>,
-) -> Markup {
+) -> Html {
     let body = &entry.body;
     let has_draw = entry.sale.opening.is_draw();
     // Without a draw, ignore the buyer's position unless `position_exact` is set, because it is
@@ -89,7 +89,7 @@ pub(super) fn in_line(
 
 /// Renders how many units are left, as far as the sale discloses it: a number, a rough level, or a
 /// note that it is hidden.
-fn units(v: &Visit, stock: &StockBody) -> Markup {
+fn units(v: &Visit, stock: &StockBody) -> Html {
     let plenty = text!(v, "stock-in-stock");
     let low = text!(v, "stock-almost-gone");
     let unknown = text!(v, "room-units-hidden");

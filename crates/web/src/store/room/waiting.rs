@@ -6,7 +6,7 @@ use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::{DrawRandomness, DrawState, SaleState};
 use firstcome_i18n::text;
-use maud::{Markup, html};
+use maud::{Html, html};
 
 use super::entry::{Entry, receipt_of};
 use super::position;
@@ -26,7 +26,7 @@ pub(super) async fn view(
     v: &Visit,
     entry: &Entry,
     product: &ProductBody,
-) -> Result<(String, Markup), PageError> {
+) -> Result<(String, Html), PageError> {
     let path = op::get_line(&entry.sale.id).local().target();
     let lines = load::lines(v, &entry.sale).await?;
     let line = lines.lines.iter().find(|it| it.sale_id == entry.line).ok_or(PageError::NotFound)?;
@@ -98,7 +98,7 @@ pub(super) async fn view(
 
 /// Renders the forms that a draw's entrant can use before the sale opens: one to switch variants, if
 /// that is possible, and one to leave the draw.
-fn early_steps(v: &Visit, entry: &Entry) -> Markup {
+fn early_steps(v: &Visit, entry: &Entry) -> Html {
     let page = url::place(&entry.body.id);
     let variants = &entry.sale.variants;
     html! {
@@ -124,7 +124,7 @@ fn early_steps(v: &Visit, entry: &Entry) -> Markup {
 
 /// Renders the content of a `<details>` element for leaving a waitlist: a warning that this is
 /// final, and a confirmation button.
-pub(super) fn leave_for_good(v: &Visit, id: &str) -> Markup {
+pub(super) fn leave_for_good(v: &Visit, id: &str) -> Html {
     html! {
         summary { (text!(v, "room-leave-line")) }
         p { (text!(v, "room-leave-final")) }
@@ -132,7 +132,7 @@ pub(super) fn leave_for_good(v: &Visit, id: &str) -> Markup {
     }
 }
 
-fn leave_form(id: &str, label: &str) -> Markup {
+fn leave_form(id: &str, label: &str) -> Html {
     let page = url::place(id);
     html! {
         form method="post" action={ (page) "/removal" } {
