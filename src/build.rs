@@ -1,4 +1,4 @@
-//! Sets the commit and build profile for `firstcome --version`.
+//! Sets the commit and build profile for `firstcome --version`, and how a debug build is linked.
 //!
 //! This build script belongs to the root package, so that a new git commit does not cause any library
 //! crate to be recompiled.
@@ -25,6 +25,10 @@ fn main() {
     let fault = suffix("CARGO_FEATURE_DEBUG_FAULT", "+fault");
     let release = env!("CARGO_PKG_VERSION");
     println!("cargo:rustc-env=BUILD_VERSION={release}{next}{fault} ({commit}, {profile})");
+    // The tests start a debug build thousands of times, and relocating it is much of each start.
+    if profile == "debug" && env::var("TARGET").is_ok_and(|it| it.ends_with("linux-gnu")) {
+        println!("cargo:rustc-link-arg-bins=-no-pie");
+    }
     println!("cargo:rerun-if-changed=src/build.rs");
     if let Some(head) = git(&["rev-parse", "--path-format=absolute", "--git-path", "logs/HEAD"]) {
         println!("cargo:rerun-if-changed={head}");

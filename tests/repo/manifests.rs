@@ -79,3 +79,27 @@ fn no_library_with_tests_disabled_contains_unit_tests_that_would_never_run() {
     }
     assert!(checked >= 2, "no such library was found");
 }
+
+/// The `dev` profile has debug assertions only for the packages that it names.
+#[test]
+fn every_debug_assertion_is_checked_in_the_tests() {
+    let profiles = read("Cargo.toml");
+    let mut checked = 0;
+    for manifest in files("", &["Cargo.toml"]) {
+        let sources = files(&manifest.with_file_name("src").to_string_lossy(), &[".rs"]);
+        if !sources
+            .iter()
+            .any(|it| ["debug_assert!", "debug_assert_"].iter().any(|word| read(it).contains(word)))
+        {
+            continue;
+        }
+        checked += 1;
+        let text = read(&manifest);
+        let name = text.split('"').nth(1).expect("the package's name");
+        let is_on = |line: &str| {
+            line.split([' ', '.']).next() == Some(name) && line.contains("debug-assertions = true")
+        };
+        assert!(profiles.lines().any(is_on), "turn on debug-assertions for {name} in Cargo.toml");
+    }
+    assert!(checked >= 2, "no debug assertion was found");
+}

@@ -10,6 +10,7 @@ use firstcome_domain::{Command, Millis, Outcome, Role, UserId, View as _, keyrin
 use firstcome_raft::{Node, Options};
 use firstcome_secrets::keyring::KeyLoader;
 use firstcome_secrets::keys::{Keys, MasterKey};
+use firstcome_secrets::password::pool::PasswordPool;
 use firstcome_services::application::Shop;
 use firstcome_services::beacon::Beacon;
 use firstcome_services::issuer::Issuers;
@@ -25,6 +26,7 @@ use tokio::task::AbortHandle;
 
 /// A running node.
 pub(crate) struct Site {
+    pub(crate) passwords: Arc<PasswordPool>,
     pub(crate) node: Node,
     pub(crate) keys: Arc<Keys>,
     address: String,
@@ -213,9 +215,12 @@ impl Site {
         node: Node,
         master: &MasterKey,
         dir: TempDir,
-        options: ApiOptions,
+        mut options: ApiOptions,
         faces: Faces,
     ) -> Self {
+        // Real hashes would take a fifth of these tests' time.
+        let passwords = Arc::new(PasswordPool::weak());
+        options.passwords = Arc::clone(&passwords);
         let keys = Arc::new(Keys::new(master).unwrap());
         let keyring = KeyLoader::new(node.clone(), &keys);
         let keyring_watch = tokio::spawn(async move { keyring.watch().await }).abort_handle();
@@ -253,7 +258,7 @@ impl Site {
         let address = listener.local_addr().unwrap().to_string();
         let serving = firstcome_api::serve(listener, router, options, std::future::pending());
         let serving = tokio::spawn(serving).abort_handle();
-        Self { node, keys, address, dir, keyring_watch, workers, serving }
+        Self { passwords, node, keys, address, dir, keyring_watch, workers, serving }
     }
 
     /// `host:port` of the REST API.

@@ -16,10 +16,9 @@ use crate::site::Site;
 const EMAIL: &str = "kim@example.com";
 
 async fn shop(limits: RateLimits) -> (Site, Arc<PasswordPool>) {
-    let passwords = Arc::default();
-    let options = ApiOptions { limits, passwords, ..ApiOptions::default() };
-    let passwords = Arc::clone(&options.passwords);
-    (Site::start_with(options).await, passwords)
+    let site = Site::start_with(ApiOptions { limits, ..ApiOptions::default() }).await;
+    let passwords = Arc::clone(&site.passwords);
+    (site, passwords)
 }
 
 /// Returns limits that allow `requests` authentication requests a day, also from loopback, so that

@@ -64,6 +64,8 @@ pub struct Verified {
 #[derive(Debug)]
 pub struct PasswordPool {
     size: usize,
+    /// The memory that a new hash takes, in KiB.
+    memory_kib: u32,
     /// One permit for each password that is being hashed or waiting.
     places: Arc<Semaphore>,
     /// One permit for each password that is being hashed.
@@ -81,9 +83,15 @@ impl Default for PasswordPool {
 }
 
 impl PasswordPool {
+    /// Creates a pool whose hashes cost almost nothing, and so protect nothing. Only tests use it.
+    pub fn weak() -> Self {
+        Self { memory_kib: Params::MIN_M_COST, ..Self::default() }
+    }
+
     fn with_slots(slots: usize) -> Self {
         Self {
             size: slots,
+            memory_kib: MEMORY_KIB,
             places: Arc::new(Semaphore::new(slots + QUEUE)),
             slots: Arc::new(Semaphore::new(slots)),
             retries: Mutex::default(),
@@ -109,7 +117,10 @@ impl PasswordPool {
         &self,
         password: impl AsRef<str> + Send + 'static,
     ) -> Result<String, HashError> {
-        self.run(move || hash(password.as_ref())).await?.map_err(|failed| internal(&failed))
+        let memory_kib = self.memory_kib;
+        self.run(move || hash(password.as_ref(), memory_kib))
+            .await?
+            .map_err(|failed| internal(&failed))
     }
 
     /// Verifies a password against a PHC string, or, if there is none, against a dummy hash, so
@@ -119,7 +130,8 @@ impl PasswordPool {
         password: impl AsRef<str> + Send + 'static,
         phc: Option<String>,
     ) -> Result<Verified, HashError> {
-        self.run(move || verify(password.as_ref(), phc.as_deref()))
+        let memory_kib = self.memory_kib;
+        self.run(move || verify(password.as_ref(), phc.as_deref(), memory_kib))
             .await?
             .map_err(|bad| internal(&bad))
     }
@@ -172,24 +184,28 @@ fn internal(error: &impl fmt::Display) -> HashError {
     HashError::Failed
 }
 
-fn argon2() -> Result<Argon2<'static>, password_hash::Error> {
-    let params = Params::new(MEMORY_KIB, PASSES, LANES, Some(HASH_BYTES))?;
+fn argon2(memory_kib: u32) -> Result<Argon2<'static>, password_hash::Error> {
+    let params = Params::new(memory_kib, PASSES, LANES, Some(HASH_BYTES))?;
     Ok(Argon2::new(Algorithm::Argon2id, Version::V0x13, params))
 }
 
-fn hash(password: &str) -> Result<String, password_hash::Error> {
+fn hash(password: &str, memory_kib: u32) -> Result<String, password_hash::Error> {
     let mut salt = [0; SALT_BYTES];
     let drawn = rand::rngs::SysRng.try_fill_bytes(&mut salt);
     drawn.map_err(|_| password_hash::Error::RngFailure)?;
-    Ok(argon2()?.hash_password_with_salt(password.as_bytes(), &salt)?.to_string())
+    Ok(argon2(memory_kib)?.hash_password_with_salt(password.as_bytes(), &salt)?.to_string())
 }
 
-fn verify(password: &str, phc: Option<&str>) -> Result<Verified, password_hash::Error> {
+fn verify(
+    password: &str,
+    phc: Option<&str>,
+    memory_kib: u32,
+) -> Result<Verified, password_hash::Error> {
     let found = PasswordHash::new(phc.unwrap_or(DUMMY))?;
     if found.hash.is_none() {
         return Err(password_hash::Error::EncodingInvalid);
     }
-    let argon2 = argon2()?;
+    let argon2 = argon2(memory_kib)?;
     let is_same = match argon2.verify_password(password.as_bytes(), &found) {
         Ok(()) => true,
         Err(password_hash::Error::PasswordInvalid) => false,
@@ -199,7 +215,7 @@ fn verify(password: &str, phc: Option<&str>) -> Result<Verified, password_hash::
         && found.version == Some(Version::V0x13.into())
         && Params::try_from(&found)? == *argon2.params();
     let ok = phc.is_some() && is_same;
-    let rehashed = (ok && !is_current).then(|| hash(password)).transpose()?;
+    let rehashed = (ok && !is_current).then(|| hash(password, memory_kib)).transpose()?;
     Ok(Verified { ok, rehashed })
 }
 
@@ -215,7 +231,7 @@ mod tests {
     }
 
     fn verified(text: &str, phc: &str) -> Verified {
-        verify(&password(text), Some(phc)).unwrap()
+        verify(&password(text), Some(phc), MEMORY_KIB).unwrap()
     }
 
     const CURRENT: Verified = Verified { ok: true, rehashed: None };
@@ -239,7 +255,7 @@ mod tests {
     #[tokio::test]
     async fn verifying_without_an_account_costs_as_much_as_a_real_hash_and_always_fails() {
         let dummy = PasswordHash::new(DUMMY).unwrap();
-        let made = hash(&password("vXq9-kfz")).unwrap();
+        let made = hash(&password("vXq9-kfz"), MEMORY_KIB).unwrap();
         let made = PasswordHash::new(&made).unwrap();
         assert_eq!(Params::try_from(&dummy).unwrap(), Params::try_from(&made).unwrap());
         assert_eq!((dummy.algorithm, dummy.version), (made.algorithm, made.version));
@@ -271,7 +287,10 @@ mod tests {
             assert_eq!(verified("vXq9-kfz", &rehashed), CURRENT, "{phc}");
             assert_eq!(verified("vXq9-kfy", &phc), WRONG, "{phc}");
         }
-        assert_eq!(verified("vXq9-kfz", &hash(&password("vXq9-kfz")).unwrap()), CURRENT);
+        assert_eq!(
+            verified("vXq9-kfz", &hash(&password("vXq9-kfz"), MEMORY_KIB).unwrap()),
+            CURRENT
+        );
     }
 
     #[tokio::test]
