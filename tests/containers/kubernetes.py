@@ -1,7 +1,7 @@
 #!/usr/bin/env python3
 """The Kubernetes manifests and the commands of deploy/README.md, under Kubernetes' real controllers.
 
-    sudo tests/containers/kubernetes.py PROGRAM PREVIOUS_PROGRAM PREVIOUS_COMMIT [trial | production]
+    sudo tests/containers/kubernetes.py PROGRAM PREVIOUS_PROGRAM PREVIOUS_COMMIT [trial | production | unfinalized]
 
 Needs etcd, kube-apiserver, kube-controller-manager and kubectl. All of it runs in private namespaces.
 """
@@ -12,6 +12,7 @@ import re
 import shutil
 import signal
 import sys
+import tarfile
 import tempfile
 import time
 from pathlib import Path
@@ -23,6 +24,8 @@ from traffic import Buyer, start_ingress
 
 PROGRAM, PREVIOUS = (os.path.realpath(it) for it in sys.argv[1:3])
 PREVIOUS_COMMIT = sys.argv[3]
+# Each release adds a fixture, so the last one has the previous release's feature level.
+FLOOR = max(int(it.name.removeprefix("level-")) for it in ROOT.glob("tests/fixtures/level-[0-9]*") if it.name[6:].isdigit())
 WAIT_MAX_SECONDS = 5
 ROLLED_OUT = "kubectl rollout status statefulset/firstcome"
 
@@ -126,9 +129,17 @@ def with_buyer(case):
     return run
 
 
-def the_previous_release_forms_a_shop(shop):
+def write_previous_manifest(shop):
     manifest = shell(f"git -c safe.directory='*' show {PREVIOUS_COMMIT}:deploy/kubernetes/firstcome.yaml", cwd=ROOT)
     (shop.here / "previous.yaml").write_text(manifest.replace("image: firstcome", "image: firstcome:previous"))
+
+
+def feature_level(shop):
+    return json.loads(shop.admin("firstcome upgrade status --json"))["feature_level"]
+
+
+def the_previous_release_forms_a_shop(shop):
+    write_previous_manifest(shop)
     shop.run(f"kubectl apply -f previous.yaml && {ROLLED_OUT}")
     shop.until_whole(3)
 
@@ -137,9 +148,9 @@ def the_previous_release_forms_a_shop(shop):
 def the_new_manifest_is_applied_over_it_and_finalized(shop):
     shop.run(manual("A trial shop")[0])
     shop.until_whole(3)
-    status = json.loads(shop.admin("firstcome upgrade status --json"))
+    level = feature_level(shop)
     shop.admin("firstcome upgrade finalize --yes")
-    assert json.loads(shop.admin("firstcome upgrade status --json"))["feature_level"] > status["feature_level"]
+    assert feature_level(shop) > level
 
 
 @with_buyer
@@ -246,6 +257,32 @@ def the_shop_is_restored_from_that_survivor(shop):
     restore_and_reopen(shop)
 
 
+def the_previous_release_runs_a_shop_that_it_has_not_finalized(shop):
+    """Restores a backup of the release before it, which keeps its feature level."""
+    shop.remove()
+    with tarfile.open(ROOT / f"tests/fixtures/level-{FLOOR - 1}/shop.tar.gz") as fixture:
+        for name, target in [("master.key", "master.key"), ("empty.backup", "shop.backup")]:
+            [member] = [it for it in fixture if Path(it.name).name == name]
+            (shop.here / target).write_bytes(fixture.extractfile(member).read())
+    write_previous_manifest(shop)
+    shop.run("""
+        kubectl delete secret firstcome-master-key
+        kubectl create secret generic firstcome-master-key --from-file=master.key
+        kubectl apply -f previous.yaml
+    """)
+    shop.run(manual("Restore a backup")[2])
+    shop.until_whole(3)
+    shop.admin("firstcome reopen --yes")
+    assert feature_level(shop) == FLOOR - 1
+
+
+@with_buyer
+def a_rollout_raises_it_to_the_floor(shop):
+    shop.run(manual("A trial shop")[0])
+    shop.until_whole(3)
+    assert feature_level(shop) == FLOOR
+
+
 CASES = {
     "trial": [
         the_previous_release_forms_a_shop,
@@ -262,6 +299,10 @@ CASES = {
         a_backup_is_restored_into_new_pods,
         two_empty_pods_beside_a_survivor_form_no_shop,
         the_shop_is_restored_from_that_survivor,
+    ],
+    "unfinalized": [
+        the_previous_release_runs_a_shop_that_it_has_not_finalized,
+        a_rollout_raises_it_to_the_floor,
     ],
 }
 
