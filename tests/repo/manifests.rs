@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use crate::files::{files, read};
+use crate::files::{files, read, root};
 
 /// The fault build must be requested by name: no dependency and no default feature may enable it,
 /// in any manifest.
@@ -86,7 +86,11 @@ fn every_debug_assertion_is_checked_in_the_tests() {
     let profiles = read("Cargo.toml");
     let mut checked = 0;
     for manifest in files("", &["Cargo.toml"]) {
-        let sources = files(&manifest.with_file_name("src").to_string_lossy(), &[".rs"]);
+        let folder = manifest.with_file_name("src");
+        if !root().join(&folder).is_dir() {
+            continue;
+        }
+        let sources = files(&folder.to_string_lossy(), &[".rs"]);
         if !sources
             .iter()
             .any(|it| ["debug_assert!", "debug_assert_"].iter().any(|word| read(it).contains(word)))

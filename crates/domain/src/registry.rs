@@ -377,7 +377,7 @@ pub fn index_rows<R: Row>(row: &R) -> Vec<IndexRow> {
     if let Some(at) = row.due_at() {
         let id = Key::of(&row.key()).decode::<u128>();
         let id = id.expect("`timers!` has every kind with due times, and checks its key");
-        debug_assert!(DueRow::of(R::TABLE, id).is_some(), "{} is not in `timers!`", R::NAME);
+        assert!(DueRow::of(R::TABLE, id).is_some(), "{} is not in `timers!`", R::NAME);
         rows.add::<Due>((at, R::TABLE.0, id));
     }
     rows.0
