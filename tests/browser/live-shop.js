@@ -170,6 +170,14 @@ async function failedStartIsRolledBack(world) {
   assert.equal((await ask(world, first, OLD, "/readyz")).status, 200);
 }
 
+async function allHostsGoForwardAndBack({ hosts }) {
+  for (const host of hosts) await host.run(UPGRADE);
+  for (const host of hosts) {
+    await host.run("/usr/local/lib/firstcome/previous/firstcome upgrade install --allow-downgrade");
+    await host.run("cmp /root/build/firstcome /usr/local/bin/firstcome");
+  }
+}
+
 async function oneCommandOnEachHostUpgrades(world) {
   const [first, second, third] = world.hosts;
   assert.match(await first.run(UPGRADE), /n1 now runs .* Next, run this command on n2, and then on n3/);
@@ -364,7 +372,7 @@ enterNamespaces();
 run(async () => {
   const world = { hosts: await startHosts(), pebble: await startPebble(90 * 86_400), proxy: await startAuthorityProxy(), relay: await startRelay() };
   await startOtherServer(world.hosts[0]);
-  const upgrade = [previousReleaseSetsUp, refusedUpgradesChangeNothing, failedStartIsRolledBack, oneCommandOnEachHostUpgrades];
+  const upgrade = [previousReleaseSetsUp, refusedUpgradesChangeNothing, failedStartIsRolledBack, allHostsGoForwardAndBack, oneCommandOnEachHostUpgrades];
   const changes = [oneCommandRenames, authorityRefuses, wrongRecordIsMailed, hostLeavesAndJoinsAgain, longWaitIsObeyed];
   try {
     for (const step of [...upgrade, ...changes, buyersNoticedNothing, singleHost]) {
