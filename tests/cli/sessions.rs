@@ -448,7 +448,7 @@ fn user_management_commands_send_the_expected_api_requests() {
     let user = || {
         json!({"object": "user", "id": "usr_2", "role": "admin", "status": "active",
         "email": "a***@e***.com", "created_at": "2026-11-22T01:00:00.000Z",
-        "version": 7, "revision": 9})
+        "second_factor": false, "version": 7, "revision": 9})
     };
     let node = StandIn::start(move |asked| match asked.line.as_str() {
         line if line.starts_with("GET /v1/admin/users?") => {

@@ -251,7 +251,8 @@ async fn sign_up_without_mailbox(site: &Site, email: &str) -> UserId {
     let id = UserId::new(2);
     let proof = hash_of(&verified(site, email).await);
     let email = EmailAddress::parse(email).unwrap();
-    let (_, index) = email_indexes(&site.keys.ring().unwrap().own, &email).next().unwrap();
+    let ring = eventually(async || site.keys.ring().ok_or("no keyring yet".to_owned())).await;
+    let (_, index) = email_indexes(&ring.own, &email).next().unwrap();
     let key = DataKey::draw(&site.keys, id).unwrap();
     let profile = Profile { name: "Ann".to_owned(), phone: String::new() };
     let account = seal(&site.keys, &key, (&email, index), &profile, "", Language::English).unwrap();

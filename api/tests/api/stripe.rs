@@ -112,7 +112,8 @@ async fn a_payment_is_captured_only_after_the_browser_has_authorized_it() {
     stripe.fails(Operation::Confirm, 1, Fault::Decline);
     let problem = confirm(&site, &payment, "b").await.is_problem(402, "payment_declined");
     assert_eq!(problem["decline_code"], "expired_card");
-    assert_eq!(confirm(&site, &payment, "c").await.is(200)["attempts"], 3);
+    // The attempt that the browser had not authorized does not count.
+    assert_eq!(confirm(&site, &payment, "c").await.is(200)["attempts"], 2);
 }
 
 /// Stripe replays a failure for the same key, so only a look-up tells what happened.

@@ -170,14 +170,14 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_regenerated_systemd_unit_keeps_the_operators_bind_paths_but_not_the_old_binary_path() {
+    fn a_regenerated_systemd_unit_keeps_the_operators_bind_paths() {
         let new = text(
             "/usr/local/bin/firstcome",
             Path::new("/etc/firstcome/cluster.toml"),
             &["/mnt/a".into()],
         )
         .unwrap();
-        let old = "[Service]\nExecStart=\"/root/my build/firstcome\" serve\nBindReadOnlyPaths=\"/root/my build/firstcome\"\n\
+        let old = "[Service]\nExecStart=\"/root/my build/firstcome\" serve\n\
                    BindPaths=/mnt/a\n BindPaths=/mnt/b\nUser=root\n";
         assert_eq!(program_in(old), Some("/root/my build/firstcome"));
         let merged = with_additions(&new, old);

@@ -31,13 +31,13 @@ fn send(books: &mut impl Books, line: &str, body: &str) -> Value {
 
 /// Pays an intent in Stripe's form, and returns its id.
 fn authorize(stripe: &mut Stripe, intent: &Value) -> String {
-    let form = json!({"client_key": stripe::CLIENT_KEY, "client_secret": intent["client_secret"]});
+    let form = json!({"order_name": "Lamp", "client_key": stripe::CLIENT_KEY, "client_secret": intent["client_secret"]});
     stripe.enter_card(&serde_json::from_value(form).unwrap(), 500).unwrap().0
 }
 
 /// Pays in Toss's form. Returns the payment key and the body that confirms the payment.
 fn authenticate(toss: &mut Toss, order_id: &str) -> (String, String) {
-    let form = json!({"client_key": toss::CLIENT_KEY, "provider_order_id": order_id});
+    let form = json!({"order_name": "Lamp", "client_key": toss::CLIENT_KEY, "provider_order_id": order_id});
     let (key, _) = toss.enter_card(&serde_json::from_value(form).unwrap(), 500).unwrap();
     let body = json!({"paymentKey": key, "orderId": order_id, "amount": 500});
     (key, body.to_string())

@@ -4,6 +4,7 @@ use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, AtomicUsize, Ordering};
 
 use firstcome_domain::command::Tick;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Command, Millis, Outcome};
 use firstcome_raft::{Application, EarlyAnswer, Node, Options};
 use firstcome_storage::query::ReadView;
@@ -46,6 +47,7 @@ async fn the_leader_proposes_each_step_of_a_background_task_exactly_once() {
     let folder = tempfile::tempdir().expect("a temporary folder");
     let mut options = Options::new("n1", folder.path().join("n1"));
     options.bootstrap = true;
+    options.levels = Level::FIRST..=Level::KNOWN;
     let work = ThreeSteps::default();
     let node = Node::start(options, work.clone()).await.expect("a node");
     eventually("a leader", || async { node.linearize().await.ok() }).await;

@@ -59,7 +59,7 @@ fn a_directory_that_is_behind_its_bucket_sells_nothing_but_gives_status_a_login_
     let mut shop = bucket.unpack();
     shop.launch(&[ANY_PORT, "--data-dir=outdated"]);
     shop.until_alarm("stale_data");
-    until("the level is raised", || (shop.level() == FLOOR).then_some(()));
+    shop.until_ready();
     shop.does_not_sell();
 
     shop.run("cluster status");
@@ -67,6 +67,7 @@ fn a_directory_that_is_behind_its_bucket_sells_nothing_but_gives_status_a_login_
     shop.send(Request::post("/v1/auth/login", &login));
     shop.run("backup save stale.backup");
     shop.run("backup verify stale.backup");
+    assert_eq!(shop.level(), FLOOR - 1, "a raise would run the timers of outdated data");
     shop.stop();
     assert_eq!(bucket.writes(), 0);
 }
