@@ -42,8 +42,6 @@ pub(crate) struct Health {
     pub(crate) repair: Mutex<Option<String>>,
     /// Why this learner is meant to become a voter, if it is. See [`crate::membership::promotion`].
     awaited_vote: Mutex<Option<AwaitedVote>>,
-    /// For whom the raise to the floor waits. See [`crate::membership::floor`].
-    pub(crate) raise_waits_for: Mutex<Option<String>>,
     pub(crate) settings: Mutex<BTreeMap<String, String>>,
     pub(crate) notes: Mutex<ApplicationStatus>,
 }

@@ -7,6 +7,7 @@ use super::Core;
 use super::health::AwaitedVote;
 use super::progress::Indexes;
 use crate::interface::mode::{Activity, Mode};
+use crate::interface::status::BELOW_FLOOR;
 use crate::interface::vitals::Vitals;
 
 /// A node counts as lagging when it has this many committed entries left to apply.
@@ -78,12 +79,11 @@ impl Core {
             Mode::Lagging => &format!("{} decided entries are not applied yet", self.unapplied()),
             Mode::CatchingUp => "it has not caught up with the leader yet",
             Mode::Forming => "a new cluster starts once all its nodes answer",
-            Mode::BelowFloor => &format!(
-                "the shop is at feature level {}, and this release sells only from level {} on{}",
-                self.state.level().0,
-                self.options.levels.start().0,
-                self.health.raise_waits_for.lock().as_ref().map_or_default(|it| format!(": {it}")),
-            ),
+            Mode::BelowFloor => {
+                let why = self.health.conditions().remove(BELOW_FLOOR);
+                return why
+                    .unwrap_or_else(|| "the shop's feature level is being raised".to_owned());
+            }
             Mode::Repairing if self.health.awaited_vote() == Some(AwaitedVote::First) => {
                 "it is not a voter yet"
             }

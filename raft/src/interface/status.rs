@@ -61,6 +61,8 @@ pub const CLONED: &str = "cloned";
 /// member of its cluster, but has a Raft log of its own. That log belongs to another shop, or to this
 /// one before or after a restore or recovery.
 pub const SECOND_SHOP: &str = "second_shop";
+/// The condition of a node that waits for other members before it raises the shop to the floor.
+pub const BELOW_FLOOR: &str = "below_floor";
 
 /// The name of the fault of a member that has stopped taking part in Raft, because its data is damaged
 /// or out of date.

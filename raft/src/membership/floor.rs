@@ -21,7 +21,7 @@ use futures_util::future::join_all;
 use crate::core::Core;
 use crate::format::types::StoredMembership;
 use crate::interface::mode::{Activity, Mode};
-use crate::interface::status::NodeReport;
+use crate::interface::status::{BELOW_FLOOR, NodeReport};
 use crate::membership::admin;
 use crate::monitor::report;
 use crate::read_index;
@@ -41,6 +41,7 @@ pub(crate) async fn run(core: Arc<Core>) {
         }
         tokio::time::sleep(PERIOD).await;
     }
+    core.health.set_condition(BELOW_FLOOR, None);
 }
 
 async fn try_to_raise(core: &Arc<Core>) {
@@ -54,16 +55,16 @@ async fn try_to_raise(core: &Arc<Core>) {
         reports.iter().filter(|(_, it)| Level(it.level_max) < floor).map(|(id, _)| *id).collect();
     if !older.is_empty() {
         let names = names(&members, &older);
-        wait_for(core, Some(format!("it waits for {names} to be upgraded or removed")));
+        wait_for(core, &format!("{names} to be upgraded or removed"));
         hand_over(core, &members, &older).await;
         return;
     }
     if !is_majority(&members, &reports) {
         let silent: Vec<u64> = members.voter_ids().filter(|id| !reports.contains_key(id)).collect();
-        wait_for(core, Some(format!("it waits for {} to answer", names(&members, &silent))));
+        wait_for(core, &format!("{} to answer", names(&members, &silent)));
         return;
     }
-    wait_for(core, None);
+    core.health.set_condition(BELOW_FLOOR, None);
 
     // A linearizable read shows whether the cluster is really below the floor, or only this node.
     if !is_proposer(core, &reports) || read_index::linearize(core).await.is_err() {
@@ -112,11 +113,15 @@ fn names(members: &StoredMembership, ids: &[u64]) -> String {
     nodes.map(|node| node.name.as_str()).collect::<Vec<_>>().join(" and ")
 }
 
-/// Records for whom the raise waits, and logs each change of that.
-fn wait_for(core: &Core, whom: Option<String>) {
-    let is_news = whom.is_some() && whom != *core.health.raise_waits_for.lock();
-    *core.health.raise_waits_for.lock() = whom;
-    if is_news {
-        tracing::warn!("{}", core.describe(Mode::BelowFloor));
+/// Says for whom the raise waits, in `/readyz` and the alarms, and in the log if that is news.
+fn wait_for(core: &Core, whom: &str) {
+    let why = format!(
+        "the shop is at feature level {}, and this release sells only from level {} on: it waits for {whom}",
+        core.state.level().0,
+        core.options.levels.start().0,
+    );
+    if core.health.conditions().get(BELOW_FLOOR) != Some(&why) {
+        tracing::warn!("{why}");
+        core.health.set_condition(BELOW_FLOOR, Some(why));
     }
 }

@@ -19,6 +19,9 @@ use super::frame::Frame;
 use super::incompatible::Incompatibility;
 use crate::network::protocol::PROTOCOL;
 
+const ADVICE: &str = "stop all nodes, and start them with the later release: see `firstcome manual \
+                      operate/upgrade#from-an-older-release`";
+
 /// A node's software release, and the range of peer protocol versions that it supports.
 #[derive(Clone, PartialEq, Eq, Debug)]
 pub(crate) struct PeerVersion {
@@ -69,7 +72,9 @@ impl<T> Handshake<T> {
         let own = PeerVersion::own();
         let version = self.version;
         self.value.ok_or_else(|| {
-            Incompatibility::Release(format!("the peer is {version}, but this node is {own}"))
+            Incompatibility::Release(format!(
+                "the peer is {version}, but this node is {own}; {ADVICE}"
+            ))
         })
     }
 
@@ -147,7 +152,7 @@ mod tests {
         let own = codec::RELEASE;
         let expected = format!(
             "the peer is release 7.8.9 (peer protocol 9), but this node is release {own} (peer \
-             protocol 4)"
+             protocol 4); {ADVICE}"
         );
         assert_eq!(why.to_string(), expected);
     }

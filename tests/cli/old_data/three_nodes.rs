@@ -41,6 +41,9 @@ fn without_the_old_leader_one_node_waits_at_its_level_and_two_sell() {
     cluster.launch(BEHIND);
     let shop = &cluster.shop;
     shop.until_alarm("no_quorum");
+    shop.until_alarm("version_skew");
+    let alarms = shop.get("/v1/cluster/alarms").to_string();
+    assert!(alarms.contains("it waits for n1 and n2 to answer"), "{alarms}");
     shop.does_not_sell();
     assert!(!shop.is_ready());
     assert_eq!(shop.level(), OLD_LEVEL);

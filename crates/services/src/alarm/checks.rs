@@ -8,9 +8,10 @@ use std::time::Duration;
 
 use firstcome_api_types::rfc3339;
 use firstcome_domain::Millis;
+use firstcome_domain::kernel::version::Level;
 use firstcome_raft::status::{
-    CLOCK_UNDECIDED, CLONED, COMMAND_SKIPPED, DATA_CONFLICT, DATA_DAMAGED, REPAIRING, SECOND_SHOP,
-    STALE_DATA,
+    BELOW_FLOOR, CLOCK_UNDECIDED, CLONED, COMMAND_SKIPPED, DATA_CONFLICT, DATA_DAMAGED, REPAIRING,
+    SECOND_SHOP, STALE_DATA,
 };
 use firstcome_raft::{CertificateUsage, ClusterStatus, Member, NodeReport};
 use firstcome_storage::query::ReadView;
@@ -588,11 +589,19 @@ pub(super) const CHECKS: &[Check] = &[
     },
     Check {
         name: "version_skew",
+        cause: "The shop's feature level is too old for this release to sell",
+        test: Test::Condition(BELOW_FLOOR),
+        remedy: "Run this release on a majority of the nodes, and stop those of older releases. The level then rises by itself, which cannot be undone",
+        page: "/manual/operate/upgrade#from-an-older-release",
+        mail_after: UPGRADE_TIME,
+    },
+    Check {
+        name: "version_skew",
         cause: "All members run the new release, but the upgrade is not finalized",
         test: Test::Cluster(|cluster, _| {
             let first = reports(cluster).next()?;
             let is_alike = reports(cluster).all(|other| other.release == first.release);
-            if is_alike && first.level_max > cluster.level {
+            if is_alike && (Level::FLOOR.0..first.level_max).contains(&cluster.level) {
                 Some(format!("the upgrade to {} is not finalized", first.release))
             } else {
                 None
