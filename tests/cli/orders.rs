@@ -265,6 +265,7 @@ fn cli_commands_take_a_reservation_through_confirmation_payment_packing_and_deli
         shop.exits(0, &format!("order {verb} {id}"));
         assert_eq!(is_packed(), expected, "{verb}");
     }
+    assert!(shop.exits(0, &format!("order pack {id}")).contains("already being packed"));
     assert_eq!(shop.field(&format!("order cancel {order} --request"), "status"), "paid");
     let rejected = shop.json(&format!("order reject-cancellation {order} --reason gone"));
     assert_eq!(rejected["cancellation_request"]["decision"]["reason"], "gone");

@@ -137,6 +137,7 @@ fn after_a_restore_leftover_units_of_an_ended_sale_cannot_be_ordered_until_the_s
     shop.ask("clock advance 2h");
     let buy = format!("order create --product {lamp}");
     shop.says(1, &buy, &["shop_closed"]);
+    shop.says(64, "alarm clear restored --yes", &["run `firstcome reopen`"]);
     shop.ask("reopen --yes");
     shop.ask(&buy);
 }

@@ -1,11 +1,12 @@
 //! `firstcome alarm ...`: lists and clears alarms.
 
+use clap::builder::PossibleValue;
 use firstcome_api_types::cluster::Alarm;
 use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_domain::Role;
 use firstcome_terminal::client::{Client, Remote, show};
-use firstcome_terminal::exit::Exit;
+use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::Format;
 use serde_json::Value;
 
@@ -16,8 +17,7 @@ use super::doctor::alarms;
 #[command(after_help = "\
 Examples:
   firstcome alarm list
-
-The alarm `restored` ends with `firstcome reopen`.")]
+  firstcome alarm clear test_clock")]
 pub(crate) struct Args {
     #[command(flatten)]
     remote: Remote,
@@ -32,7 +32,7 @@ enum Verb {
     /// End an alarm that does not end by itself.
     Clear {
         /// The alarm to clear. Other alarms end by themselves when their cause is gone.
-        #[arg(value_parser = ["test_clock", "refunds_waiting"])]
+        #[arg(value_parser = [PossibleValue::new("test_clock"), PossibleValue::new("refunds_waiting"), PossibleValue::new("restored").hide(true)])]
         name: String,
         #[command(flatten)]
         consent: Consent,
@@ -46,6 +46,10 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Clear { name, consent } if name == "test_clock" => {
             clear_test_clock(&client, &consent, format).await
+        }
+        Verb::Clear { name, .. } if name == "restored" => {
+            let message = "this alarm ends when you open the shop: run `firstcome reopen`";
+            Err(ExitError::new(Exit::Usage, message).into())
         }
         Verb::Clear { consent, .. } => release_refunds(&client, &consent, format).await,
         Verb::List => {

@@ -25,7 +25,7 @@ use firstcome_domain::stock::PoolId;
 use serde_json::Value;
 
 pub(super) use self::name::OrderName;
-use firstcome_terminal::client::{Client, Remote, show};
+use firstcome_terminal::client::{Client, Remote, print, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::{Format, object};
 use firstcome_terminal::parse;
@@ -502,7 +502,8 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     show(&client, call, format, object).await
 }
 
-/// Marks orders as being packed, with a batch that prints their slips, and says what it did with each.
+/// Marks orders as being packed, with a batch that prints their slips. Prints the ids of those orders,
+/// and a warning for each one that was skipped.
 async fn pack(client: &Client, ids: Vec<String>, format: Format) -> anyhow::Result<Exit> {
     let mut orders = Vec::new();
     for id in ids {
@@ -517,12 +518,23 @@ async fn pack(client: &Client, ids: Vec<String>, format: Format) -> anyhow::Resu
         include_packed: false,
         dry_run: false,
     };
-    let line = |result: &BatchResult| match &result.left_out {
-        Some(why) => format!("{} was skipped, so do not pack it: {why}\n", result.order_id),
-        None => format!("{} is being packed\n", result.order_id),
-    };
-    let lines = |done: &OrderBatchBody| done.results.iter().map(line).collect::<String>();
-    show(client, op::run_order_batch(&batch), format, lines).await
+    let response = client.send(op::run_order_batch(&batch)).await?;
+    if format.is_json() || !response.status.is_success() {
+        return print(&response, format, object);
+    }
+    for BatchResult { order_id, left_out, .. } in response.parse::<OrderBatchBody>()?.results {
+        match left_out.as_deref() {
+            None => crate::output::line(&order_id),
+            Some("being_packed") => {
+                crate::output::note(&format!("warning: {order_id} was already being packed"));
+            }
+            Some(code) => crate::output::note(&format!(
+                "warning: {order_id} was skipped, so do not pack it: it is not paid, has no parcel, is \
+                 not due yet or waits for a decision ({code})"
+            )),
+        }
+    }
+    Ok(Exit::Done)
 }
 
 /// Builds the request that extends an order's payment deadline, by `add` seconds or to `pay_by`.
