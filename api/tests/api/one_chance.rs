@@ -251,11 +251,13 @@ async fn sign_up_without_mailbox(site: &Site, email: &str) -> UserId {
     let id = UserId::new(2);
     let proof = hash_of(&verified(site, email).await);
     let email = EmailAddress::parse(email).unwrap();
-    let ring = eventually(async || site.keys.ring().ok_or("no keyring yet".to_owned())).await;
-    let (_, index) = email_indexes(&ring.own, &email).next().unwrap();
-    let key = DataKey::draw(&site.keys, id).unwrap();
+    let keyring = KeyLoader::new(site.node.clone(), &site.keys);
+    keyring.ensure().await.unwrap();
+    let keys = keyring.keys();
+    let (_, index) = email_indexes(&keys.ring().unwrap().own, &email).next().unwrap();
+    let key = DataKey::draw(&keys, id).unwrap();
     let profile = Profile { name: "Ann".to_owned(), phone: String::new() };
-    let account = seal(&site.keys, &key, (&email, index), &profile, "", Language::English).unwrap();
+    let account = seal(&keys, &key, (&email, index), &profile, "", Language::English).unwrap();
     let sign_up = UserSignUp {
         id,
         data_key: key.wrapped,
