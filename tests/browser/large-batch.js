@@ -11,7 +11,8 @@ const { complaints, logIn, visitor } = require("./visitor");
 // A busy machine should not cause elections of its own.
 const SETTINGS = 'raft.election_min = "1500ms"\nraft.election_max = "2500ms"\n';
 const ORDERS = 5000;
-const BATCH_PATIENCE_MS = 120_000;
+// An unoptimised build beside another browser can take over two minutes.
+const BATCH_PATIENCE_MS = 360_000;
 
 /** Orders every 50 ms until `work` has ended, and prints how long the orders took. */
 async function buyDuring(cluster, sale, tokens, what, work) {
