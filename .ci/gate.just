@@ -119,9 +119,10 @@ build-previous: compilers
     trap 'rm -rf "$clone"' EXIT
     git clone --quiet --shared --no-checkout . "$clone"
     git -C "$clone" checkout --quiet --detach "$previous_commit"
-    # With our profiles, which end both manifests, and with a test named, it shares our tests' dependencies.
+    # With our profiles, which end both manifests, our settings and a test named, it shares our tests' dependencies.
     sed -i '/^\[profile\./,$d' "$clone/Cargo.toml"
     sed -n '/^\[profile\./,$p' Cargo.toml >>"$clone/Cargo.toml"
+    cp .cargo/config.toml "$clone/.cargo"
     cd "$clone"
     # The wrapper makes cargo cache its crates apart from ours, which it would otherwise mistake them for.
     RUSTC_WORKSPACE_WRAPPER=env idle cargo build --workspace --locked --target-dir "$target" --bin firstcome --test repo

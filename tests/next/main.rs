@@ -14,7 +14,7 @@ use serde_json::json;
 use crate::support::cluster::{Cluster, one_unit, until};
 use crate::support::http::{Request, Response};
 use crate::support::process::{OWN, code, program, stderr, stdout};
-use firstcome_domain::kernel::version::RELEASE;
+use firstcome_domain::kernel::version::{Level, RELEASE};
 
 const LONG_AGO: &str = "2026-01-01T00:00:00Z";
 
@@ -98,7 +98,10 @@ impl Shop {
     fn refuses_notes(&self, order: &str) {
         let refused = self.note(NEXT, order);
         assert_eq!((refused.status, refused.text("code")), (409, "feature_unavailable"));
-        assert_eq!((&refused.body["level"], &refused.body["early"]), (&json!(8), &json!(true)));
+        assert_eq!(
+            (&refused.body["level"], &refused.body["early"]),
+            (&json!(Level::KNOWN.0), &json!(true))
+        );
         assert_eq!(self.note(PLAIN[0], order).text("code"), "not_found");
     }
 
@@ -145,7 +148,7 @@ fn a_new_cluster_of_the_next_release_supports_its_new_features_without_an_upgrad
 fn a_mixed_release_cluster_stays_consistent_and_old_nodes_exit_when_the_feature_level_is_raised() {
     let plain = plain();
     // The node with the next release bootstraps the cluster and is its first leader. It must keep
-    // the feature level at 7, which the other nodes support.
+    // the feature level at the one that the other nodes support.
     let mut shop = Shop::new(Cluster::start_programs([OWN, &plain, &plain], &[]));
     let all = [PLAIN[0], PLAIN[1], NEXT];
 
@@ -170,7 +173,8 @@ fn a_mixed_release_cluster_stays_consistent_and_old_nodes_exit_when_the_feature_
 
     // Raising the feature level too early makes the nodes that do not support it exit.
     shop.lead(NEXT);
-    let raise = Request::post("/v1/cluster/feature-levels", r#"{"to":8}"#).by(&shop.cluster.admin);
+    let to = json!({"to": Level::KNOWN.0}).to_string();
+    let raise = Request::post("/v1/cluster/feature-levels", &to).by(&shop.cluster.admin);
     // The response may be lost, because a majority of the nodes exits.
     drop(raise.send(shop.cluster.api(NEXT)));
     for at in PLAIN {
@@ -223,12 +227,22 @@ fn an_upgrade_can_be_rolled_back_until_it_is_finalized() {
     let finalize = Request::post("/v1/cluster/upgrade/finalizations", "{}").by(&shop.cluster.admin);
     assert_eq!(shop.ask(0, finalize).text("code"), "cluster_change_rejected");
     roll(&mut shop, &[2], OWN);
-    says(&shop, "upgrade finalize --dry-run", 0, "feature level 7\nready");
+    says(
+        &shop,
+        "upgrade finalize --dry-run",
+        0,
+        &format!("feature level {}\nready", Level::NEWEST.0),
+    );
 
     roll(&mut shop, &[0, 1, 2], &plain);
     roll(&mut shop, &[0, 1, 2], OWN);
     for _twice in 0..2 {
-        says(&shop, "upgrade finalize", 0, "feature level 8\nnothing left");
+        says(
+            &shop,
+            "upgrade finalize",
+            0,
+            &format!("feature level {}\nnothing left", Level::KNOWN.0),
+        );
     }
     assert_eq!(shop.note(1, &shop.buy_through(&[0, 1])[0]).status, 201);
     shop.agree();
