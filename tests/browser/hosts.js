@@ -4,6 +4,7 @@
 //   hosts [SCREENSHOTS]
 
 const assert = require("node:assert/strict");
+const { setTimeout: pause } = require("node:timers/promises");
 const fs = require("node:fs");
 const { ADMIN, PASSWORD, PHONE, run, until } = require("./cluster");
 const { codeIn, startRelay } = require("./mail");
@@ -163,6 +164,8 @@ async function renewalUnderLoad({ hosts, pebble }) {
       assert.equal(status, 200, body);
       seen.get(host).add(serialNumber);
       requests++;
+      // Two of these loops stay below a host's limit of 50 reads a second.
+      await pause(50);
     }
   };
   const renew = async () => {
