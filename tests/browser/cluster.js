@@ -137,7 +137,7 @@ class Cluster {
     const price = { amount: 89_000, currency: "KRW" };
     const { id } = await this.api("POST admin/products", { name: title, price, stock: units + 20, no_shipping: true, ...product });
     const now = { opens_at: new Date().toISOString(), allow_past: true };
-    const made = await this.api("POST admin/sales", { product_id: id, title, units, per_customer_limit: 1, ...now, ...sale });
+    const made = await this.api("POST admin/sales", { product_id: id, title, units, per_customer_limit: 1, sale_only: false, ...now, ...sale });
     return this.api(`GET sales/${made.id}`);
   }
 

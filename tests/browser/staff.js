@@ -91,7 +91,7 @@ async function rolesKeysWebhooksAndSettings({ cluster, sessions, paths }) {
   await page.goto(`${paths.webhook}/edit`);
   await edit(page, { url: `${origin}/hooks` });
   await page.goto(`/console${paths.product}/edit`);
-  await edit(page, { price: "99000KRW" });
+  await edit(page, { price: "99000KRW", price_applies_to: "product" });
 
   await follow(page, "System settings");
   await edit(page, { pay_attempts: "4" });

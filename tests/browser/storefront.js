@@ -96,7 +96,7 @@ async function theShopGetsRealMaterial(world) {
     variants.push({ product_id: id, units: 2 });
   }
   const book = await cluster.api("POST admin/products", { name: "The book of trails", price: eur(2000), stock: 9, images: [wide], tax_basis_points: 700 });
-  const sale = await cluster.api("POST admin/sales", { product_id: shoe.id, title: name, variants, opens_at: tomorrow(), opening: { mode: "draw" } });
+  const sale = await cluster.api("POST admin/sales", { product_id: shoe.id, title: name, variants, opens_at: tomorrow(), opening: { mode: "draw" }, sale_only: false });
   const other = await cluster.sale("Fjord", 5, {}, { price: eur(9900), images: [square], no_shipping: false });
   world.paths = { shoe: `/products/${shoe.id}`, book: `/products/${book.id}`, draw: `/sales/${sale.id}`, sale: `/sales/${other.id}` };
 }

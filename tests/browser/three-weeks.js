@@ -331,10 +331,6 @@ async function eachRoundOfAPreOrderKeepsItsDay(world) {
 
   await openNextDrop(page, first);
   await page.fill("[name=units]", "5");
-  await press(page, "Publish the drop");
-  await sees(page, "Enter a date, or else choose “In stock”");
-  await page.locator("[name=in_stock]").scrollIntoViewIfNeeded();
-  await see(page, "date-or-stock");
   await page.fill("[name=ships_from]", ROUNDS[1][0]);
   await opens(max, await publish(page), "Pre-order");
   await buy(world, max, false);

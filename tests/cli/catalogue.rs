@@ -45,7 +45,10 @@ fn an_order_from_a_sale_with_size_variants_shows_the_right_shipping_cost_and_tax
     let large = shop.field(&format!("{size} Size=47 --price 139"), "id");
     shop.exits(64, &format!("{size} Size=43 --option Size=44"));
     shop.exits(64, &format!("{size} Size=43 --tax 7"));
-    shows(&shop.exits(0, "product list"), "Runner 129.90EUR available (draft) (sale only) - 2");
+    shows(
+        &shop.exits(0, "product list"),
+        "Runner 129.90EUR to 139.00EUR available (draft) (sale only) - 2",
+    );
     let published = shop.exits(0, &format!("product update {runner} --draft false"));
     shows(&published, "Size: 42 RUN-42 129.90EUR available 10");
     shows(&published, &format!("{large} Size: 47 - 139.00EUR"));
@@ -80,7 +83,10 @@ fn a_sale_takes_the_currency_of_its_product_and_the_time_zone_of_the_shop() {
     let update = format!("sale update {}", text(&sale["id"]));
     shows(&shop.exits(0, &format!("{update} --price 9000")), "price 9000KRW");
     shows(&shop.exits(64, &format!("{update} --price 90.50")), "KRW has no decimals");
-    shows(&shop.exits(0, &format!("product update {lamp} --price 500")), "price 500KRW");
+    shows(
+        &shop.exits(0, &format!("product update {lamp} --price 500 --price-applies-to product")),
+        "price 500KRW",
+    );
     for (time, what) in [("2026-03-29T02:30", "skips"), ("2026-10-25T02:30", "repeats")] {
         let asked = shop.exits(64, &format!("{create} --opens-at {time}"));
         for part in [what, &format!("{time}:00+01:00"), &format!("{time}:00+02:00")] {

@@ -6,16 +6,26 @@ use crate::orders::{HOME, Shop};
 use crate::support::cluster::until;
 
 #[test]
-fn changing_a_product_price_lists_the_sales_that_keep_their_own_price() {
+fn a_price_that_an_open_sale_would_not_get_is_refused_until_staff_say_what_it_applies_to() {
     let shop = Shop::start();
-    let lamp = shop.field("product create --name Lamp --price 12.90EUR --stock 10", "id");
-    let create = format!("sale create --product {lamp} --units 1 --opens-at +1h");
-    let follows = shop.field(&format!("{create} --title Drop"), "id");
-    let own = shop.field(&format!("{create} --title Friends --price 9EUR"), "id");
-    let printed = shop.exits(0, &format!("product update {lamp} --price 129EUR"));
-    assert!(printed.contains(&format!("{own} (Friends) keeps its own price, 9.00")), "{printed}");
-    assert!(!printed.contains(&format!("{follows} (Drop) keeps")), "{printed}");
-    assert_eq!(shop.json(&format!("sale show {follows}"))["price"]["amount"], 12_900);
+    let lamp =
+        shop.field("product create --name Lamp --price 12.90EUR --stock 10 --sku LAMP", "id");
+    let sale = shop.field(
+        &format!("sale create --product {lamp} --title Drop --units 1 --opens-at now"),
+        "id",
+    );
+    let price = || shop.json(&format!("sale show {sale}"))["price"]["amount"].take();
+    shop.write("prices.csv", b"sku,price\nLAMP,69.00EUR\n");
+    for (change, amount) in [
+        (format!("product update {lamp} --price 129EUR"), 12_900),
+        ("import products prices.csv".to_owned(), 6_900),
+    ] {
+        let before = price();
+        assert!(shop.exits(1, &change).contains("applies"), "{change}");
+        assert_eq!(price(), before);
+        shop.exits(0, &format!("{change} --price-applies-to sales"));
+        assert_eq!(price(), amount);
+    }
 
     let until = |value: &str| {
         shop.json(&format!("product update {lamp} --cancel-until={value}"))["cancel_until"].clone()
@@ -216,39 +226,20 @@ fn a_paid_order_appears_in_the_customer_lookup_and_in_the_parcel_and_revenue_rep
 }
 
 #[test]
-fn sale_create_warns_about_risky_settings_and_the_safe_defaults_flag_avoids_the_warnings() {
+fn publishing_a_sale_stops_other_sales_of_its_product_unless_staff_choose_otherwise() {
     let shop = Shop::start();
-    let lamp = shop.field("product create --name Lamp --price 12.90EUR --stock 10", "id");
-    let draw = format!(
-        "sale create --product {lamp} --title Drop --opens-at +1h --opening draw --randomness local"
-    );
-    let printed = shop.exits(0, &format!("{draw} --units 1"));
-    assert!(
-        printed.contains("(draw_pay_time)") && printed.contains("(general_stock)"),
-        "{printed}"
-    );
-    let first = shop.json("sale list")["data"][0]["id"].as_str().expect("a sale").to_owned();
-    let printed = shop.exits(0, &format!("sale call-off {first} --reason Typo"));
-    assert!(printed.contains("anybody can buy them now"), "{printed}");
-
-    let sale =
-        shop.json(&format!("{draw} --units 30 --restock --safe-defaults --ships-from 2099-03-01"));
-    let facts = json!([
-        sale["pay_within_seconds"],
-        sale["warnings"],
-        sale["stock"]["available"],
-        sale["ships_from"]
-    ]);
-    assert_eq!(facts, json!([43_200, [], 30, "2099-03-01"]));
-    assert_eq!(shop.json(&format!("product show {lamp}"))["sale_only"], true);
-    let cap = shop.field("product create --name Cap --price 9EUR --stock 1", "id");
-    let draft = shop.field(
-        &format!("sale create --product {cap} --title Later --units 1 --opens-at now --draft"),
-        "id",
-    );
-    assert!(shop.exits(0, "sale list").contains("open (draft)"));
-    shop.exits(0, &format!("sale update {draft} --draft false --safe-defaults"));
-    assert_eq!(shop.json(&format!("product show {cap}"))["sale_only"], true);
+    let lamp = shop.lamp();
+    let is_sale_only = || shop.json(&format!("product show {lamp}"))["sale_only"].take();
+    let create = format!("sale create --product {lamp} --title Drop --units 1 --opens-at now");
+    assert!(shop.exits(1, &format!("{create} --opening draw")).contains("nobody could enter"));
+    shop.exits(0, &format!("order create --product {lamp} --address {HOME}"));
+    assert!(shop.exits(1, &create).contains("also sells outside sales"));
+    shop.exits(0, &format!("{create} --sale-only false"));
+    let draft = shop.field(&format!("{create} --draft"), "id");
+    assert!(shop.exits(0, "sale list").contains("scheduled (draft)"));
+    assert_eq!(is_sale_only(), false);
+    shop.exits(0, &format!("sale update {draft} --draft false --sale-only true"));
+    assert_eq!(is_sale_only(), true);
     let printed = shop.exits(0, "shop set payment_instructions=IBAN");
     assert!(printed.contains("settings set pay_within_seconds=432000"), "{printed}");
 }

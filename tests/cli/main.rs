@@ -55,6 +55,7 @@ mod repair_role;
 mod restore;
 mod retries;
 mod runbook;
+mod same_defaults;
 mod saved_files;
 mod second_factor;
 mod second_shop;

@@ -16,8 +16,8 @@ const OFFICE: &str = r#"{"recipient":"Kim","phone":"01012345678","line1":"Tehera
 /// A development node with a test clock and no beacon relays.
 pub(crate) struct Shop {
     _node: Running,
-    here: TempDir,
-    url: String,
+    pub(crate) here: TempDir,
+    pub(crate) url: String,
 }
 
 impl Shop {

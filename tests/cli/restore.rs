@@ -129,7 +129,9 @@ fn after_a_restore_leftover_units_of_an_ended_sale_cannot_be_ordered_until_the_s
     let mut shop = Shop::new();
     let lamp = shop.lamp();
     let window = "--opens-at +1s --closes-at +1h";
-    shop.ask(&format!("sale create --product {lamp} --title Drop --units 5 {window}"));
+    shop.ask(&format!(
+        "sale create --product {lamp} --title Drop --units 5 --sale-only false {window}"
+    ));
     shop.ask("backup save base");
     shop.lose_data();
     shop.says(0, "backup restore base", &["without --archive", "repeat every erasure"]);

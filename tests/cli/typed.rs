@@ -25,7 +25,9 @@ fn values_are_accepted_in_everyday_formats_and_assumed_units_or_zones_are_report
     assert_eq!(shop.json(&format!("product show {pasted}"))["stock"]["available"], 1000);
     shop.exits(64, "product show ../sales");
 
-    let sale = format!("sale create --product {pasted} --title Drop --units 1 --allow-past");
+    let sale = format!(
+        "sale create --product {pasted} --title Drop --units 1 --allow-past --sale-only false"
+    );
     for time in ["2090-07-01T10:00+0900", "2090-07-01t01:00z", "2090/7/1T10:00"] {
         let opens_at = shop.field(&format!("{sale} --opens-at {time}"), "opens_at");
         assert_eq!(opens_at, "2090-07-01T01:00:00.000Z", "{time}");

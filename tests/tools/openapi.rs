@@ -7,6 +7,8 @@ use std::path::Path;
 use std::process::Command;
 
 use serde_json::{Value, json};
+use time::OffsetDateTime;
+use time::format_description::well_known::Rfc3339;
 
 use crate::install::{from_npm, from_pypi};
 use crate::support::http::{Request, Response};
@@ -110,13 +112,14 @@ impl Shop<'_> {
         let product = id("/v1/admin/products", product);
         let sale = json!({
             "product_id": product, "title": "Spring", "units": 50, "per_customer_limit": 50,
-            "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
+            "opens_at": "2026-01-01T00:00:00Z", "allow_past": true, "sale_only": false,
         });
         let sale = id("/v1/admin/sales", sale);
-        // This draw uses local randomness, so it needs no beacon and runs at once.
+        // This draw uses local randomness, so it needs no beacon and runs in a few seconds.
+        let soon = OffsetDateTime::now_utc() + time::Duration::seconds(5);
         let draw = json!({
             "product_id": product, "title": "Draw", "units": 1, "opening": { "mode": "draw" },
-            "opens_at": "2026-01-01T00:00:00Z", "allow_past": true,
+            "opens_at": soon.format(&Rfc3339).expect("a time"), "sale_only": false,
         });
         let draw = draw.to_string();
         let ask = Request::post("/v1/admin/sales", &draw).by(&self.token);

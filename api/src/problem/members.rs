@@ -72,6 +72,7 @@ pub(crate) const MEMBERS: &[(&str, Shape, &str)] = &[
         Number,
         "The revision that decided the refusal. A retry with the same key gets it again.",
     ),
+    ("ships_from", Text, "For `units_not_due`: the units' first day of shipping."),
     ("total", Object("Money"), "What the order costs now, if the request expected another amount."),
     ("used", Number, "For `limit_reached`: the units that the buyer already has."),
     ("users", Number, "For `key_version_in_use`: the users whose keys it wraps."),

@@ -145,6 +145,9 @@ fn of_refusal(refusal: &Refusal, decided: Millis) -> Problem {
         Refusal::NotReversible => new(C::NotReversible),
         Refusal::NothingReceived => new(C::NothingReceived),
         Refusal::TooManyTransfers => new(C::TooManyTransfers),
+        Refusal::UnitsNotDue { ships_from } => {
+            new(C::UnitsNotDue).member("ships_from", rfc3339::format_date(*ships_from))
+        }
         Refusal::RefundExceedsPayment { left } => {
             let left = json!({ "amount": left.amount, "currency": left.currency.as_str() });
             new(C::RefundExceedsPayment).member("refundable", left)
@@ -459,6 +462,8 @@ mod tests {
         Refusal::NotReversible => Refusal::NotReversible, "not_reversible", 409, &[];
         Refusal::NothingReceived => Refusal::NothingReceived, "nothing_received", 409, &[];
         Refusal::TooManyTransfers => Refusal::TooManyTransfers, "too_many_transfers", 409, &[];
+        Refusal::UnitsNotDue { .. } => Refusal::UnitsNotDue { ships_from: firstcome_domain::kernel::date::Date::of(AT) },
+            "units_not_due", 409, &["ships_from"];
         Refusal::HandledElsewhere { .. } => Refusal::HandledElsewhere { number: Some("7".into()) },
             "handled_elsewhere", 409, &["external_number"];
         Refusal::MessageSent => Refusal::MessageSent, "message_sent", 409, &[];

@@ -7,15 +7,20 @@ use std::sync::Arc;
 use firstcome_api_types::image::ProductImageBody;
 use firstcome_api_types::order::OrderBody;
 use firstcome_api_types::product::{ProductBody, image_url};
+use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_domain::View as _;
 use firstcome_domain::product::Product;
 use firstcome_storage::query::ReadView;
 
-/// Fills in `images` for the variants of a product. A variant that inherits its pictures gets an
-/// empty list.
-pub(crate) fn add_to_product(view: &ReadView, product: &mut ProductBody) {
-    product.variants.iter_mut().for_each(|it| it.images = own_images(view, &it.id));
+/// Fills in `images` for the variants of a product, and the days of their stock. A variant that inherits
+/// its pictures gets an empty list.
+pub(crate) fn add_to_product(view: &ReadView, parent: &mut ProductBody) {
+    for variant in &mut parent.variants {
+        variant.images = own_images(view, &variant.id);
+        let day = product(view, &variant.id).and_then(|it| it.extra.stock_ships_from);
+        variant.ships_from = day.map(rfc3339::format_date);
+    }
 }
 
 /// Fills in `images` for the variants of a sale. A variant that inherits its pictures gets an empty

@@ -12,5 +12,5 @@ pub(crate) fn bodies(warnings: &[Warning]) -> Vec<SaleWarningBody> {
             Locale::ENGLISH.lookup(&format!("word-sale-warning-{}", warning.as_str()), None);
         SaleWarningBody { code: warning.as_str().into(), detail: detail.unwrap_or_default() }
     };
-    warnings.iter().map(body).collect()
+    warnings.iter().filter(|it| Warning::CURRENT.contains(it)).map(body).collect()
 }

@@ -118,7 +118,7 @@ async fn a_product_is_found_by_its_exact_sku_and_shows_its_stock_on_hand() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({ "sku": "L-1" })).await;
-    let sale = shop.site.sale_of(&lamp, json!({ "units": 4 })).await;
+    let sale = shop.site.sale_of(&lamp, json!({ "sale_only": false, "units": 4 })).await;
     let shipped = ann.buy(&[line_of(&lamp, 1)]).await;
     shop.act(ORDERS, &shipped, "/shipments", json!({})).await.is(201);
     ann.buy(&[line_of(&lamp, 2), line_of(&sale, 1)]).await;
@@ -206,7 +206,7 @@ async fn a_delivery_can_be_recorded_after_a_return_request_but_not_after_a_full_
     let reported = shop.act(ORDERS, &returned, "/deliveries", json!({})).await.is(201);
     assert_eq!(reported["status"], "return_requested");
     shop.act(ORDERS, &returned, "/refunds", json!({})).await.is(201);
-    has(&shop.stock(&lamp).await, &json!({ "available": 9, "scrapped": 0 }));
+    has(&shop.stock(&lamp).await, &json!({ "available": 7, "scrapped": 2 }));
 
     wait(&shop, 30).await;
     wait(&shop, 30).await;

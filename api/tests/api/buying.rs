@@ -97,7 +97,8 @@ async fn a_second_order_or_an_invalid_return_gets_409_with_the_details_of_the_co
 async fn the_sold_out_error_includes_the_sale_id_and_the_waitlist_url() {
     let site = Site::start().await;
     let product = site.product("Cup", 10).await;
-    let sale = site.sale_of(&product, json!({ "units": 1, "waitlist": true })).await;
+    let sale =
+        site.sale_of(&product, json!({ "sale_only": false, "units": 1, "waitlist": true })).await;
     site.order(1, "a", &sale, 1).send().await.is(201);
     let reply = site.order(2, "b", &sale, 1).send().await;
     let json = reply.is_problem(409, "sold_out");

@@ -156,7 +156,10 @@ async fn orders_and_their_export_show_refunded_tax_and_the_tax_rate_of_the_shipp
     let lamp = shop.lamp(json!({ "price": won(11_900) })).await;
     let rule = |tax: Value| json!({ "tax_basis_points": 1900, "shipping": [{ "countries": ["KR"], "fee": won(0), "tax_basis_points": tax }] });
     shop.set_profile(rule(Value::Null)).await;
-    let sale = shop.site.sale_of(&lamp, json!({ "units": 5, "per_customer_limit": 5 })).await;
+    let sale = shop
+        .site
+        .sale_of(&lamp, json!({ "sale_only": false, "units": 5, "per_customer_limit": 5 }))
+        .await;
     let order = ann.buy(&[line_of(&sale, 2)]).await;
     shop.act(ORDERS, &order, "/refunds", json!({ "lines": [line_of(&sale, 1)] })).await.is(201);
     assert_eq!(ann.get("/v1/orders", &order).await["refunded_tax"], won(0), "it is still owed");

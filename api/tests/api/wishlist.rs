@@ -42,7 +42,8 @@ async fn a_wishlist_item_has_the_documented_fields_and_shows_the_products_curren
     let site = Site::start().await;
     let product = site.product("Cup", 10).await;
     let price = json!({ "amount": 900, "currency": "KRW" });
-    let sale = site.sale_of(&product, json!({ "units": 2, "price": price })).await;
+    let sale =
+        site.sale_of(&product, json!({ "sale_only": false, "units": 2, "price": price })).await;
     assert_eq!(list(&site, 1).await, [] as [Value; 0], "an empty page is a valid answer");
     let reply = put(&site, 1, &product, 3).send().await;
     let set = reply.is(200);
@@ -67,7 +68,8 @@ async fn a_wishlist_item_has_the_documented_fields_and_shows_the_products_curren
     assert_eq!((&of_sale["unit_price"], &of_sale["state"]), (&price, &json!("open")));
 
     let path = format!("/v1/admin/products/{}", product["id"].as_str().unwrap());
-    let dearer = json!({ "price": { "amount": 16000, "currency": "KRW" } });
+    let dearer =
+        json!({ "price": { "amount": 16000, "currency": "KRW" }, "price_applies_to": "product" });
     let ask = site.ask("PATCH", &path).token(&site.operator()).header("if-match", "\"1\"");
     ask.json(&dearer).send().await.is(200);
     let ask = site.ask("DELETE", &path).token(&site.operator()).header("if-match", "\"2\"");

@@ -148,7 +148,7 @@ impl Shop {
 
     /// A new sale, and the buyer of its unit.
     pub(crate) async fn sale_and_buyer(&self) -> (Value, Buyer<'_>) {
-        let sale = self.site.sale_of(&self.product, json!({})).await;
+        let sale = self.site.sale_of(&self.product, json!({ "sale_only": false })).await;
         let line = json!({ "sale_id": sale["id"], "quantity": 1 });
         (sale, self.buyer_of_line(self.next(), line).await)
     }

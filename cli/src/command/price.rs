@@ -2,12 +2,15 @@
 
 use std::str::FromStr;
 
+use clap::builder::PossibleValuesParser;
 use firstcome_api_types::money::MoneyBody;
+use firstcome_api_types::product::PriceAppliesTo;
 use firstcome_domain::value::Currency;
 use firstcome_input::blank;
 use firstcome_input::number::{self, PercentError};
 use firstcome_input::price::{self, PriceError};
 use firstcome_terminal::exit::{Exit, ExitError};
+use firstcome_terminal::output::Cell as _;
 
 /// A price as typed on the command line. Its currency may be left out if the shop, a product or an order
 /// supplies one.
@@ -80,6 +83,20 @@ impl FromStr for TaxRate {
     fn from_str(text: &str) -> Result<Self, PercentError> {
         blank::filled(text).map(number::percent).transpose().map(Self)
     }
+}
+
+/// Formats the lowest and the highest of several prices, or one price if they are equal.
+pub(crate) fn range((lowest, highest): (&MoneyBody, &MoneyBody)) -> String {
+    if lowest == highest {
+        lowest.cell()
+    } else {
+        format!("{} to {}", lowest.cell(), highest.cell())
+    }
+}
+
+/// Returns the parser of the words for what a new price applies to.
+pub(crate) fn applies_to() -> PossibleValuesParser {
+    PossibleValuesParser::new(PriceAppliesTo::WORDS.map(|it| it.0))
 }
 
 #[cfg(test)]

@@ -111,6 +111,8 @@ pub fn offer_version(sale: &SaleBody, product: u64, shop: (u64, i64)) -> String 
         reminders: _,
         reminders_missed: _,
         draft: _,
+        sale_only: _,
+        opened: _,
         units_to_take: _,
         warnings: _,
         paused: _,

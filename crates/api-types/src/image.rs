@@ -91,3 +91,16 @@ impl ProductImageBody {
         Self { id: id.to_string(), url: path(*id), alt: alt.clone() }
     }
 }
+
+/// An uploaded picture for a product.
+#[derive(Clone, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct NewProductImage {
+    /// The picture's id, as returned by `POST /v1/admin/images`.
+    #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
+    pub id: String,
+    /// Alternative text: what the picture shows, for people who cannot see it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(min_length = 1, max_length = 200, example = "A red sneaker from the side")]
+    pub alt: Option<String>,
+}

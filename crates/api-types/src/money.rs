@@ -21,6 +21,15 @@ pub struct MoneyBody {
 }
 
 impl MoneyBody {
+    /// Returns the lowest and the highest of `prices`, or `fallback` twice if there are none.
+    pub fn range<'a>(
+        prices: impl Iterator<Item = &'a Self> + Clone,
+        fallback: &'a Self,
+    ) -> (&'a Self, &'a Self) {
+        let lowest = prices.clone().min_by_key(|it| it.amount);
+        (lowest.unwrap_or(fallback), prices.max_by_key(|it| it.amount).unwrap_or(fallback))
+    }
+
     /// Creates the API representation of an amount in minor units.
     pub fn of(amount: i64, currency: Currency) -> Self {
         Self { amount, currency: currency.as_str().to_owned() }

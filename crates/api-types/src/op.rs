@@ -181,6 +181,7 @@ operations! {
     upload_image(): Post "/v1/admin/images", file::ImageFile => image::ImageBody;
     list_images(): Get "/v1/admin/images" => List<image::ListedImageBody>;
     remove_image(id): Delete "/v1/admin/images/{id}";
+    #[since(PriceScopes: price_applies_to)]
     import_products(): Post "/v1/admin/imports/products", file::ProductFile => import::ImportBody;
     import_shipments(): Post "/v1/admin/imports/shipments", file::ShipmentFile
         => import::ImportBody;
@@ -215,6 +216,8 @@ operations! {
     ship_order(id): Post "/v1/admin/orders/{id}/shipments", order::Shipment => order::OrderBody;
     deliver_order(id): Post "/v1/admin/orders/{id}/deliveries", order::DeliveryReport => order::OrderBody;
     redirect_order(id): Post "/v1/admin/orders/{id}/redirections", order::OrderAddress => order::OrderBody;
+    #[since(Handovers)]
+    hand_over_order(id): Post "/v1/admin/orders/{id}/handovers" => order::OrderBody;
     unpack_order(id): Post "/v1/admin/orders/{id}/unpackings" => order::OrderBody;
     reject_cancellation(id): Post "/v1/admin/orders/{id}/cancellation-rejections",
         packing::CancellationRejection => order::OrderBody;
@@ -241,6 +244,7 @@ operations! {
     review_payment(id): Post "/v1/admin/payments/{id}/reviews", payment::AuditReason
         => payment::PaymentDetailsBody;
     create_product(): Post "/v1/admin/products", product::NewProduct => product::ProductBody;
+    #[since(PriceScopes: price_applies_to)]
     update_product(id): Patch "/v1/admin/products/{id}", product::ProductChange
         => product::ProductBody;
     discontinue_product(id): Delete "/v1/admin/products/{id}";
@@ -249,7 +253,9 @@ operations! {
     reconcile(): Post "/v1/admin/reconciliations", reconciliation::NewReconciliation
         => reconciliation::ReconciliationBody;
     refund_order(id): Post "/v1/admin/orders/{id}/refunds", refund::NewRefund => order::OrderBody;
+    #[since(DropDefaults: sale_only)]
     create_sale(): Post "/v1/admin/sales", sale::NewSale => sale::SaleBody;
+    #[since(DropDefaults: sale_only)]
     update_sale(id): Patch "/v1/admin/sales/{id}", sale::SaleChange => sale::SaleBody;
     pause_sale(id): Post "/v1/admin/sales/{id}/pauses" => sale::SaleBody;
     resume_sale(id): Post "/v1/admin/sales/{id}/resumptions" => sale::SaleBody;

@@ -281,6 +281,9 @@ pub struct LineBody {
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
+    /// `true` if the item was handed over apart from the order's parcel. Otherwise absent.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub handed_over: bool,
     /// Whether the buyer may return the item.
     pub returnable: bool,
     /// For a pre-order: the first day of shipping. Staff may move it after the order was placed.
@@ -333,6 +336,7 @@ impl LineBody {
             no_shipping: line.extra.no_shipping
                 || (order.is_from_level_1() && !order.needs_shipping()),
             pickup_instructions: None,
+            handed_over: line.extra.is_handed_over,
             returnable: !line.extra.is_final_sale,
             ships_from: line.extra.ships_from.map(rfc3339::format_date),
             ships_from_changed: ordered_ships_from != line.extra.ships_from,

@@ -3,12 +3,14 @@
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use firstcome_domain::product::command::PriceScope;
 use firstcome_domain::product::{Product, Variant};
+use firstcome_domain::sale::ships_from;
 use firstcome_domain::stock::Pool;
 use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
-pub use crate::image::ProductImageBody;
+pub use crate::image::{NewProductImage, ProductImageBody};
 use crate::money::MoneyBody;
 use crate::patch::{patch, present};
 use crate::sale::SaleBody;
@@ -61,9 +63,15 @@ pub struct ProductBody {
     pub no_shipping: bool,
     /// Whether buyers may return the product.
     pub returnable: bool,
-    /// For a pre-order: the first day of shipping.
+    /// For a pre-order: the first day of shipping of orders outside a sale. General stock gets such a
+    /// day when a pre-order returns units to it.
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
+    /// Present only if general stock has such a day: the day that staff have set on the product, which
+    /// is the default for its sales.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<String>, format = Date, example = "2027-02-01")]
+    pub own_ships_from: Option<Option<String>>,
     /// The time from which buyers can no longer cancel a paid order.
     #[schema(format = DateTime, example = "2027-03-01T00:00:00.000Z")]
     pub cancel_until: Option<String>,
@@ -93,19 +101,6 @@ pub struct ProductBody {
     pub updated_at: String,
     /// The log entry that last wrote the product.
     pub revision: u64,
-}
-
-/// An uploaded picture for a product.
-#[derive(Clone, Serialize, Deserialize, ToSchema)]
-#[serde(deny_unknown_fields)]
-pub struct NewProductImage {
-    /// The picture's id, as returned by `POST /v1/admin/images`.
-    #[schema(example = "img_01JD9XK3VQZ6T8M2N4P5R7S9WA")]
-    pub id: String,
-    /// Alternative text: what the picture shows, for people who cannot see it.
-    #[serde(default, skip_serializing_if = "Option::is_none")]
-    #[schema(min_length = 1, max_length = 200, example = "A red sneaker from the side")]
-    pub alt: Option<String>,
 }
 
 /// Returns whether a product is discontinued, out of stock or available. A product with variants is
@@ -142,7 +137,10 @@ impl ProductBody {
             variants: variants.iter().map(ProductVariantBody::of).collect(),
             no_shipping: product.no_shipping,
             returnable: !product.extra.is_final_sale,
-            ships_from: product.extra.ships_from.map(rfc3339::format_date),
+            ships_from: ships_from(product, None).map(rfc3339::format_date),
+            own_ships_from: extra
+                .stock_ships_from
+                .map(|_| extra.ships_from.map(rfc3339::format_date)),
             cancel_until: extra.cancel_until.map(rfc3339::format),
             price: MoneyBody::of(product.price.amount, product.price.currency),
             status: status_of(product, pool, variants),
@@ -164,10 +162,22 @@ impl ProductBody {
         !self.sale_only && !self.draft && self.status != words::Availability::Discontinued
     }
 
-    /// Returns the first day of shipping for an order of this product, if there is one. The date of
-    /// `sale` takes precedence over the product's own.
+    /// Returns the first day of shipping for an order of this product from `sale` or from general stock,
+    /// if there is one. For the general stock of several variants, that is the latest of their days.
     pub fn ships_from_in<'a>(&'a self, sale: Option<&'a SaleBody>) -> Option<&'a str> {
-        sale.and_then(|it| it.ships_from.as_deref()).or(self.ships_from.as_deref())
+        let Some(sale) = sale else {
+            let of_variants = self.variants.iter().filter_map(|it| it.ships_from.as_deref());
+            return of_variants.chain(self.ships_from.as_deref()).max();
+        };
+        let own = self.own_ships_from.as_ref().unwrap_or(&self.ships_from);
+        sale.ships_from.as_deref().or(own.as_deref())
+    }
+
+    /// Returns the lowest and the highest price that buyers pay for the product outside a sale.
+    pub fn price_range(&self) -> (&MoneyBody, &MoneyBody) {
+        let offered =
+            self.variants.iter().filter(|it| it.status != words::Availability::Discontinued);
+        MoneyBody::range(offered.map(|it| &it.price), &self.price)
     }
 
     /// Adds the open and upcoming sales.
@@ -273,7 +283,7 @@ patch! {
         /// with.
         pub returnable: bool,
         /// The new first day of shipping; `null` removes it. It also applies to unshipped orders, whose
-        /// buyers get a mail.
+        /// buyers get a mail, and replaces the day that a pre-order gave to general stock.
         #[schema(format = Date, example = "2027-03-01")]
         pub ships_from: Option<String>,
         /// The deadline for buyers to cancel a paid order. Existing orders keep theirs. `null` removes it.
@@ -282,6 +292,9 @@ patch! {
         /// The new price, in the product's currency. It also applies to sales with `follows_product`
         /// that have not opened yet.
         pub price: MoneyBody,
+        /// What else the new `price` applies to. Required if the price would reach no buyer, or not
+        /// those of an open sale.
+        pub price_applies_to: PriceAppliesTo,
         pub waitlist: bool,
         /// `null` removes the SKU.
         #[schema(max_length = 64, example = "RUN-42")]
@@ -312,4 +325,35 @@ patch! {
 pub enum ProductStatus {
     Available,
     Discontinued,
+}
+
+/// What a new price applies to. `product`: only what follows the product's price. `variants`: also the
+/// variants that have their own. `sales`: also the sales that are not over, even open ones. `all`: both.
+/// `sales` and `all` need the permission `sales:write`.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize, ToSchema)]
+#[serde(rename_all = "snake_case")]
+pub enum PriceAppliesTo {
+    Product,
+    Variants,
+    Sales,
+    All,
+}
+
+impl PriceAppliesTo {
+    /// Each choice with its word in the API.
+    pub const WORDS: [(&str, Self); 4] = [
+        ("product", Self::Product),
+        ("variants", Self::Variants),
+        ("sales", Self::Sales),
+        ("all", Self::All),
+    ];
+}
+
+impl From<PriceAppliesTo> for PriceScope {
+    fn from(choice: PriceAppliesTo) -> Self {
+        Self {
+            variants: matches!(choice, PriceAppliesTo::Variants | PriceAppliesTo::All),
+            sales: matches!(choice, PriceAppliesTo::Sales | PriceAppliesTo::All),
+        }
+    }
 }

@@ -24,8 +24,8 @@ pub struct NewRefund {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(min_items = 1, max_items = 20, nullable = false)]
     pub lines: Option<Vec<NewLine>>,
-    /// Whether the units can be sold again; otherwise they are scrapped. By default they can, except
-    /// while the order is `shipping` or `confirmed`.
+    /// Whether the units can be sold again; otherwise they are scrapped. By default they can only
+    /// if they were neither shipped nor handed over.
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(nullable = false)]
     pub restock: Option<bool>,

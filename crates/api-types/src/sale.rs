@@ -10,7 +10,7 @@ use serde::{Deserialize, Serialize};
 use utoipa::ToSchema;
 
 use crate::admission::{Access, Identity, NewOpening, OpeningBody, limit_by_words};
-use crate::image::ProductImageBody;
+use crate::image::{NewProductImage, ProductImageBody};
 use crate::money::MoneyBody;
 use crate::patch::{patch, present};
 use crate::rfc3339;
@@ -39,6 +39,10 @@ pub struct SaleBody {
     pub follows_product: bool,
     /// When the sale opens, by the cluster's clock (log time).
     pub opens_at: String,
+    /// Whether the sale has opened. It cannot while it or its product is a draft.
+    #[serde(default)]
+    #[schema(required = true)]
+    pub opened: bool,
     /// When the sale closes, by the cluster's clock (log time); `null` if it stays open until staff
     /// close it.
     pub closes_at: Option<String>,
@@ -54,9 +58,14 @@ pub struct SaleBody {
     pub pickup_instructions: Option<String>,
     /// Whether only staff see the sale, although its product may be public.
     pub draft: bool,
+    /// For a draft: whether publishing it makes its product `sale_only`, if staff have said so.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub sale_only: Option<bool>,
     /// Maximum number of units one customer may hold or own.
     pub per_customer_limit: u32,
-    /// How long an order may stay unpaid; `null` uses the shop-wide setting.
+    /// How long an order may stay unpaid. `null` uses the shop-wide setting, but at least 12 hours in a
+    /// sale with a draw.
     pub pay_within_seconds: Option<i64>,
     /// How much of the stock the public sees.
     pub disclosure: words::Disclosure,
@@ -239,10 +248,13 @@ impl SaleBody {
     /// Checks whether this sale keeps its price when the product's price changes, because it has
     /// its own price or has already opened.
     pub fn keeps_its_price(&self) -> bool {
-        let has_opened = matches!(self.state, words::SaleState::Open | words::SaleState::SoldOut);
-        // The state of a paused sale does not show whether it has opened, so also count it as opened if
-        // it was last updated at or after its opening time.
-        !self.follows_product || has_opened || self.opens_at <= self.updated_at
+        !self.follows_product || self.opened
+    }
+
+    /// Returns the lowest and the highest price that buyers pay in the sale.
+    pub fn price_range(&self) -> (&MoneyBody, &MoneyBody) {
+        let offered = self.variants.iter().filter(|it| it.state != words::SaleState::Discontinued);
+        MoneyBody::range(offered.map(|it| &it.price), &self.price)
     }
 
     /// Builds the API representation of a sale.
@@ -256,12 +268,14 @@ impl SaleBody {
             title: sale.title.clone(),
             price: MoneyBody::of(sale.price.amount, sale.price.currency),
             opens_at: rfc3339::format(sale.opens_at),
+            opened: sale.opened || (!sale.closed && sale.has_begun(context.now)),
             closes_at: sale.closes_at.map(rfc3339::format),
             follows_product: sale.extra.follows_product,
             called_off_at: sale.extra.called_off_at.map(rfc3339::format),
             ships_from: sale.extra.ships_from.map(rfc3339::format_date),
             pickup_instructions: sale.extra.pickup_instructions.clone(),
             draft: sale.extra.is_draft,
+            sale_only: sale.extra.sale_only,
             per_customer_limit: sale.per_customer_limit,
             pay_within_seconds: sale.pay_within_ms.map(|ms| ms / 1000),
             disclosure: disclosure_word(sale.disclosure),
@@ -322,7 +336,8 @@ pub struct NewSale {
     #[serde(default = "one")]
     #[schema(minimum = 1, maximum = 100)]
     pub per_customer_limit: u32,
-    /// How long an order may stay unpaid: 60 to 1209600 seconds. Defaults to the shop-wide setting.
+    /// How long an order may stay unpaid: 60 to 1209600 seconds. Defaults to the shop-wide setting,
+    /// but to at least 12 hours in a sale with a draw.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 60, maximum = 1_209_600)]
     pub pay_within_seconds: Option<i64>,
@@ -351,8 +366,8 @@ pub struct NewSale {
     #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
     #[schema(value_type = Option<words::SaleAccess>, nullable = false)]
     pub access: Option<Access>,
-    /// The first day of shipping, which makes the sale's orders pre-orders. Defaults to the product's
-    /// first day of shipping.
+    /// The first day of shipping, which makes the sale's orders pre-orders. Defaults to the day of the
+    /// general stock that the sale takes, or else the product's.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(format = Date, example = "2027-03-01")]
     pub ships_from: Option<String>,
@@ -362,9 +377,14 @@ pub struct NewSale {
     #[schema(min_length = 1, max_length = 1000, example = "Lagerweg 2, on Saturday from 10 to 4.")]
     pub pickup_instructions: Option<String>,
     /// Hides the sale from buyers until you set `draft` to `false`. Until then, the sale has no effect
-    /// on what buyers see.
+    /// on what buyers see, and neither opens nor closes.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub draft: bool,
+    /// Whether publishing the sale makes its product `sale_only`; by default it does. Required if the
+    /// product has sold outside a sale, and still does.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub sale_only: Option<bool>,
     /// If the product has too few available units, adds the missing ones as new stock. Needs the
     /// permission `stock:adjust`.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -376,11 +396,22 @@ pub struct NewSale {
 }
 
 /// The units of one variant in a new sale.
-#[derive(Clone, Serialize, Deserialize, ToSchema)]
+#[derive(Clone, Default, Serialize, Deserialize, ToSchema)]
 #[serde(deny_unknown_fields)]
 pub struct NewSaleVariant {
-    /// `prd_...`: a variant of the sale's product.
-    pub product_id: String,
+    /// `prd_...`: a variant of the sale's product. Send either this or `options`.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(nullable = false)]
+    pub product_id: Option<String>,
+    /// The options of the variant. If the product has no such variant, the sale adds it with new units,
+    /// which needs the permission `products:write`. A draft's new variants are public only with it.
+    #[serde(default, deserialize_with = "present", skip_serializing_if = "Option::is_none")]
+    #[schema(value_type = Option<BTreeMap<String, String>>, nullable = false, example = json!({ "Size": "42" }))]
+    pub options: Option<Options>,
+    /// For a variant that the sale adds: its own pictures.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    #[schema(max_items = 8)]
+    pub images: Vec<NewProductImage>,
     /// Units to take from the variant's available stock.
     #[schema(maximum = 1_000_000_000)]
     pub units: u64,
@@ -474,15 +505,17 @@ patch! {
         /// Who may buy. Applies only to later orders and waitlist entries.
         pub access: Access as words::SaleAccess,
         /// The new first day of shipping for this sale's unshipped orders, whose buyers get a mail;
-        /// `null` uses the product's date. This is the only field that can change once the sale is
-        /// closed.
+        /// `null` uses the product's date. It can change even once the sale is closed.
         #[schema(format = Date, example = "2027-03-01")]
         pub ships_from: Option<String>,
-        /// The new pick-up instructions, for later orders; `null` uses those in the shop's profile.
+        /// The new pick-up instructions, also for open orders, whose buyers get a mail; `null` uses those
+        /// in the shop's profile. They can change even once the sale is closed.
         #[schema(min_length = 1, max_length = 1000, example = "Lagerweg 2, on Saturday from 10 to 4.")]
         pub pickup_instructions: Option<String>,
         /// `false` publishes a draft. A published sale cannot become a draft again.
         pub draft: bool,
+        /// For a draft: whether publishing it makes its product `sale_only`; by default it does.
+        pub sale_only: bool,
     }
 }
 

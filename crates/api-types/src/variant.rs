@@ -40,6 +40,11 @@ pub struct ProductVariantBody {
     pub price: MoneyBody,
     pub status: words::Availability,
     pub stock: StockBody,
+    /// The first day of shipping of the variant's general stock, if a pre-order has returned units to
+    /// it. Absent otherwise, and in responses to requests that create or change the product.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = Date, nullable = false, example = "2027-03-01")]
+    pub ships_from: Option<String>,
     /// The variant's own pictures. Absent if the variant shows its parent product's pictures, and in
     /// responses to requests that create or change the product.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
@@ -55,6 +60,7 @@ impl ProductVariantBody {
             price: MoneyBody::of(variant.price.amount, variant.price.currency),
             status: status_word(variant.discontinued, &variant.pool),
             stock: StockBody::exact(&variant.pool),
+            ships_from: None,
             images: Vec::new(),
         }
     }

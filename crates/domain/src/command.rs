@@ -49,11 +49,11 @@ pub use crate::order::command::SupplyExtra;
 pub use crate::order::command::{
     CancellationAsk, CancellationReject, LostAccount, OrderAddressSet, OrderCancel,
     OrderCancelWithRestock, OrderConfirm, OrderCreate, OrderCreateFor, OrderDeliver,
-    OrderDeliverAt, OrderExchange, OrderRedirect, OrderReenter, OrderRefund, OrderReinstate,
-    OrderReturn, OrderReturnLines, OrderShip, OrderUnpack, OrderWithdraw, OrdersAcknowledge,
-    OrdersExport, OrdersPack, ReceivedLine, RequestedLine, ReturnReceive, ReturnReceiveExtra,
-    ReturnReject, ReturnWithdraw, ShipTo, SlipPrint, StaffNoteSet, WithdrawalByCode,
-    WithdrawalDecide, WithdrawalRecord,
+    OrderDeliverAt, OrderExchange, OrderHandOver, OrderRedirect, OrderReenter, OrderRefund,
+    OrderReinstate, OrderReturn, OrderReturnLines, OrderShip, OrderUnpack, OrderWithdraw,
+    OrdersAcknowledge, OrdersExport, OrdersPack, ReceivedLine, RequestedLine, ReturnReceive,
+    ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, SlipPrint, StaffNoteSet,
+    WithdrawalByCode, WithdrawalDecide, WithdrawalRecord,
 };
 pub use crate::order::reservation::{
     OrderCommit, OrderReserve, Reserve, ReserveExtra, WaitlistReserve, WishlistReserve,
@@ -83,8 +83,8 @@ pub use crate::restore::command::{
 };
 use crate::rule::{Rule, Touch};
 pub use crate::sale::command::{
-    Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SaleCreateExtra, SalePause,
-    SaleResume, SaleUpdate, SaleUpdateExtra, SaleVariantAdd,
+    Allotment, NewVariant, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SaleCreateExtra,
+    SalePause, SaleResume, SaleUpdate, SaleUpdateExtra, SaleVariantAdd,
 };
 pub use crate::second_factor::command::{
     SecondFactorBegin, SecondFactorConfirm, SecondFactorRemove, SecondFactorRenew,
@@ -149,7 +149,6 @@ macro_rules! commands {
         /// The requested action.
         #[derive(Clone, PartialEq, Eq, Debug)]
         #[expect(missing_docs, reason = "each variant holds the command of its name")]
-        #[expect(clippy::large_enum_variant, reason = "the shop's profile is not much larger than an order")]
         pub enum Action {
             $($name($name),)*
         }
@@ -452,6 +451,7 @@ macro_rules! list_commands {
     290 NextDropAsk,
     291 NextDropCancel,
     292 NextDropStep,
+    293 OrderHandOver,
     $($more)*
     } };
 }

@@ -9,6 +9,7 @@ use crate::address::row::Address;
 use crate::api_key::row::ApiKey;
 use crate::extension::row::ExtensionLength;
 use crate::image::Image;
+use crate::kernel::date::Date;
 use crate::kernel::id::{OrderId, ProductId, SaleId, UserId, WaitlistEntryId};
 use crate::kernel::value::{CountryCode, Millis, Money, Sealed};
 use crate::keyring::row::Keyring;
@@ -520,6 +521,12 @@ pub enum Refusal {
     NothingReceived,
     /// The order has the maximum number of bank transfers.
     TooManyTransfers,
+    /// The units in general stock ship later than the sale or order that would take them. From feature
+    /// level 8 on.
+    UnitsNotDue {
+        /// The units' first day of shipping.
+        ships_from: Date,
+    },
 }
 
 impl Refusal {
@@ -635,6 +642,7 @@ impl Refusal {
             Self::NotReversible => "not_reversible",
             Self::NothingReceived => "nothing_received",
             Self::TooManyTransfers => "too_many_transfers",
+            Self::UnitsNotDue { .. } => "units_not_due",
             Self::WaitlistOff => "waitlist_off",
             Self::AlreadyWaiting { .. } => "already_waiting",
             Self::NotSoldOut => "not_sold_out",

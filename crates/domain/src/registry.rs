@@ -44,10 +44,10 @@ use crate::next::row::OrderNote;
 use crate::order::number::KeptNumber;
 use crate::order::row::AwaitedTransfers;
 use crate::order::row::{
-    EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders, LiveOrdersByPool,
-    OngoingOrders, Order, OrdersByCharge, OrdersByConcern, OrdersByCustomer, OrdersByPool,
-    OrdersByTicket, OrdersOwed, OrdersToReview, OwedByCustomer, PaidOrders, ReopenedOrders,
-    UnpaidOrders, UnshippedByPool,
+    EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HandoversAfterParcel, HoldsDue,
+    LiveOrders, LiveOrdersByPool, OngoingOrders, Order, OrdersByCharge, OrdersByConcern,
+    OrdersByCustomer, OrdersByPool, OrdersByTicket, OrdersOwed, OrdersToReview, OwedByCustomer,
+    PaidOrders, ReopenedOrders, UnpaidOrders, UnshippedByPool,
 };
 use crate::order_archive::row::{
     ArchiveFile, ArchivedByCustomer, ArchivedByTicket, ArchivedOrder, CarryForward,
@@ -185,6 +185,7 @@ pub const INDEXES: &[IndexDef] = &[
     IndexDef::of::<BlockedByMailbox>(),
     IndexDef::of::<RequestsByProduct>(),
     IndexDef::of::<AnnouncedProducts>(),
+    IndexDef::of::<HandoversAfterParcel>(),
     #[cfg(feature = "next")]
     IndexDef::of::<crate::next::index::OrdersByTotal>(),
     #[cfg(feature = "next")]

@@ -96,7 +96,11 @@ pub(super) async fn stock_sale(
             ..NewProduct::default()
         };
         let product_id = create_product(admin, &variant).await?;
-        variants.push(NewSaleVariant { product_id, units, price: None });
+        variants.push(NewSaleVariant {
+            product_id: Some(product_id),
+            units,
+            ..NewSaleVariant::default()
+        });
     }
     let mut sale = sale(parent_id, units, "Bench", Some(pay_within))?;
     if sizes > 0 {
@@ -133,6 +137,7 @@ pub(super) fn sale(
         ships_from: None,
         pickup_instructions: None,
         draft: false,
+        sale_only: None,
         restock: false,
         allow_past: false,
         opening: None,

@@ -176,6 +176,13 @@ fn by_code(locale: Locale, code: &str) -> String {
         "not_in_sale" => text!(locale, "field-not-in-sale"),
         "too_many_lines" => text!(locale, "field-too-many-lines"),
         "not_of_this_sale" => text!(locale, "field-not-of-this-sale"),
+        "sold_outside_sales" => text!(locale, "field-sold-outside-sales"),
+        "draw_without_entries" => text!(locale, "console-admission-draw-needs-time"),
+        "sale_time_passed" => text!(locale, "field-sale-time-passed"),
+        "variants_keep_prices" => text!(locale, "field-variants-keep-prices"),
+        "sale_keeps_price" => text!(locale, "field-sale-keeps-price"),
+        "bought_separately" => text!(locale, "field-bought-separately"),
+        "handed_over" => text!(locale, "field-handed-over"),
         "account_required" => text!(locale, "field-account-required"),
         _ => text!(locale, "field-invalid"),
     }

@@ -14,6 +14,14 @@ pub(super) fn money(v: &Visit, money: &MoneyBody) -> String {
     v.locale.money(money.amount, money.exponent(), &money.currency)
 }
 
+/// Formats the lowest and the highest of several prices, or one price if they are equal.
+pub(super) fn price_range(v: &Visit, (lowest, highest): (&MoneyBody, &MoneyBody)) -> String {
+    if lowest == highest {
+        return money(v, lowest);
+    }
+    format!("{} \u{2013} {}", money(v, lowest), money(v, highest))
+}
+
 /// Formats a whole number with the digit grouping of the visitor's locale.
 pub(super) fn number(v: &Visit, count: impl Into<u64>) -> String {
     v.locale.amount(i64::try_from(count.into()).unwrap_or(i64::MAX), 0)

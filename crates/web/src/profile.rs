@@ -8,8 +8,10 @@ use std::sync::Arc;
 
 use firstcome_api_types::country::Country;
 use firstcome_api_types::operation::Operation;
+use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::shop::ShopBody;
 use firstcome_domain::kernel::version::Level;
+use firstcome_domain::sale::default_pay_within_ms;
 use firstcome_http::{Host, ShopDefaults, ShopState};
 use firstcome_i18n::{Locale, Zone};
 use parking_lot::RwLock;
@@ -47,6 +49,14 @@ impl Profile {
     pub(crate) fn offers_field(&self, operation: &Operation, name: &str) -> bool {
         let outermost = name.split('.').next();
         operation.missing_feature(self.level, |field| Some(field) == outermost).is_none()
+    }
+
+    /// Returns how many seconds buyers have to pay in `sale`, or outside a sale.
+    pub(crate) fn time_to_pay(&self, sale: Option<&SaleBody>) -> i64 {
+        let is_draw = sale.is_some_and(|it| it.opening.is_draw());
+        sale.and_then(|it| it.pay_within_seconds).unwrap_or_else(|| {
+            default_pay_within_ms(is_draw, self.pay_within_seconds * 1_000, self.level) / 1_000
+        })
     }
 
     /// Checks whether the shop ships to the country with this code. A shop without shipping rules

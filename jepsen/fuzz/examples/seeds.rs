@@ -409,6 +409,7 @@ fn commands() -> std::io::Result<()> {
         (5, samples::level_5_actions()),
         (6, samples::level_6_actions()),
         (7, samples::level_7_actions()),
+        (8, samples::level_8_actions()),
     ] {
         for action in actions {
             let name = format!("level_{level}_{}", action.tag());

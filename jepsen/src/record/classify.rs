@@ -77,7 +77,10 @@ pub fn classify(is_write: bool, is_account: bool, seen: Result<&Response, &Lost>
         401 | 403 => is_account,
         404 => !is_write,
         412 => code == "version_mismatch",
-        422 => code == "idempotency_key_reused",
+        // A request for a sale with a draw may be held up until after the time of that draw.
+        422 => {
+            code == "idempotency_key_reused" || body["errors"][0]["code"] == "draw_without_entries"
+        }
         _ => false,
     };
     match (status, executed, decided) {
@@ -140,6 +143,9 @@ mod tests {
         check(true, 409, &at, json!({"code": "sold_out"}), "breach");
         check(true, 422, &at, code("idempotency_key_reused", "no"), "ok idempotency_key_reused 7");
         check(true, 422, &at, code("validation_failed", "no"), "breach");
+        let mut late = code("validation_failed", "no");
+        late["errors"] = json!([{"code": "draw_without_entries"}]);
+        check(true, 422, &at, late, "ok validation_failed 7");
         check(true, 412, &at, code("version_mismatch", "no"), "ok version_mismatch 7");
         check(true, 412, &[], code("version_mismatch", "no"), "breach");
         check(false, 404, &at, code("not_found", "no"), "ok not_found 7");

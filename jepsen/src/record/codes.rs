@@ -107,6 +107,7 @@ const CODES: &[(u16, &[&str])] = &[
             "too_many_pending_orders",
             "too_many_refunds",
             "too_many_transfers",
+            "units_not_due",
             "waitlist_full",
             "waitlist_off",
             "wishlist_empty",

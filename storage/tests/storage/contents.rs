@@ -27,6 +27,7 @@ use firstcome_domain::kernel::key::Key;
 use firstcome_domain::kernel::row::{Due, Index, TableId};
 use firstcome_domain::mailing::row::{MailingsUnderWay, MessagesByTicket};
 use firstcome_domain::order::Status;
+use firstcome_domain::order::row::HandoversAfterParcel;
 use firstcome_domain::order::row::UnshippedByPool;
 use firstcome_domain::order::row::{
     AwaitedTransfers, EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HoldsDue, LiveOrders,
@@ -236,6 +237,7 @@ fn index_rows(view: &ReadView) -> Vec<(TableId, Key)> {
         BlockedByMailbox,
         RequestsByProduct,
         AnnouncedProducts,
+        HandoversAfterParcel,
     )
 }
 

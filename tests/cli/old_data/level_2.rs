@@ -42,7 +42,7 @@ fn the_upgrade_sends_only_the_queued_mails_and_changes_no_setting_or_price() {
     let settings = shop.get("/v1/admin/settings");
     assert_eq!(json!([settings["line_mails"], settings["limit_by"]]), json!([false, ["account"]]));
     let lamp = text(&shop.facts["products"]["lamp"]);
-    shop.run(&format!("product update {lamp} --price 99000KRW"));
+    shop.run(&format!("product update {lamp} --price 99000KRW --price-applies-to product"));
     for id in shop.facts["sales"].as_object().expect("sales by name").values() {
         let sale = shop.get(&format!("/v1/sales/{}", text(id)));
         assert_eq!(

@@ -41,6 +41,7 @@ impl Shop {
                 if who == "customer_saw" {
                     allow_for_exact_packing(&mut old);
                 }
+                allow_for_retired_warnings(&mut old);
                 if let Source::Backup(revision) = source {
                     if self.needs_last_order(path) {
                         continue;
@@ -182,6 +183,16 @@ fn allow_for_exact_packing(order: &mut Value) {
     {
         actions.retain(|action| action != "cancel");
     }
+}
+
+/// From level 8 on, defaults prevent what these warnings were about.
+fn allow_for_retired_warnings(response: &mut Value) {
+    let retired = ["draw_pay_time", "general_stock", "draw_without_entries"];
+    edit_objects(response, &|object| {
+        if let Some(warnings) = object.get_mut("warnings").and_then(Value::as_array_mut) {
+            warnings.retain(|warning| retired.iter().all(|code| warning["code"] != *code));
+        }
+    });
 }
 
 /// Leaves out what a restore and a reopening change on purpose: `docs/reference/restore-rules.md`.

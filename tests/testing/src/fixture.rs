@@ -2,7 +2,9 @@
 
 use firstcome_domain::command::{AccessCodesAdd, DrawThrow, SaleCreateExtra};
 use firstcome_domain::command::{Action, FeatureLevelRaise};
-use firstcome_domain::command::{ImageAdd, ImageChunkPut};
+use firstcome_domain::command::{
+    ImageAdd, ImageChunkPut, ProductChanges, ProductUpdate, SaleUpdate, SaleUpdateExtra,
+};
 use firstcome_domain::draw::{DrawPlan, Randomness};
 use firstcome_domain::image::{ChunkBytes, ImageChunk, ImageFormat};
 use firstcome_domain::kernel::id::ImageId;
@@ -11,9 +13,9 @@ use firstcome_domain::kernel::value::{Currency, Millis, Money};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::product::ProductExtra;
 use firstcome_domain::product::command::ProductCreate;
-use firstcome_domain::sale::Admission;
 use firstcome_domain::sale::command::SaleCreate;
 use firstcome_domain::sale::row::Disclosure;
+use firstcome_domain::sale::{Admission, AdmissionChanges};
 use sha2::{Digest as _, Sha256};
 
 /// A product that is shipped, for 1 000 won.
@@ -49,6 +51,39 @@ pub fn sale(id: SaleId, product: ProductId, units: u64) -> SaleCreate {
         variants: Vec::new(),
         admission: Admission::default(),
         extra: SaleCreateExtra::default(),
+    }
+}
+
+/// Returns an update that changes nothing in a product.
+pub fn no_product_update(id: ProductId, if_version: u64) -> ProductUpdate {
+    ProductUpdate {
+        id,
+        if_version,
+        name: None,
+        description: None,
+        image_url: None,
+        no_shipping: None,
+        price: None,
+        waitlist: None,
+        extra: ProductChanges::default(),
+    }
+}
+
+/// Returns an update that changes nothing in a sale.
+pub fn no_sale_update(id: SaleId, if_version: u64) -> SaleUpdate {
+    SaleUpdate {
+        id,
+        if_version,
+        title: None,
+        price: None,
+        opens_at: None,
+        closes_at: None,
+        per_customer_limit: None,
+        pay_within_ms: None,
+        disclosure: None,
+        waitlist: None,
+        admission: AdmissionChanges::default(),
+        extra: SaleUpdateExtra::default(),
     }
 }
 

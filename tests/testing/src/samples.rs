@@ -57,6 +57,7 @@ use firstcome_domain::payment::row::Grace;
 use firstcome_domain::payment::statement::{self, StatementRecord};
 use firstcome_domain::payment::statement_line::StatementLine;
 use firstcome_domain::payment::{Call, Provider};
+use firstcome_domain::product::command::PriceScope;
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::reconciliation::{Difference, Finding, Report};
 use firstcome_domain::reminder::request::{NextDropList, NextDropRequest};
@@ -532,8 +533,7 @@ pub fn product_extra() -> ProductExtra {
         options: options(),
         has_own_price: true,
         is_discontinued_alone: true,
-        cancel_until: None,
-        has_own_images: false,
+        ..ProductExtra::default()
     }
 }
 
@@ -621,7 +621,6 @@ fn shop_actions() -> Vec<Action> {
             price: None,
             waitlist: None,
             extra: ProductChanges {
-                variants: None,
                 is_final_sale: Some(false),
                 ships_from: Some(ships_from),
                 sku: Some(Some("RUN-42".into())),
@@ -630,7 +629,7 @@ fn shop_actions() -> Vec<Action> {
                 images: Some(images()),
                 tax_basis_points: Some(None),
                 options: Some(options()),
-                cancel_until: None,
+                ..ProductChanges::default()
             },
         })
     };
@@ -708,6 +707,7 @@ pub fn all_actions() -> Vec<Action> {
         level_5_actions(),
         level_6_actions(),
         level_7_actions(),
+        level_8_actions(),
     ]
     .concat()
 }
@@ -1488,6 +1488,26 @@ pub fn level_7_actions() -> Vec<Action> {
     ]
 }
 
+/// Returns samples of the commands that feature level 8 added.
+pub fn level_8_actions() -> Vec<Action> {
+    let options = [("Colour".to_owned(), "Blue".to_owned())].into();
+    let new_variants = vec![NewVariant { id: ProductId::new(601), options, images: Vec::new() }];
+    let create =
+        SaleCreateExtra { sale_only: Some(false), new_variants, ..SaleCreateExtra::default() };
+    let update = SaleUpdateExtra { sale_only: Some(true), ..SaleUpdateExtra::default() };
+    let price_scope = Some(PriceScope { variants: true, sales: false });
+    let changes = ProductChanges { price_scope, ..ProductChanges::default() };
+    vec![
+        Action::OrderHandOver(OrderHandOver { id: ORDER }),
+        Action::SaleCreate(SaleCreate { extra: create, ..fixture::sale(SALE, PRODUCT, 602) }),
+        Action::SaleUpdate(SaleUpdate { extra: update, ..fixture::no_sale_update(SALE, 603) }),
+        Action::ProductUpdate(ProductUpdate {
+            extra: changes,
+            ..fixture::no_product_update(PRODUCT, 604)
+        }),
+    ]
+}
+
 /// Returns samples of the rows about a product's next sale, and of a shop's former pick-up instructions.
 pub fn next_drop_rows() -> (NextDropRequest, NextDropList, FormerPickUp) {
     let asked = Stamp { revision: Revision::new(514), now: Millis::new(515) };
@@ -1577,22 +1597,12 @@ fn next_drop_actions() -> Vec<Action> {
         ..SaleCreateExtra::default()
     };
     let update = SaleUpdate {
-        id: SALE,
-        if_version: 402,
-        title: None,
-        price: None,
-        opens_at: None,
-        closes_at: None,
-        per_customer_limit: None,
-        pay_within_ms: None,
-        disclosure: None,
-        waitlist: None,
-        admission: AdmissionChanges::default(),
         extra: SaleUpdateExtra {
             ships_from: Some(ships_from),
             is_draft: Some(false),
-            pickup_instructions: None,
+            ..SaleUpdateExtra::default()
         },
+        ..fixture::no_sale_update(SALE, 402)
     };
     let profile =
         Profile { pickup_instructions: Some("At the door.".into()), ..Profile::default() };

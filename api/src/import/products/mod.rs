@@ -23,17 +23,20 @@ mod visibility;
 mod woocommerce;
 mod work;
 
-use firstcome_domain::View as _;
+use firstcome_api_types::product::PriceAppliesTo;
 use firstcome_domain::kernel::date::Date;
+use firstcome_domain::product::command::PriceScope;
+use firstcome_domain::{Permission, View as _};
 
 use self::cells::{Origin, Reader};
 use self::drafts::Publish;
 use self::entry::Family;
 use self::matching::SameName;
+use self::planner::{Planner, Repricing};
 use super::report::{Note, Report};
 use super::{step, unread};
 use crate::pipeline::call::Call;
-use crate::problem::Problem;
+use crate::problem::{Code, Problem};
 use crate::request::sheet::{self, Layout};
 use crate::response::success::ApiResponse;
 
@@ -49,6 +52,11 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let words =
         [("refuse", SameName::Refuse), ("update", SameName::Update), ("create", SameName::Create)];
     let same_name = call.query.word("same_name", &words)?.unwrap_or(SameName::Refuse);
+    let scope = call.query.word("price_applies_to", &PriceAppliesTo::WORDS)?.map(PriceScope::from);
+    if scope.is_some_and(|it| it.sales) && !call.caller()?.may(Permission::SalesWrite) {
+        let detail = "Changing the prices of sales needs the permission sales:write.";
+        return Err(Problem::new(Code::PermissionDenied).detail(detail));
+    }
     let (mut table, mut file, mut fields) = sheet::read(&call, LAYOUTS).await?;
     if table.layout == WOOCOMMERCE
         && !woocommerce::has_types(&table)
@@ -133,7 +141,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         }
         families.retain(|family| family.entries().all(|entry| !entry.is_wrong));
         let targets = matching::targets(rows, &families, same_name, &mut fields, &mut report);
-        let rounds = plan::rounds(rows, families, targets, publish, &mut fields, &mut report);
+        let planner = Planner::new(rows, Repricing { scope, now }, &mut fields, &mut report);
+        let rounds = plan::rounds(planner, families, targets, publish);
         fields.finish().map_err(refusal)?;
         Ok((rounds, report))
     });

@@ -1,8 +1,5 @@
 //! Plans the commands that import each product in a file, with its variants.
 
-use firstcome_storage::query::ReadView;
-
-use super::super::report::Report;
 use super::super::step::Sequence;
 use super::drafts::{self, Publish};
 use super::entry::{Entry, Family};
@@ -10,20 +7,16 @@ use super::matching::Target;
 use super::planner::Planner;
 use super::variants;
 use super::work::Work;
-use crate::request::fields::Fields;
 
 /// Plans the commands of a product import in two rounds, which run one after the other. Variants that
 /// the file lists without their parent product go in the second round, so that all parents are imported
 /// first.
 pub(super) fn rounds(
-    rows: &ReadView,
+    mut planner: Planner<'_>,
     families: Vec<Family>,
     targets: Vec<Target>,
     publish: Publish,
-    fields: &mut Fields,
-    report: &mut Report,
 ) -> [Vec<Sequence<Work>>; 2] {
-    let mut planner = Planner::new(rows, fields, report);
     let is_first = |(family, target): &(Family, Target)| {
         !family.is_reference && !matches!(target, Target::Named(it) if it.extra.parent.is_some())
     };
@@ -64,6 +57,7 @@ fn plan(planner: &mut Planner<'_>, mut family: Family, target: Target, publish: 
         Target::Named(it) if publish.is_requested && is_repeat => Target::Repeated(it),
         target => target,
     };
+    planner.has_variant_prices = family.variants.iter().any(|it| it.price.is_some());
     let head = &mut family.head;
     let has_variants = !family.variants.is_empty();
     let keeps_edits = matches!(target, Target::Repeated(_));

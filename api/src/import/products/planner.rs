@@ -8,8 +8,12 @@ use firstcome_api_types::import::ImportedLine;
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::id::ProductId;
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::product::command::PriceScope;
+use firstcome_domain::product::pricing;
 use firstcome_domain::product::{Product, inheriting};
-use firstcome_domain::{Action, View as _};
+use firstcome_domain::value::Money;
+use firstcome_domain::{Action, Millis, View as _};
 use firstcome_storage::query::ReadView;
 
 use super::super::report::{CREATE, Note, Report, UPDATE};
@@ -20,8 +24,18 @@ use super::work::{self, Task, Work};
 use crate::request::fields::Fields;
 use crate::request::sheet;
 
+/// What the file's new prices apply to, if staff have said so, and when the file is checked.
+#[derive(Clone, Copy)]
+pub(super) struct Repricing {
+    pub(super) scope: Option<PriceScope>,
+    pub(super) now: Millis,
+}
+
 pub(super) struct Planner<'a> {
     pub(super) rows: &'a ReadView,
+    repricing: Repricing,
+    /// Whether the file has prices for the variants of the current product.
+    pub(super) has_variant_prices: bool,
     pub(super) fields: &'a mut Fields,
     pub(super) report: &'a mut Report,
     /// Maps each product id to the line of the file that uses it, to detect duplicates. The next field
@@ -35,11 +49,26 @@ pub(super) struct Planner<'a> {
 }
 
 impl<'a> Planner<'a> {
-    pub(super) fn new(rows: &'a ReadView, fields: &'a mut Fields, report: &'a mut Report) -> Self {
+    pub(super) fn new(
+        rows: &'a ReadView,
+        repricing: Repricing,
+        fields: &'a mut Fields,
+        report: &'a mut Report,
+    ) -> Self {
         let ids = BTreeMap::new();
         let skus = BTreeMap::new();
         let planned = BTreeMap::new();
-        Self { rows, fields, report, ids, skus, planned, steps: Vec::new() }
+        Self {
+            rows,
+            repricing,
+            has_variant_prices: false,
+            fields,
+            report,
+            ids,
+            skus,
+            planned,
+            steps: Vec::new(),
+        }
     }
 
     /// Removes and returns the commands planned since the last call.
@@ -183,7 +212,8 @@ impl<'a> Planner<'a> {
         after.discontinued = status.unwrap_or(product.discontinued);
         if !changes.columns.is_empty() {
             let summary = self.summary(entry, &after, &changes.columns);
-            let task = Task::Update(product.id, Box::new(entry.clone()));
+            let scope = changes.update.price.and_then(|it| self.price_scope(entry, &product, it));
+            let task = Task::Update(product.id, Box::new(entry.clone()), scope);
             self.steps.push(Work { summary, task });
         }
         if let Some(discontinued) = status {
@@ -194,6 +224,29 @@ impl<'a> Planner<'a> {
             self.planned.insert(after.id, after.clone());
         }
         Some(after)
+    }
+
+    /// Returns what the new `price` of `product` applies to, and records an error if staff must say so.
+    fn price_scope(
+        &mut self,
+        entry: &Entry,
+        product: &Product,
+        price: Money,
+    ) -> Option<PriceScope> {
+        let Repricing { scope, now } = self.repricing;
+        // Variants get the prices of their own lines, and are checked there.
+        let leaves_variants = product.is_parent() && self.has_variant_prices;
+        if let Some(code) = pricing::doubt(self.rows, product, price, now)
+            && scope.is_none()
+            && !leaves_variants
+        {
+            let detail = "would not reach all buyers, because variants or a sale keep their own price; \
+                say what it applies to (--price-applies-to or price_applies_to: product, variants, sales, all)";
+            self.fields.wrong(entry.pointer("price"), code, detail);
+        }
+        let scope = scope.unwrap_or(PriceScope { variants: false, sales: false });
+        let scope = PriceScope { variants: scope.variants && !leaves_variants, ..scope };
+        self.rows.level().has(Feature::PriceScopes).then_some(scope)
     }
 
     fn check_update(&mut self, entry: &Entry, product: &Product) {

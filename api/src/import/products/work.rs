@@ -9,6 +9,7 @@ use firstcome_domain::command::{
 };
 use firstcome_domain::id::ProductId;
 use firstcome_domain::product::Product;
+use firstcome_domain::product::command::PriceScope;
 use firstcome_domain::{Action, Revision, View as _};
 
 use super::super::step::{self, Effect, Step};
@@ -31,7 +32,7 @@ pub(super) enum Task {
     /// Creates a product. Also holds the log index at which the file was validated, which goes into the
     /// command's idempotency key.
     Create(Box<Action>, Revision),
-    Update(ProductId, Box<Entry>),
+    Update(ProductId, Box<Entry>, Option<PriceScope>),
     SetStatus {
         id: ProductId,
         discontinued: bool,
@@ -46,9 +47,10 @@ impl Step for Work {
     async fn take(&self, call: &Call) -> Result<Effect, Problem> {
         match &self.task {
             Task::Create(action, revision) => decide(call, action, *revision).await,
-            Task::Update(id, entry) => {
+            Task::Update(id, entry, scope) => {
                 let update = |product: &Product| {
-                    let changes = changes::of(entry, product);
+                    let mut changes = changes::of(entry, product);
+                    changes.update.extra.price_scope = *scope;
                     if changes.columns.is_empty() {
                         None
                     } else {

@@ -24,6 +24,11 @@ const PUBLISH: Parameter = parameter(
     Form::Flag,
     "`true` publishes the products of the file that are drafts, or would become drafts, unless the file itself says that they are.",
 );
+const PRICE_APPLIES_TO: Parameter = parameter(
+    "price_applies_to",
+    Form::Words(&["product", "variants", "sales", "all"]),
+    "What new prices apply to, as when a product is changed. Required if one would reach no buyer, or not those of an open sale.",
+);
 
 const COLUMN: Parameter = parameter(
     "column",
@@ -66,7 +71,7 @@ routes! {
     /// Creates the products of a file, and updates those whose ID or SKU exists. An update never
     /// changes stock, and a line that was imported before changes nothing.
     import_products {
-        permission: ProductsWrite, query: &[DRY_RUN, COLUMN, SHEET, SAME_NAME, PUBLISH],
+        permission: ProductsWrite, query: &[DRY_RUN, COLUMN, SHEET, SAME_NAME, PUBLISH, PRICE_APPLIES_TO],
     } => products::import;
 
     /// Imports a file of shipments. Each line marks an order as shipped, or corrects its tracking number

@@ -1,5 +1,6 @@
 //! Staff: the orders of all customers, without their addresses.
 
+use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_api_types::order::{
     Acknowledgement, DeliveryReport, NewCancellation, NewExchange, NewLine, OrderBody, PaidOutside,
@@ -7,8 +8,8 @@ use firstcome_api_types::order::{
 };
 use firstcome_domain::command::{
     OrderCancel, OrderCancelWithRestock, OrderDeliver, OrderDeliverAt, OrderExchange,
-    OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle, ReceivedLine, ReturnReceive,
-    ReturnReceiveExtra, ReturnReject, Settlement, SupplyExtra, TransferRecord,
+    OrderHandOver, OrderReinstate, OrderShip, OrdersAcknowledge, PaymentSettle, ReceivedLine,
+    ReturnReceive, ReturnReceiveExtra, ReturnReject, Settlement, SupplyExtra, TransferRecord,
 };
 use firstcome_domain::field;
 use firstcome_domain::order::Order;
@@ -76,7 +77,7 @@ routes! {
     /// have available units and nobody on its waitlist.
     exchange_units {
         key: KeyRule::Required,
-        codes: &[WrongStatus, SoldOut, SaleClosed, ShopClosed, ProductDiscontinued, WithdrawalOpen],
+        codes: &[WrongStatus, SoldOut, SaleClosed, ShopClosed, ProductDiscontinued, WithdrawalOpen, UnitsNotDue],
     } => exchange;
 
     /// Marks a paid order as shipped, or corrects the tracking number and the carrier of a shipped
@@ -90,6 +91,12 @@ routes! {
     deliver_order {
         body_optional: true, codes: &[WrongStatus, PaymentUnderReview, WithdrawalOpen],
     } => deliver;
+
+    /// Records that the buyer has received the items that are not shipped. An order without a parcel
+    /// becomes `delivered`; beside a parcel, those lines get `handed_over`.
+    hand_over_order {
+        body_optional: true, codes: &[WrongStatus, PaymentUnderReview, WithdrawalOpen],
+    } => hand_over;
 
     /// Records that a returned order has arrived.
     receive_return {
@@ -111,7 +118,7 @@ routes! {
         permission: OrdersCreate,
         body_optional: true,
         codes: &[
-            WrongStatus, AlreadyReinstated, AccessCodeInvalid, ProductDiscontinued, SalePaused,
+            WrongStatus, AlreadyReinstated, AccessCodeInvalid, UnitsNotDue, ProductDiscontinued, SalePaused,
             ShopClosed, VariantRequired, AlreadyHolding, TooManyPendingOrders, LimitReached,
             SoldOut, IdInUse,
         ],
@@ -168,6 +175,12 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
 /// Proposes a staff action on an order to Raft, and responds with the resulting order.
 pub(super) async fn act(call: &Call, action: Action) -> Result<ApiResponse, Problem> {
     answer(call, &call.propose(action).await?, "/v1/admin/orders")
+}
+
+async fn hand_over(call: Call) -> Result<ApiResponse, Problem> {
+    let id = call.order_id().await?;
+    let EmptyBody {} = call.json()?;
+    act(&call, Action::OrderHandOver(OrderHandOver { id })).await
 }
 
 async fn reinstate(mut call: Call) -> Result<ApiResponse, Problem> {

@@ -9,7 +9,7 @@ use firstcome_api_types::variant::full_name;
 use firstcome_api_types::variant::options_text;
 use firstcome_api_types::words::payment_word;
 use firstcome_domain::kernel::currency::format_price;
-use firstcome_domain::order::{Line, Order};
+use firstcome_domain::order::{Line, Order, Status};
 use firstcome_domain::payment::{Provider, refunds};
 use firstcome_domain::stock::PoolId;
 
@@ -113,7 +113,7 @@ pub(super) const DOOR: [ExportColumn; 6] = [
     ("order_number", "The order number."),
     ("item", "The product, with its options."),
     ("quantity", "The paid units that remain."),
-    ("status", "The order's status."),
+    ("status", "The order's status. An item that is picked up is `paid` until it is `delivered`."),
 ];
 
 /// Returns whether the order export or the courier's file can have a column with this title.
@@ -134,6 +134,12 @@ pub(super) fn door_list_rows(
         .lines
         .iter()
         .filter(|it| it.is_from(sale) && it.units_left() > 0 && order.status.is_sold());
+    // Beside a parcel, the order's status says nothing about an item that is picked up.
+    let status = |line: &Line| match order.status {
+        _ if line.extra.is_handed_over => Status::Delivered,
+        _ if line.extra.needs_handover && order.is_to_hand_over(line) => Status::Paid,
+        status => status,
+    };
     let cells = |line: &Line| {
         vec![
             optional(customer.name.as_ref()),
@@ -141,7 +147,7 @@ pub(super) fn door_list_rows(
             name_of(order),
             text(&full_name(&line.name, &line.extra.options)),
             text(&line.units_left()),
-            order.status.as_str().into(),
+            status(line).as_str().into(),
         ]
     };
     lines.map(cells).collect()

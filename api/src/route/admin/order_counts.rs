@@ -38,6 +38,7 @@ async fn counts(call: Call) -> Result<ApiResponse, Problem> {
             Newest::of(rows, OrderFilter { status: Some(status), ..OrderFilter::default() })
         };
         let listed = OrderFilter { concerns: Some(&Concern::ALL), ..OrderFilter::default() };
+        let waiting = OrderFilter { awaits_handover: Some(true), ..OrderFilter::default() };
         let paid = with(Status::Paid);
         let is_due = |order: &Order| order.has_parcel_here() && !order.is_pre_order_on(today);
         let is_packed = |order: &Order| label::packed_at(rows, order).is_some();
@@ -47,7 +48,7 @@ async fn counts(call: Call) -> Result<ApiResponse, Problem> {
             to_pack: paid.count(|order| is_due(order) && !is_packed(order)),
             being_packed: paid.count(|order| is_due(order) && is_packed(order)),
             pre_orders: paid.count(|order| order.has_parcel_here() && !is_due(order)),
-            to_hand_over: paid.count(|order| !order.has_parcel_here()),
+            to_hand_over: Newest::of(rows, waiting).count(|_| true),
             attention: Newest::of(rows, listed).count(|_| true),
             returns: with(Status::ReturnRequested).count(|_| true),
         }

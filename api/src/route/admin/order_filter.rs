@@ -43,7 +43,7 @@ pub(super) const PACKED: Parameter =
     parameter("packed", Form::Flag, "Only orders that are being packed, or only the others.");
 
 /// The query parameters by which staff filter orders.
-pub(crate) const FILTERS: [Parameter; 16] = [
+pub(crate) const FILTERS: [Parameter; 17] = [
     parameter("number", Form::Text, "Only the order with this number."),
     parameter(
         "email",
@@ -68,6 +68,11 @@ pub(crate) const FILTERS: [Parameter; 16] = [
         "parcel",
         Form::Flag,
         "Only orders with goods that are shipped, or only those without.",
+    ),
+    parameter(
+        "to_hand_over",
+        Form::Flag,
+        "Only orders with items that wait to be picked up, also beside a parcel, or only the others.",
     ),
     PRE_ORDER,
     PACKED,
@@ -123,6 +128,7 @@ impl OrderSearch {
             pool: id_of(call, "sale_id")?.map(PoolId::Sale),
             product: id_of(call, "product_id")?,
             has_parcel: query.word("parcel", &[("true", true), ("false", false)])?,
+            awaits_handover: query.word("to_hand_over", &[("true", true), ("false", false)])?,
             ticket_after: query.typed("ticket_after", "a ticket")?.map(Revision::new),
             placed_after: query.instant("placed_after")?,
             placed_before: query.instant("placed_before")?,

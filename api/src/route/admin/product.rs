@@ -2,15 +2,18 @@
 
 use std::iter;
 
+use firstcome_api_types::image::NewProductImage;
 use firstcome_api_types::op;
 use firstcome_api_types::product::{
-    NewProduct, NewProductImage, ProductBody, ProductChange, ProductStatus,
+    NewProduct, PriceAppliesTo, ProductBody, ProductChange, ProductStatus,
 };
 use firstcome_domain::command::{
     ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate, VariantCreate,
     VariantCreateExtra,
 };
 use firstcome_domain::id::{ImageId, ProductId};
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::product::command::PriceScope;
 use firstcome_domain::product::{Options, ProductExtra, ProductImage};
 use firstcome_domain::value::{Currency, IMAGE_URL_CHARS_MAX, IMAGES_MAX, Money};
 use firstcome_domain::{Action, Done, Outcome};
@@ -104,11 +107,11 @@ fn variant_command(body: NewProduct, parent: &str) -> Result<VariantCreate, Prob
     fields.finish().map(|()| command)
 }
 
-fn fresh_id() -> ProductId {
+pub(super) fn fresh_id() -> ProductId {
     ProductId::new(Uuid::now_v7().as_u128())
 }
 
-fn images(sent: Vec<NewProductImage>, fields: &mut Fields) -> Vec<ProductImage> {
+pub(super) fn images(sent: Vec<NewProductImage>, fields: &mut Fields) -> Vec<ProductImage> {
     let count = sent.len();
     let none = ImageId::new(0);
     let read = sent.into_iter().take(IMAGES_MAX).enumerate().map(|(at, image)| ProductImage {
@@ -155,7 +158,13 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         return set_status(&call, ProductSetStatus { id, if_version, discontinued }).await;
     }
     let mut fields = Fields::default();
+    let has_price = body.price.is_some() || body.price_applies_to.is_none();
+    fields.check(has_price, "/price", "required", "must be sent with price_applies_to");
+    // Before the upgrade is finalized, a price applies only to the product anyway.
+    let has_scopes = call.app.node.level().has(Feature::PriceScopes);
+    let scope = body.price_applies_to.filter(|it| has_scopes || *it != PriceAppliesTo::Product);
     let extra = ProductChanges {
+        price_scope: scope.map(PriceScope::from),
         is_final_sale: body.returnable.map(|it| !it),
         ships_from: body.ships_from.map(|text| fields.date("/ships_from", &text?)),
         cancel_until: body.cancel_until.map(|at| at.map(|at| fields.instant("/cancel_until", &at))),

@@ -7,10 +7,12 @@ use firstcome_api_types::sale::{
     SaleBody, SaleCancellation, SaleChange, SaleContext,
 };
 use firstcome_domain::command::{
-    Allotment, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SaleCreateExtra, SalePause,
-    SaleResume, SaleUpdate, SaleUpdateExtra, SaleVariantAdd,
+    Allotment, NewVariant, SaleAllot, SaleCallOff, SaleClose, SaleCreate, SaleCreateExtra,
+    SalePause, SaleResume, SaleUpdate, SaleUpdateExtra, SaleVariantAdd,
 };
 use firstcome_domain::id::{ProductId, SaleId};
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::product::{Product, Variant};
 use firstcome_domain::sale::admission::Admission;
 use firstcome_domain::sale::{Disclosure, Sale};
 use firstcome_domain::value::Money;
@@ -21,6 +23,7 @@ use http::header::IF_MATCH;
 use uuid::Uuid;
 
 use super::admission::AdmissionFields;
+use super::product::{fresh_id, images};
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, unexpected};
 use crate::problem::{Code, Problem};
@@ -33,13 +36,14 @@ routes! {
     with { tag: "staff: sales", permission: SalesWrite, budget: Admin }
 
     /// Creates a sale. Its units come out of the available stock of the product, or of each variant.
-    /// The response has `warnings` about settings that are probably unintended.
-    create_sale { codes: &[NotFound, ProductDiscontinued, NotEnoughUnits, IdInUse] } => create;
+    /// Publishing it makes the product `sale_only`. The response has `warnings` about settings that are
+    /// probably unintended.
+    create_sale { codes: &[NotFound, ProductDiscontinued, NotEnoughUnits, UnitsNotDue, IdInUse] } => create;
 
     /// Changes a sale. Once the sale is open, its opening time and draw settings cannot be changed, and
     /// its price can be changed only while it is paused. People on the waitlist are notified of new
     /// terms.
-    update_sale { codes: &[SaleOpen, SaleClosed, PartOfSale] } => update;
+    update_sale { codes: &[SaleOpen, SaleClosed, PartOfSale, UnitsNotDue] } => update;
 
     /// Pauses new orders for a sale. Payments and timers continue.
     pause_sale {
@@ -57,14 +61,14 @@ routes! {
     } => |call| step(call, |id, if_version| Action::SaleClose(SaleClose { id, if_version }));
 
     /// Cancels a sale: closes it, ends its waitlist, cancels its unpaid orders, refunds its units in
-    /// unshipped orders, and mails the reason to everybody affected.
+    /// unshipped orders, and mails the reason to everybody affected. The product becomes `sale_only`.
     call_off_sale {
         permission: PaymentsResolve, key: KeyRule::Required, codes: &[SaleClosed, PartOfSale],
     } => call_off;
 
     /// Adds a product variant to a sale. A sale with a draw accepts new variants only before it opens.
     add_sale_variant {
-        codes: &[SaleOpen, SaleClosed, PartOfSale, ProductDiscontinued, NotEnoughUnits],
+        codes: &[SaleOpen, SaleClosed, PartOfSale, ProductDiscontinued, NotEnoughUnits, UnitsNotDue],
     } => add_variant;
 
     with {
@@ -72,7 +76,7 @@ routes! {
         permission: StockAdjust,
         budget: Admin,
         key: KeyRule::Required,
-        codes: &[SaleClosed, NotEnoughUnits, VariantRequired],
+        codes: &[SaleClosed, NotEnoughUnits, UnitsNotDue, VariantRequired],
     }
 
     /// Moves units between a sale and its product's general stock.
@@ -88,22 +92,65 @@ const ORDER: &str = "title variants units price amount opens_at closes_at per_cu
     sale_id reason";
 const PICKUP: &str = "/pickup_instructions";
 
-fn variants(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, u64)> {
-    fields.range("/variants", named.len(), 1..=VARIANTS_MAX);
-    // An unparsable id becomes 0, which matches no variant.
-    let read = |it: &NewSaleVariant| (it.product_id.parse().unwrap_or(ProductId::new(0)), it.units);
-    named.iter().take(VARIANTS_MAX).map(read).collect()
+/// The variants that a new sale names.
+#[derive(Default)]
+struct Variants {
+    units: Vec<(ProductId, u64)>,
+    prices: Vec<(ProductId, Money)>,
+    new: Vec<NewVariant>,
 }
 
-/// Parses the prices of the variants in `named`, skipping variants that have no price of their own.
-fn variant_prices(named: &[NewSaleVariant], fields: &mut Fields) -> Vec<(ProductId, Money)> {
-    let mut prices = Vec::new();
-    for (at, variant) in named.iter().take(VARIANTS_MAX).enumerate() {
-        if let (Ok(id), Some(price)) = (variant.product_id.parse(), &variant.price) {
-            prices.push((id, fields.money(&format!("/variants/{at}/price"), price)));
+impl Variants {
+    /// Reads the variants of a new sale. `listed` are those that its product has.
+    fn read(named: Vec<NewSaleVariant>, listed: &[Variant], fields: &mut Fields) -> Self {
+        fields.range("/variants", named.len(), 1..=VARIANTS_MAX);
+        let mut all = Self::default();
+        for (at, variant) in named.into_iter().take(VARIANTS_MAX).enumerate() {
+            let pointer = |name: &str| format!("/variants/{at}/{name}");
+            let id = if let Some(options) = variant.options {
+                let is_alone = variant.product_id.is_none();
+                fields.check(
+                    is_alone,
+                    &pointer("options"),
+                    "invalid",
+                    "must not be sent with product_id",
+                );
+                let options = fields.options(&pointer("options"), options.iter());
+                listed.iter().find(|it| it.options == options).map_or_else(
+                    || {
+                        let id = fresh_id();
+                        all.new.push(NewVariant {
+                            id,
+                            options,
+                            images: images(variant.images, fields),
+                        });
+                        id
+                    },
+                    |it| it.product,
+                )
+            } else {
+                let has_images = !variant.images.is_empty();
+                fields.check(
+                    !has_images,
+                    &pointer("images"),
+                    "invalid",
+                    "must be sent with options",
+                );
+                // An unparsable id becomes 0, which matches no variant.
+                let id = fields.required(&pointer("product_id"), variant.product_id);
+                id.and_then(|it| it.parse().ok()).unwrap_or(ProductId::new(0))
+            };
+            all.units.push((id, variant.units));
+            all.prices.extend(variant.price.map(|it| (id, fields.money(&pointer("price"), &it))));
         }
+        all
     }
-    prices
+}
+
+/// Returns what a request says about `sale_only`. Before the upgrade is finalized, no sale changes its
+/// product, so `false` is left out.
+fn sale_only(call: &Call, sent: Option<bool>) -> Option<bool> {
+    sent.filter(|it| *it || call.app.node.level().has(Feature::DropDefaults))
 }
 
 async fn create(call: Call) -> Result<ApiResponse, Problem> {
@@ -114,7 +161,16 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
     }
     let id = SaleId::new(Uuid::now_v7().as_u128());
     let mut fields = Fields::default();
-    let variants = body.variants.as_deref().map(|named| variants(named, &mut fields));
+    let product = body.product_id.parse().ok();
+    let mut listed = Vec::new();
+    if body.variants.iter().flatten().any(|it| it.options.is_some()) {
+        let read = call.read_current(move |rows| {
+            let parent = product.and_then(|id| rows.get::<Product>(id));
+            parent.map_or_default(|it| Variant::all_of(rows, &it))
+        });
+        listed = read.await?.value;
+    }
+    let variants = body.variants.map(|named| Variants::read(named, &listed, &mut fields));
     let units = if variants.is_some() {
         fields.check(body.units.is_none(), "/units", "invalid", "must not be sent with variants");
         0
@@ -129,7 +185,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
         access: body.access,
     };
     let admission = admission.read(&call, id, &mut fields)?;
-    let product = body.product_id.parse().ok();
+    let variants = variants.unwrap_or_default();
     let command = SaleCreate {
         id,
         product: product.unwrap_or(ProductId::new(0)),
@@ -143,7 +199,7 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
         disclosure: body.disclosure.into(),
         waitlist: body.waitlist,
         allow_past: body.allow_past,
-        variants: variants.unwrap_or_default(),
+        variants: variants.units,
         admission: Admission {
             draw: admission.draw.flatten(),
             per_second: admission.per_second.flatten(),
@@ -154,10 +210,9 @@ async fn create(call: Call) -> Result<ApiResponse, Problem> {
             ships_from: body.ships_from.and_then(|text| fields.date("/ships_from", &text)),
             is_draft: body.draft,
             restocks: body.restock,
-            variant_prices: variant_prices(
-                body.variants.as_deref().unwrap_or_default(),
-                &mut fields,
-            ),
+            variant_prices: variants.prices,
+            new_variants: variants.new,
+            sale_only: sale_only(&call, body.sale_only),
             pickup_instructions: fields.tidy_if_any(PICKUP, body.pickup_instructions, true),
         },
     };
@@ -226,6 +281,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         extra: SaleUpdateExtra {
             ships_from: body.ships_from.map(|text| fields.date("/ships_from", &text?)),
             is_draft: body.draft,
+            sale_only: sale_only(&call, body.sale_only),
             pickup_instructions: body
                 .pickup_instructions
                 .map(|text| fields.tidy_if_any(PICKUP, text, true)),

@@ -37,7 +37,7 @@ routes! {
         codes: &[
             OrderNotPayable, TooManyTransfers, TooManyRefunds, AmountDiffers, AddressRequired, WrongStatus,
             AlreadyReinstated, AccessCodeInvalid, ProductDiscontinued, SalePaused, SaleClosed, ShopClosed,
-            VariantRequired, AlreadyHolding, TooManyPendingOrders, LimitReached, SoldOut, IdInUse,
+            VariantRequired, AlreadyHolding, TooManyPendingOrders, LimitReached, SoldOut, UnitsNotDue, IdInUse,
         ],
     } => record;
 

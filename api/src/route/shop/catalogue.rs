@@ -200,7 +200,11 @@ fn sale_body(view: &ReadView, sale: &Sale, time: &ReadTime, staff: bool) -> Opti
         }
         if sale.extra.is_draft {
             let parts = sale.sales_with_stock().filter_map(|id| view.get::<Sale>(id));
-            let units: Vec<_> = parts.map(|it| it.extra.units_to_take).collect();
+            let left = |part: &Sale| {
+                view.get::<Pool>(PoolId::Product(part.product))
+                    .map_or(0, |it| it.balances.available)
+            };
+            let units: Vec<_> = parts.map(|it| it.extra.units_to_take.min(left(&it))).collect();
             body.units_to_take = Some(units.iter().sum());
             for (variant, units) in body.variants.iter_mut().zip(units) {
                 variant.units_to_take = Some(units);

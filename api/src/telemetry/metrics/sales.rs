@@ -21,7 +21,7 @@ pub(crate) fn register_stock(rows: &ReadView, now: Millis, registry: &mut Regist
     let lines = Family::<[(&str, String); 2], Gauge>::default();
     let number = |count: u64| i64::try_from(count).unwrap_or(i64::MAX);
     let open = rows.sales(Some(false), Direction::Descending, None, SALES_MAX, |sale| {
-        sale.opens_at <= now && !sale.is_over(now)
+        sale.has_begun(now) && !sale.is_over(now)
     });
     for sale in open.items {
         let Some(pool) = rows.get::<Pool>(PoolId::Sale(sale.id)) else { continue };

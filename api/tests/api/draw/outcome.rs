@@ -43,7 +43,7 @@ async fn the_draw_outcome_has_the_documented_shape_and_a_paginated_list_of_entra
     let first = reply.is(200);
     let expected = json!({
         "object": "draw_outcome", "sale_id": sale["id"], "state": "serving",
-        "terms": { "opens_at": sale["opens_at"], "price": sale["price"], "per_customer_limit": 2, "pay_within_seconds": 900 },
+        "terms": { "opens_at": sale["opens_at"], "price": sale["price"], "per_customer_limit": 2, "pay_within_seconds": 43_200 },
         "changes": [], "earlier_draws": [], "reached": 2,
         "units": { "at_freeze": 2, "added": 0, "withdrawn": 0, "to_the_draw": 2, "to_others": 0, "free": 0, "past_entrants": 0 },
         "fates": { "holding": 2, "paid": 0, "unpaid": 0, "left": 0, "over_limit": 0, "waiting": 0, "removed_by_shop": 0 },

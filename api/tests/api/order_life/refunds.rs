@@ -20,9 +20,9 @@ async fn a_paid_order_can_be_fully_refunded_at_every_stage_of_shipping_and_retur
         ("paid", Some(false), "canceled", [4, 0, 1]),
         ("shipping", None, "canceled", [3, 0, 2]),
         ("shipping", Some(true), "canceled", [3, 0, 2]),
-        ("delivered", None, "returned", [3, 0, 2]),
-        ("return_requested", None, "returned", [3, 0, 2]),
-        ("confirmed", None, "confirmed", [2, 0, 3]),
+        ("delivered", None, "returned", [2, 0, 3]),
+        ("return_requested", Some(true), "returned", [2, 0, 3]),
+        ("confirmed", None, "confirmed", [1, 0, 4]),
     ] {
         let order = shop.order_in(status, 1).await;
         let body = restock.map_or_else(|| json!({}), |restock| json!({ "restock": restock }));
@@ -70,7 +70,7 @@ async fn refunding_a_whole_order_ends_it_as_canceled_if_unshipped_or_as_returned
     let returned = shop.staff(&order, "/refunds", less_a_fee).await.is(201);
     assert_eq!((&returned["status"], amounts(&returned)), (&json!("returned"), vec![12_000]));
     let rest = shop.staff(&order, "/refunds", json!({})).await.is(201);
-    assert_eq!((amounts(&rest), shop.stock().await), (vec![12_000, 3_000], [5, 0, 0]));
+    assert_eq!((amounts(&rest), shop.stock().await), (vec![12_000, 3_000], [4, 0, 1]));
 }
 
 #[tokio::test]

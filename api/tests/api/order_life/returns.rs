@@ -7,7 +7,7 @@ async fn refund(shop: &Shop, order: &Value, body: Value) -> Value {
 }
 
 #[tokio::test]
-async fn refunding_a_shipped_order_restocks_its_units_only_if_its_delivery_was_confirmed() {
+async fn refunding_a_shipped_order_scraps_its_units_even_if_its_delivery_was_reported() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -20,7 +20,7 @@ async fn refunding_a_shipped_order_restocks_its_units_only_if_its_delivery_was_c
     advance(&shop.site, 7 * DAY).await;
     has_status(&shop, &orders[0], "delivered").await;
     ann.act(&orders[1], "/returns", json!({})).await.is(201);
-    for (order, (available, scrapped)) in orders.iter().zip([(7, 1), (7, 2), (8, 2)]) {
+    for (order, (available, scrapped)) in orders.iter().zip([(7, 1), (7, 2), (7, 3)]) {
         refund(&shop, order, json!({})).await;
         has(&shop.stock(&lamp).await, &json!({ "available": available, "scrapped": scrapped }));
     }

@@ -18,6 +18,7 @@ async fn an_edit_preview_shows_how_many_entrants_will_be_mailed_about_the_change
     let mut admin = staff(&site, Role::Admin);
     let lamp = product(&site, "Lamp", 5, json!({})).await;
     let draw = draw_of(&site, &lamp).await;
+    change(&site, "products", &lamp, json!({ "sale_only": false })).await;
     for user in 1..=2 {
         join(&site, user, &draw, 1).await;
     }
@@ -42,7 +43,8 @@ async fn an_edit_preview_shows_how_many_entrants_will_be_mailed_about_the_change
         // No mail is sent, because nobody is waiting for the product's general stock.
         (&product, "sale_only", "true", false),
         (&product, "name", "Other", false),
-        ("/console/settings", "pay_within_seconds", "600", true),
+        ("/console/settings", "pay_within_seconds", "600", false),
+        ("/console/settings", "pay_within_seconds", "86400", true),
         ("/console/system-settings", "pay_attempts", "2", false),
     ] {
         admin.fill_in(page, &[(field, value)]).await;
@@ -78,7 +80,7 @@ async fn a_product_edit_preview_counts_the_affected_waitlist_entries_and_unshipp
     let site = shop().await;
     let mut admin = staff(&site, Role::Operator);
     let lamp = product(&site, "Lamp", 5, json!({ "waitlist": true })).await;
-    let sale = sale_of(&site, &lamp, json!({})).await;
+    let sale = sale_of(&site, &lamp, json!({ "sale_only": false })).await;
     paid(&site, 1, &[(&sale, 1)]).await;
     step(&site, &paid(&site, 2, &[(&sale, 1)]).await, "shipments", json!({})).await;
     let ask = site.post(&path(&lamp, "/v1/products", "/waitlist-entries")).token(&site.customer(3));
@@ -124,6 +126,11 @@ async fn a_price_preview_lists_which_sales_take_the_new_price_and_which_keep_the
     admin.shows("The sale “Same” takes the new price.");
     admin.shows("The sale “Own &lt;b&gt;” keeps its own price: €9.90.");
     admin.shows("The sale “Open” keeps its own price: €12.90.");
+    admin.go_on().await;
+    admin.shows("A sale of this product would keep its old price.");
+    admin
+        .fill_in(&format!("{form}/edit"), &[("price", "129"), ("price_applies_to", "product")])
+        .await;
     admin.go_on().await;
     other.submit(&editor, &[("price", "12.90"), ("title", "Renamed")]).await;
     other.lacks("name=\"price\"");
@@ -222,7 +229,7 @@ async fn the_payment_window_in_the_new_drop_form_defaults_to_12_hours_for_a_draw
     let opens_at = site.instant(HOUR_MS);
     for (mode, time, unit, seconds) in [
         ("first_come", "", "minutes", None),
-        ("local", "", "minutes", Some(43_200)),
+        ("local", "", "minutes", None),
         ("local", "30", "minutes", Some(1800)),
         ("first_come", "48", "hours", Some(172_800)),
     ] {
@@ -240,6 +247,7 @@ async fn the_payment_window_in_the_new_drop_form_defaults_to_12_hours_for_a_draw
         admin.submit("/console/drops", &entered).await;
         let sale = read(&site, &admin.path.replace("/console", "/v1")).await;
         assert_eq!(sale["pay_within_seconds"], json!(seconds), "{mode} {time}");
+        assert_eq!(admin.page.contains("12 hours"), mode == "local" && time.is_empty());
         assert_eq!(sale["follows_product"], true);
     }
 }

@@ -86,13 +86,13 @@ async fn staff_choose_whether_canceled_units_are_sold_again() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn a_refund_scraps_shipped_units_unless_their_delivery_was_confirmed() {
+async fn a_refund_scraps_shipped_units_even_if_their_delivery_was_reported() {
     let site = shop().await;
     let mut support = staff(&site, Role::Support);
     edit(&site, "/v1/admin/settings", json!({ "deliver_after_seconds": 60 })).await;
     let sale = sale_of(&site, &product(&site, "Lamp", 5, json!({})).await, json!({})).await;
     for (user, is_reported, is_requested, scrapped) in
-        [(1, true, false, 0), (2, false, false, 1), (3, false, true, 2), (4, true, true, 2)]
+        [(1, true, false, 1), (2, false, false, 2), (3, false, true, 3), (4, true, true, 4)]
     {
         let order = paid(&site, user, &[(&sale, 1)]).await;
         step(&site, &order, "shipments", json!({})).await;
@@ -111,7 +111,7 @@ async fn a_refund_scraps_shipped_units_unless_their_delivery_was_confirmed() {
         support.open(&page).await;
 
         support.submit(&format!("{page}/refunds"), &[]).await;
-        support.shows(if is_reported { "go on sale again" } else { "are scrapped" });
+        support.shows("are scrapped");
         support.go_on().await;
         assert_eq!(sale_now(&site, &sale).await["stock"]["scrapped"], scrapped);
     }

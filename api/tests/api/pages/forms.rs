@@ -66,8 +66,8 @@ async fn every_field_of_a_console_form_is_known_to_the_api() {
         };
         for name in fields {
             // An edit form is prefilled from the response field of the same name, so that field
-            // must exist too. The exception is `blocked`, which the console computes.
-            let is_read = method == "patch" && name != "blocked";
+            // must exist too. The console computes `blocked`, and `price_applies_to` is not stored.
+            let is_read = method == "patch" && !["blocked", "price_applies_to"].contains(&name);
             let is_readable = !is_read || has(&operation["responses"]["200"], name);
             if !has(&operation["requestBody"], name) || !is_readable {
                 unknown.push(format!("{method} {path}: {name}"));

@@ -19,6 +19,7 @@ mod console_orders;
 mod console_packing;
 mod console_refunds;
 mod console_shop;
+mod drop_defaults;
 mod forms;
 mod guesses;
 mod losers;

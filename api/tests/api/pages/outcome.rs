@@ -272,7 +272,7 @@ async fn the_draw_report_still_shows_a_price_increase_that_staff_reverted() {
 async fn changing_the_time_to_pay_after_a_draw_shows_in_the_draw_report() {
     let site = shop().await;
     let mut draw = Draw::drawn(&site).await;
-    draw.edit("/console/settings", &[("pay_within_seconds", "7200")]).await;
+    draw.edit("/console/settings", &[("pay_within_seconds", "86400")]).await;
     draw.go_ahead(CHANGES).await;
     draw.says("It changed the time to pay: ").await;
 }

@@ -266,7 +266,7 @@ async fn a_drop_for_an_existing_product_uses_the_same_form_and_defaults_as_for_a
     let sale = sale_of(&admin).await;
     let product = product_of(&site, &sale).await;
     let facts = json!([sale["title"], sale["pay_within_seconds"], sale["draft"], product["draft"]]);
-    assert_eq!(facts, json!(["Hoodie", 43_200, true, false]));
+    assert_eq!(facts, json!(["Hoodie", null, true, false]));
     assert_eq!((count(&site, "sales").await, cells(&sale).as_array().unwrap().len()), (1, 3));
     site.get(&path(&sale, "/v1/sales", "")).send().await.is_problem(404, "not_found");
 
@@ -339,11 +339,9 @@ async fn the_new_drop_form_is_prefilled_with_the_terms_of_the_products_previous_
     buyer.open(&path(&second, "/sales", "")).await;
     assert_eq!(buyer.status, 404);
     admin.submit(&path(&second, SALES, "/publication"), &[]).await;
-    admin.shows("Its unsold units (11) return to stock without their shipping date");
     admin.open(&form).await;
+    admin.shows("Without a date of its own, this one ships at once.");
     admin.submit(SALES, &[("units1", "1")]).await;
-    admin.shows("Enter a date, or else choose “In stock”.");
-    admin.submit(SALES, &[("units1", "1"), ("in_stock", "true")]).await;
     assert!(sale_of(&admin).await["ships_from"].is_null());
     let link = "Also in another drop: <a href=\"/sales/";
     buyer.open_until(&format!("/products/{}", text(&first, "product_id")), link).await;
@@ -369,7 +367,7 @@ async fn submitting_the_new_drop_form_twice_adds_its_new_colour_only_once() {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn creating_a_sale_from_a_form_without_product_fields_does_not_change_the_product() {
+async fn creating_a_sale_from_a_form_without_product_fields_leaves_the_product_a_draft() {
     let site = shop().await;
     let lamp = site.product_of("Lamp", 5, &json!({ "draft": true })).await;
     let mut admin = staff(&site, Role::Operator);
@@ -388,7 +386,7 @@ async fn creating_a_sale_from_a_form_without_product_fields_does_not_change_the_
         sale["disclosure"]
     ]);
     assert_eq!(facts, json!(["Few", 9000, 1800, "hidden"]));
-    assert_eq!(product_of(&site, &sale).await["version"], lamp["version"]);
+    assert_eq!(product_of(&site, &sale).await["draft"], true);
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]

@@ -74,6 +74,7 @@ fn order_events(currency: Currency) -> Vec<Event> {
         (ReturnRequested, OrderEvent::DeliveryReported),
         (Paid, OrderEvent::CancellationRequested),
         (Paid, OrderEvent::CancellationRejected),
+        (Shipping, OrderEvent::HandedOver),
     ]
     .map(|(status, what)| Event::OrderChanged { order, status, what });
     let others = [

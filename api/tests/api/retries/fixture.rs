@@ -26,7 +26,11 @@ impl Fixture {
         let shop = Shop { site, keys: Cell::new(0), read: RefCell::default() };
         shop.set_profile(json!({ "withdrawal": true })).await;
         let lamp = shop.lamp(json!({ "waitlist": true })).await;
-        let sale = shop.draw(&lamp, 2).await;
+        let draw = json!({
+            "units": 2, "opens_at": shop.site.instant(3_600_000), "per_customer_limit": 2,
+            "opening": { "mode": "draw" }, "sale_only": false,
+        });
+        let sale = shop.site.sale_of(&lamp, draw).await;
         Self { shop, token, receiver: Receiver::start("200 OK").await, lamp, sale }
     }
 
@@ -54,6 +58,7 @@ impl Fixture {
     /// Places an order, and brings it to the status that the API operation `operation` requires.
     async fn order_for(&self, operation: &str) -> Value {
         let product = match operation {
+            "hand_over_order" => self.shop.site.product("Ticket", 1).await,
             "exchange_units" => self.shop.runner().await.1.remove(0),
             _ => self.lamp.clone(),
         };
@@ -74,6 +79,7 @@ impl Fixture {
             | "exchange_units"
             | "acknowledge_orders"
             | "run_order_batch"
+            | "hand_over_order"
             | "reject_cancellation" => 1,
             "deliver_order" | "redirect_order" => 2,
             "confirm_order" | "return_order" => 3,

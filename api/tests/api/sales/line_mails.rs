@@ -92,7 +92,7 @@ async fn joining_a_waitlist_sends_a_confirmation_mail_only_if_the_request_sets_t
 }
 
 #[tokio::test]
-async fn a_buyer_with_a_reminder_is_mailed_about_at_most_three_changes_to_the_sale() {
+async fn a_buyer_with_a_reminder_is_mailed_about_every_change_to_the_sale() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
@@ -116,5 +116,5 @@ async fn a_buyer_with_a_reminder_is_mailed_about_at_most_three_changes_to_the_sa
     bob.mail().await.says(&["2099"]);
     shop.act(SALES, &sale, "/cancellations", json!({ "reason": "The factory burnt." })).await;
     bob.mail().await.says(&["The factory burnt."]);
-    ann.has_no_mail().await;
+    ann.mail().await.says(&["The factory burnt."]);
 }

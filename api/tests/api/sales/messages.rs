@@ -11,7 +11,7 @@ async fn a_staff_message_is_mailed_once_to_each_recipient_with_its_html_escaped(
     let bo = shop.person("bo").await;
     let cy = shop.person("cy").await;
     let lamp = shop.lamp(json!({})).await;
-    let sale = shop.site.sale_of(&lamp, json!({ "waitlist": true })).await;
+    let sale = shop.site.sale_of(&lamp, json!({ "sale_only": false, "waitlist": true })).await;
     ann.order(&[line_of(&sale, 1)]).await;
     ann.order(&[line_of(&lamp, 1)]).await;
     bo.join(&sale, 1).await;

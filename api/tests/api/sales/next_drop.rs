@@ -22,8 +22,10 @@ async fn two_sales_of_a_pre_order_keep_their_own_shipping_dates_in_orders_mails_
     let day = |days: i64| shop.site.instant(days * 24 * HOUR_MS)[..10].to_owned();
     let [own, first_day, second_day, later] = [5, 10, 40, 20].map(day);
     let lamp = shop.lamp(json!({ "ships_from": own })).await;
-    let first = shop.site.sale_of(&lamp, json!({ "ships_from": first_day })).await;
-    let second = shop.site.sale_of(&lamp, json!({ "ships_from": second_day })).await;
+    let first =
+        shop.site.sale_of(&lamp, json!({ "ships_from": first_day, "sale_only": false })).await;
+    let second =
+        shop.site.sale_of(&lamp, json!({ "ships_from": second_day, "sale_only": false })).await;
     let ann = shop.person("ann").await;
     let bob = shop.person("bob").await;
     let cat = shop.person("cat").await;
@@ -167,7 +169,9 @@ async fn a_draft_sale_changes_nothing_for_the_public_until_it_is_published() {
     ann.try_join(&sale, 1).await.is_problem(404, "not_found");
 
     ann.order(&[line_of(&lamp, 3)]).await;
-    shop.patch(SALES, &sale, json!({ "draft": false })).await.is(200);
+    let unsure = shop.patch(SALES, &sale, json!({ "draft": false })).await;
+    is_invalid(&unsure, "/sale_only", "sold_outside_sales");
+    shop.patch(SALES, &sale, json!({ "draft": false, "sale_only": true })).await.is(200);
     assert_eq!(public(&shop, "/v1/sales", &sale, "").await.is(200)["stock"]["available"], 9);
     assert_eq!(shop.stock(&lamp).await["available"], 0);
     is_invalid(
@@ -186,12 +190,8 @@ async fn creating_a_sale_returns_a_warning_for_each_likely_mistake() {
     assert_eq!(codes(&first), [""; 0]);
     assert_eq!(codes(&shop.site.sale_of(&lamp, json!({})).await), ["other_sale"]);
     assert_eq!(codes(&shop.site.sale_of(&only().await, json!({ "units": 0 })).await), ["no_units"]);
-    let beside = shop.lamp(json!({})).await;
-    let draw = shop.draw(&beside, 1).await;
-    assert_eq!(codes(&draw), ["draw_pay_time", "general_stock"]);
-    assert!(draw["pay_within_seconds"].is_null());
-    shop.patch(PRODUCTS, &beside, json!({ "sale_only": true })).await.is(200);
-    assert_eq!(codes(&shop.sale(&draw).await), ["draw_pay_time"]);
+    let draw = shop.draw(&shop.lamp(json!({})).await, 1).await;
+    assert_eq!(codes(&draw), [""; 0]);
     assert!(public(&shop, "/v1/sales", &draw, "").await.is(200).get("warnings").is_none());
 
     let (parent, sizes) = shop.runner().await;
@@ -201,7 +201,7 @@ async fn creating_a_sale_returns_a_warning_for_each_likely_mistake() {
         .map(|(it, units)| json!({ "product_id": it["id"], "units": units }));
     let body = json!({ "product_id": parent["id"], "title": "Sizes", "variants": variants.collect::<Vec<_>>(), "opens_at": shop.site.instant(0) });
     let sizes = shop.send("POST", SALES, &shop.site.admin(), &body).await.is(201);
-    assert_eq!(codes(&sizes), ["general_stock", "variant_without_units"]);
+    assert_eq!(codes(&sizes), ["variant_without_units"]);
     shop.set_profile(json!({ "payment_instructions": "IBAN" })).await;
     assert_eq!(codes(&shop.site.sale_of(&only().await, json!({})).await), ["transfer_time"]);
 }
@@ -229,7 +229,7 @@ async fn order_mails_include_pickup_instructions_only_for_items_that_are_not_shi
 async fn a_draft_sale_that_is_never_published_leaves_its_product_unchanged() {
     let shop = Shop::start().await;
     let lamp = shop.lamp(json!({})).await;
-    let real = shop.site.sale_of(&lamp, json!({ "units": 0 })).await;
+    let real = shop.site.sale_of(&lamp, json!({ "units": 0, "sale_only": false })).await;
     let draft = async || {
         let body = json!({ "units": 25, "restock": true, "draft": true, "closes_at": shop.site.instant(HOUR_MS) });
         shop.site.sale_of(&lamp, body).await
@@ -244,6 +244,7 @@ async fn a_draft_sale_that_is_never_published_leaves_its_product_unchanged() {
     assert_eq!(shop.get(&path(&lamp, "/v1/products", "")).await["last_sale_id"], real["id"]);
     assert_eq!(shop.stock(&lamp).await["available"], 10);
     shop.patch(SALES, &published, json!({ "draft": false })).await.is(200);
+    shop.act(SALES, &forgotten, "/closures", json!({})).await.is(201);
     advance(&shop.site, 3_601).await;
     eventually(async || {
         let left = [shop.sale(&forgotten).await, shop.sale(&published).await]

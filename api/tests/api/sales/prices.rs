@@ -19,7 +19,9 @@ async fn a_sale_without_its_own_price_tracks_the_product_price_until_the_sale_op
     ann.mail().await.says(&["The terms of Drop have changed", "129,000", "You keep your place"]);
 
     advance(&shop.site, 3_600).await;
-    shop.patch(PRODUCTS, &lamp, json!({ "price": won(5) })).await.is(200);
+    shop.patch(PRODUCTS, &lamp, json!({ "price": won(5), "price_applies_to": "product" }))
+        .await
+        .is(200);
     has(&shop.sale(&sale).await, &json!({ "price": won(129_000) }));
 }
 
@@ -44,7 +46,9 @@ async fn a_variant_in_a_sale_tracks_the_product_price_until_a_variant_or_sale_pr
     shop.patch(SALES, &size(&sale, 1), limit).await.is_problem(409, "part_of_sale");
 
     shop.patch(SALES, &sale, json!({ "price": won(400) })).await.is(200);
-    shop.patch(PRODUCTS, &parent, json!({ "price": won(102) })).await.is(200);
+    shop.patch(PRODUCTS, &parent, json!({ "price": won(102), "price_applies_to": "product" }))
+        .await
+        .is(200);
     are([400, 400, 400]).await;
 }
 
@@ -107,7 +111,7 @@ async fn postponing_a_pre_orders_shipping_date_mails_waitlisted_buyers_and_those
     let bo = shop.person("bo").await;
     let cy = shop.person("cy").await;
     let lamp = shop.lamp(json!({ "ships_from": "2099-02-01" })).await;
-    let sale = shop.site.sale_of(&lamp, json!({ "waitlist": true })).await;
+    let sale = shop.site.sale_of(&lamp, json!({ "sale_only": false, "waitlist": true })).await;
     let waits = ann.buy(&[line_of(&sale, 1), line_of(&lamp, 1)]).await;
     let shipped = bo.buy(&[line_of(&lamp, 1)]).await;
     shop.act(ORDERS, &shipped, "/shipments", json!({})).await.is(201);

@@ -66,8 +66,12 @@ async fn a_subscription_to_a_products_next_sale_becomes_a_reminder_when_a_public
     ann.next_drop("GET", &parent).await.is(200);
 
     shop.patch(SALES, &sale, json!({ "draft": false })).await.is(200);
-    ann.is_served(&parent).await;
-    let reminder = ann.send("GET", &path(&sale, "/v1/sales", "/reminder"), json!({})).await.is(200);
+    let reminder = eventually(async || {
+        let reply = ann.send("GET", &path(&sale, "/v1/sales", "/reminder"), json!({})).await;
+        if reply.status == 200 { Ok(reply.json()) } else { Err(reply.status.to_string()) }
+    })
+    .await;
+    ann.next_drop("GET", &parent).await.is(200);
     has(&reminder, &json!({ "variant_sale_id": size(&sale, 1)["id"], "status": "scheduled" }));
     assert_eq!(shop.sale(&sale).await["reminders"], 1);
     ann.has_no_mail().await;
@@ -93,19 +97,24 @@ async fn a_buyer_subscribed_to_the_next_sale_is_mailed_only_once_if_it_opens_imm
 }
 
 #[tokio::test]
-async fn creating_a_sale_without_a_shipping_date_warns_if_the_previous_sale_was_a_pre_order() {
+async fn the_leftovers_of_a_pre_order_keep_their_day_in_the_product_and_the_next_sale() {
     let shop = Shop::start().await;
     let (parent, sizes) = shop.runner().await;
-    let is_warned = async |more: Value| {
-        let sale = drop_of(&shop, &parent, &sizes, 1, more).await;
-        sale["warnings"].as_array().unwrap().iter().any(|it| it["code"] == "last_sale_pre_order")
-    };
-    assert!(!is_warned(json!({ "ships_from": "2099-04-01" })).await);
-    assert!(!is_warned(json!({ "ships_from": "2099-06-01" })).await);
-    assert!(is_warned(json!({})).await);
-    assert!(!is_warned(json!({})).await);
-    shop.patch(PRODUCTS, &parent, json!({ "ships_from": "2099-09-01" })).await.is(200);
-    assert!(is_warned(json!({})).await);
+    let first =
+        drop_of(&shop, &parent, &sizes[..1], 1, json!({ "ships_from": "2099-04-01" })).await;
+    shop.act(SALES, &first, "/closures", json!({})).await.is(201);
+    let product = shop.get(&path(&parent, "/v1/products", "")).await;
+    let days = product["variants"].as_array().unwrap().iter().map(|it| it["ships_from"].as_str());
+    assert_eq!(days.collect::<Vec<_>>(), [Some("2099-04-01"), None, None]);
+
+    let body = json!({
+        "product_id": sizes[0]["id"], "title": "Sooner", "units": 1, "opens_at": shop.site.instant(0), "ships_from": "2099-03-01",
+    });
+    let refused = shop.send("POST", SALES, &shop.site.admin(), &body).await;
+    assert_eq!(refused.is_problem(409, "units_not_due")["ships_from"], "2099-04-01");
+    assert_eq!(drop_of(&shop, &parent, &sizes, 1, json!({})).await["ships_from"], "2099-04-01");
+    shop.patch(PRODUCTS, &parent, json!({ "ships_from": null })).await.is(200);
+    assert!(drop_of(&shop, &parent, &sizes, 1, json!({})).await["ships_from"].is_null());
 }
 
 #[tokio::test]
@@ -168,7 +177,7 @@ async fn an_order_paid_after_expiry_can_take_stock_from_another_sale_that_is_ope
     for unfit in [
         json!({ "draft": true }),
         json!({ "opens_at": soon }),
-        json!({ "opening": { "mode": "draw" } }),
+        json!({ "opening": { "mode": "draw" }, "opens_at": soon }),
         json!({ "ships_from": "2099-04-01" }),
     ] {
         drop_of(&shop, &parent, &sizes, 1, unfit).await;
@@ -246,7 +255,7 @@ async fn an_order_exchanged_for_a_size_from_the_next_drop_still_belongs_to_its_o
 }
 
 #[tokio::test]
-async fn an_order_keeps_the_pickup_instructions_that_its_buyer_saw_even_across_an_upgrade() {
+async fn an_order_follows_its_sales_pickup_instructions_but_not_the_shops() {
     let shop = Shop::at(Level::SIXTH).await;
     shop.set_profile(json!({ "pickup_instructions": "Market" })).await;
     let ann = shop.person("ann").await;
@@ -255,17 +264,23 @@ async fn an_order_keeps_the_pickup_instructions_that_its_buyer_saw_even_across_a
     let bread = shop.site.product("Bread", 9).await;
     let old = ann.order(&[line_of(&bread, 1)]).await;
     shop.site.finalize_upgrade().await;
-    let sale =
-        shop.site.sale_of(&bread, json!({ "units": 2, "pickup_instructions": "Harbour" })).await;
+    let sale = shop
+        .site
+        .sale_of(
+            &bread,
+            json!({ "units": 2, "pickup_instructions": "Harbour", "sale_only": false }),
+        )
+        .await;
     let own = bob.order(&[line_of(&sale, 1)]).await;
     shop.forget_mails().await;
 
     shop.set_profile(json!({ "pickup_instructions": "Station" })).await;
     shop.patch(SALES, &sale, json!({ "pickup_instructions": "Park" })).await.is(200);
+    bob.mail().await.says(&["New pick-up instructions", "Park"]);
     let new = cat.order(&[line_of(&sale, 1)]).await;
     cat.mails().await;
     for (buyer, order, place) in
-        [(&ann, &old, "Market"), (&bob, &own, "Harbour"), (&cat, &new, "Park")]
+        [(&ann, &old, "Market"), (&bob, &own, "Park"), (&cat, &new, "Park")]
     {
         assert_eq!(buyer.get("/v1/orders", order).await["lines"][0]["pickup_instructions"], place);
         shop.act(ORDERS, order, "/settlements", json!({})).await.is(201);

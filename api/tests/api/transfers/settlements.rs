@@ -123,7 +123,7 @@ async fn the_shop_profile_can_make_a_phone_number_mandatory_in_new_addresses() {
     let shop = Shop::start().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
-    let draw = shop.draw(&lamp, 1).await;
+    let draw = shop.draw(&shop.lamp(json!({})).await, 1).await;
     let mut silent = address();
     silent.as_object_mut().unwrap().remove("phone");
     let saved = ann.send("POST", "/v1/me/addresses", silent.clone()).await.is(201);

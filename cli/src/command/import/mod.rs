@@ -57,6 +57,9 @@ enum Verb {
         /// itself marks as drafts stay drafts.
         #[arg(long)]
         publish: bool,
+        /// What else gets a new price, as in `product update`. Required if one would miss buyers.
+        #[arg(long, value_parser = super::price::applies_to())]
+        price_applies_to: Option<String>,
     },
     /// Mark the orders listed in a file as shipped, or correct their tracking numbers and carriers.
     Shipments(Source),
@@ -110,13 +113,14 @@ impl Source {
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     let client = || anyhow::Ok(args.remote.client(Role::Admin)?.with_min_timeout(LIMIT));
     let import = match args.verb {
-        Verb::Products { source, same_name, publish } => {
+        Verb::Products { source, same_name, publish, price_applies_to } => {
             let same_name = match same_name {
                 None | Some(SameName::Refuse) => None,
                 Some(SameName::Update) => Some("update"),
                 Some(SameName::Create) => Some("create"),
             };
             let import = source.request(op::import_products::OPERATION)?;
+            let import = import.filter("price_applies_to", price_applies_to);
             import.filter("same_name", same_name).filter("publish", publish.then_some(true))
         }
         Verb::Shipments(source) => source.request(op::import_shipments::OPERATION)?,

@@ -48,6 +48,10 @@ pub(super) struct Args {
     /// With --staff: true lists only the orders that are being packed, and false only the others.
     #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
     packed: Option<String>,
+    /// With --staff: true lists only the orders with items that wait to be picked up, and false only the
+    /// others.
+    #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
+    to_hand_over: Option<String>,
     /// With --staff: true lists only reservations that do not bind their buyer yet, and false only the
     /// other orders.
     #[arg(long, requires = "staff", value_name = "BOOL", value_parser = ["true", "false"])]
@@ -69,6 +73,7 @@ impl Args {
             ("attention", &self.attention),
             ("pre_order", &self.pre_order),
             ("packed", &self.packed),
+            ("to_hand_over", &self.to_hand_over),
             ("reservation", &self.reservation),
         ];
         let list = if self.staff { op::list_all_orders() } else { op::list_orders() };

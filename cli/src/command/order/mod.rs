@@ -293,6 +293,11 @@ enum Verb {
         #[arg(long, value_name = "TIME")]
         delivered_at: Option<String>,
     },
+    /// Staff: record that the buyer has picked up the items that are not shipped, also beside a parcel.
+    HandOver {
+        #[arg(help = ORDER)]
+        id: OrderName,
+    },
     /// Staff: refund an order, in full or in part.
     Refund(refund::Args),
     /// Staff: record that a returned order has arrived, and refund it.
@@ -477,6 +482,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         Verb::Ship { id, tracking_no, carrier } => {
             op::ship_order(id.as_str(), &Shipment { tracking_no, carrier }).call
         }
+        Verb::HandOver { id } => op::hand_over_order(id.as_str()).call,
         Verb::Deliver { id, delivered_at } => {
             let delivered_at =
                 time::resolve(&client, "--delivered-at", delivered_at, format).await?;

@@ -21,8 +21,8 @@ Examples:
   firstcome order refund K0F3QZ --amount 5.00EUR --reason \"The box was dented.\"
   firstcome order refund K0F3QZ --line sal_...=1 --scrap     one broken unit, at its price
 
-Without --restock or --scrap, units go on sale again, unless the order is confirmed, or nobody
-reported that its parcel arrived.")]
+Without --restock or --scrap, units go on sale again only if they were neither shipped nor handed
+over.")]
 pub(super) struct Args {
     #[arg(help = ORDER)]
     id: OrderName,

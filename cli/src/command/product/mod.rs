@@ -14,6 +14,7 @@ use firstcome_terminal::client::{Paging, Remote, page_table, show};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{Format, cells, object, object_with_table};
 use firstcome_terminal::parse;
+use serde::Deserialize as _;
 use serde_json::Value;
 
 #[derive(clap::Args)]
@@ -147,6 +148,11 @@ fn options(given: Vec<(String, String)>) -> Result<Option<Options>, ExitError> {
 /// printed without their own `variants` lists, which `sale show` prints.
 fn shown(product: &Value) -> String {
     let mut product = product.clone();
+    if let Ok(body) = ProductBody::deserialize(&product)
+        && !body.variants.is_empty()
+    {
+        product["price"] = super::price::range(body.price_range()).into();
+    }
     let sales = product.get_mut("sales").and_then(Value::as_array_mut);
     for sale in sales.into_iter().flatten().filter_map(Value::as_object_mut) {
         sale.remove("variants");
@@ -163,6 +169,13 @@ fn list(page: &List<ProductBody>) -> String {
         let marks = [(it.draft, " (draft)"), (it.sale_only, " (sale only)")];
         let marks: String = marks.into_iter().filter_map(|(is, mark)| is.then_some(mark)).collect();
         let variants = Some(it.variants.len()).filter(|count| *count > 0);
-        cells![it.id, it.name, it.price, format!("{}{marks}", it.status), it.sku, variants]
+        cells![
+            it.id,
+            it.name,
+            super::price::range(it.price_range()),
+            format!("{}{marks}", it.status),
+            it.sku,
+            variants
+        ]
     })
 }

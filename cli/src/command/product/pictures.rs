@@ -2,7 +2,8 @@
 
 use std::path::PathBuf;
 
-use firstcome_api_types::product::{NewProductImage, ProductImageBody};
+use firstcome_api_types::image::NewProductImage;
+use firstcome_api_types::product::ProductImageBody;
 use firstcome_terminal::client::Client;
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::parse;

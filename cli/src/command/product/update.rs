@@ -5,13 +5,12 @@ use firstcome_api_types::product::{ProductBody, ProductChange};
 use firstcome_terminal::client::{Client, show};
 use firstcome_terminal::exit::Exit;
 use firstcome_terminal::output::Format;
-use firstcome_terminal::output::{self, Cell as _};
 use firstcome_terminal::parse;
 
 use super::pictures::Pictures;
 use super::{options, parse_option, shown};
 use crate::command::argument::or_null;
-use crate::command::price::{Price, TaxRate};
+use crate::command::price::{self, Price, TaxRate};
 use crate::command::time;
 
 #[derive(clap::Args)]
@@ -30,6 +29,10 @@ pub(super) struct Args {
     /// New price in the same currency, such as 12.50.
     #[arg(long)]
     price: Option<Price>,
+    /// What else gets the new price: nothing (product), the variants that have their own, the sales that
+    /// are not over, or all of these. Required if the price would miss buyers.
+    #[arg(long, requires = "price", value_parser = price::applies_to())]
+    price_applies_to: Option<String>,
     /// New SKU; an empty value removes it.
     #[arg(long)]
     sku: Option<String>,
@@ -87,7 +90,6 @@ impl Args {
             Some(at) => Some(time::resolve(client, "--cancel-until", at, format).await?),
             None => None,
         };
-        let is_repriced = price.as_ref().is_some_and(|price| *price != product.price);
         let images = self.pictures.upload(client, &product.images).await?;
         let body = ProductChange {
             name: self.name,
@@ -98,6 +100,10 @@ impl Args {
             ships_from: self.ships_from.map(parse::day).map(or_null),
             cancel_until,
             price,
+            price_applies_to: self
+                .price_applies_to
+                .map(|it| serde_json::from_value(it.into()))
+                .transpose()?,
             waitlist: self.waitlist,
             sku: self.sku.map(or_null),
             draft: self.draft,
@@ -110,18 +116,6 @@ impl Args {
         };
 
         let change = op::update_product(&self.id, &body).if_match(read.etag()?);
-        let exit = show(client, change, format, shown).await?;
-        for sale in
-            product.sales.iter().flatten().filter(|sale| is_repriced && sale.keeps_its_price())
-        {
-            let id = &sale.id;
-            let title = &sale.title;
-            let price = sale.price.cell();
-            output::remark(
-                format,
-                &format!("the sale {id} ({title}) keeps its own price, {price}"),
-            );
-        }
-        Ok(exit)
+        show(client, change, format, shown).await
     }
 }

@@ -68,10 +68,6 @@ enum Access {
 }
 
 impl Flags {
-    pub(super) fn asks_for_draw(&self) -> bool {
-        self.opening == Some(Opening::Draw)
-    }
-
     /// Adds these flags to the JSON `request` that creates or updates a sale. The API replaces a sale's
     /// `opening` settings as a whole, so any that no flag sets are copied from `current`.
     pub(super) async fn add_to(

@@ -5,14 +5,13 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::{NewSale, NewSaleVariant, SaleBody};
 use firstcome_api_types::variant::ProductVariantBody;
-use firstcome_domain::sale::advice::SafeDefaults;
 use firstcome_terminal::client::{Client, print};
 use firstcome_terminal::exit::{Exit, ExitError};
-use firstcome_terminal::output::{self, Format};
+use firstcome_terminal::output::Format;
 use firstcome_terminal::parse;
 use serde_json::Value;
 
-use super::{admission, sale_only, shown, warn};
+use super::{admission, shown, warn};
 use crate::command::argument::{signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
@@ -47,7 +46,8 @@ pub(super) struct Args {
     /// Maximum number of units per customer, over all variants [default: 1].
     #[arg(long, value_parser = parse::count::<u32>)]
     limit_per_customer: Option<u32>,
-    /// Time until an unpaid order expires, such as 10m; up to 14d.
+    /// Time until an unpaid order expires, such as 10m; up to 14d [default: the shop's, but at least 12h
+    /// in a draw].
     #[arg(long, value_name = parse::DURATION, value_parser = parse::seconds)]
     pay_within: Option<u64>,
     /// How the public sees the stock: exact, bucketed or hidden.
@@ -56,8 +56,8 @@ pub(super) struct Args {
     /// Let customers join a waitlist when the sale is sold out.
     #[arg(long)]
     waitlist: bool,
-    /// Sell the units as pre-orders, with this first day of shipping, such as 2027-03-01 [default: the
-    /// product's].
+    /// Sell the units as pre-orders, with this first day of shipping, such as 2027-03-01 [default: that
+    /// of the stock or the product].
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
     /// Where and when buyers get an item that is not shipped [default: the shop's].
@@ -69,11 +69,10 @@ pub(super) struct Args {
     /// Hide the sale from buyers until `sale update --draft false`.
     #[arg(long)]
     draft: bool,
-    /// Use two defaults of the console's "New drop" form: the winners of a draw get at least 12
-    /// hours to pay, and the product is sold only in sales. For a draft, repeat this flag when you
-    /// publish it.
-    #[arg(long)]
-    safe_defaults: bool,
+    /// Whether publishing the sale makes its product available only in sales [default: true]. Required
+    /// if the product has sold outside a sale, and still does.
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
+    sale_only: Option<bool>,
     #[command(flatten)]
     admission: admission::Flags,
     /// Allow a sale that is already over, or whose opening time is more than a day in the past or more
@@ -95,14 +94,8 @@ impl Args {
         } else {
             Some(variants(&client.get(product.clone()).await?, &self.variants)?)
         };
-        if self.admission.asks_for_draw() && self.opens_at == "now" {
-            output::remark(
-                format,
-                "the sale opens now, so nobody can enter its draw: see --opens-at",
-            );
-        }
         let opens_at = time::resolve(client, "--opens-at", Some(self.opens_at), format).await?;
-        let mut sale = NewSale {
+        let sale = NewSale {
             product_id: self.product,
             title: self.title,
             units: self.units,
@@ -116,44 +109,20 @@ impl Args {
             ships_from: self.ships_from.map(parse::day),
             pickup_instructions: self.pickup_instructions,
             draft: self.draft,
+            sale_only: self.sale_only,
             restock: self.restock,
             allow_past: self.allow_past,
             ..NewSale::default()
         };
-        let mut is_sale_only = false;
-        if self.safe_defaults {
-            let defaults =
-                SafeDefaults::of(self.admission.asks_for_draw(), shop_pay_within(client).await?);
-            sale.pay_within_seconds = sale.pay_within_seconds.or(defaults.pay_within_seconds);
-            is_sale_only = defaults.sale_only;
-        }
         let mut body = with_raw(&sale, "disclosure", self.disclosure.map(Value::from));
         self.admission.add_to(&mut body, &OpeningBody::default(), client, format).await?;
-        if is_sale_only && !sale.draft {
-            // Make the product sale-only before creating the sale, so that its remaining stock cannot be
-            // bought alongside the sale.
-            sale_only::set(client, &sale.product_id, format).await?;
-        }
         let response = client.send(op::create_sale::OPERATION.with_fields::<()>(&[], body)).await?;
         let exit = print(&response, format, shown)?;
-        if is_sale_only && sale.draft && !format.is_json() {
-            output::remark(
-                format,
-                "publish the draft with `firstcome sale update ID --draft false --safe-defaults`",
-            );
-        }
         if format == Format::Ids {
             response.parse_success::<SaleBody>()?.iter().for_each(warn);
         }
         Ok(exit)
     }
-}
-
-/// Returns the shop's setting for how many seconds buyers have to pay. Only admins may read the
-/// settings, so this returns 0 for other staff.
-async fn shop_pay_within(client: &Client) -> anyhow::Result<i64> {
-    let settings = client.send(op::get_settings()).await?.parse_success::<Value>()?;
-    Ok(settings.and_then(|it| it["pay_within_seconds"].as_i64()).unwrap_or(0))
 }
 
 fn parse_variant(text: &str) -> Result<(String, u64), &'static str> {
@@ -178,7 +147,11 @@ fn variants(
                 format!("{id} has no variant {name}; `firstcome product show {id}` lists them");
             ExitError::new(Exit::Refused, message)
         })?;
-        Ok(NewSaleVariant { product_id: found.id.clone(), units: *units, price: None })
+        Ok(NewSaleVariant {
+            product_id: Some(found.id.clone()),
+            units: *units,
+            ..NewSaleVariant::default()
+        })
     };
     wanted.iter().map(find).collect()
 }

@@ -1,10 +1,8 @@
 //! `firstcome sale ...`: sales of a limited number of units.
 
 mod admission;
-mod call_off;
 mod create;
 mod remind;
-mod sale_only;
 mod test_checkout;
 mod update;
 
@@ -17,7 +15,7 @@ use firstcome_api_types::list::List;
 use firstcome_api_types::op;
 use firstcome_api_types::refund::NewRefundRetry;
 use firstcome_api_types::sale::{
-    AddedSaleVariant, AllotFrom, AllotmentChange, SaleBody, SaleVariantBody,
+    AddedSaleVariant, AllotFrom, AllotmentChange, SaleBody, SaleCancellation, SaleVariantBody,
 };
 use firstcome_api_types::stock::StockChange;
 use firstcome_api_types::variant::options_text;
@@ -31,7 +29,7 @@ use serde::Deserialize as _;
 use serde_json::Value;
 
 use super::order::extension;
-use crate::command::price::Price;
+use crate::command::price::{self, Price};
 
 /// The timeout for `totals`, which gives the node time to sum up the orders of a large sale.
 pub(super) const TOTALS_TIME: Duration = Duration::from_mins(1);
@@ -39,13 +37,13 @@ pub(super) const TOTALS_TIME: Duration = Duration::from_mins(1);
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
-  firstcome sale create --product prd_... --title Spring --units 500 --opens-at +10s --safe-defaults
+  firstcome sale create --product prd_... --title Spring --units 500 --opens-at +10s
   firstcome sale create --product prd_... --title \"Round 2\" --units 80 --restock --ships-from 2027-06-01
   firstcome sale create --product prd_... --title Night --units 50 --opens-at 2026-12-01T20:00:00Z \\
       --closes-at 2026-12-01T22:00:00Z --limit-per-customer 2
   firstcome sale create --product prd_... --title Drop --variant RUN-42=10 --variant RUN-43=8 \\
       --opens-at 2026-12-04T10:00
-  firstcome sale create --product prd_... --title Fair --units 500 --opens-at +1d --safe-defaults \\
+  firstcome sale create --product prd_... --title Fair --units 500 --opens-at +1d \\
       --opening draw --randomness beacon --admit-per-second 24 --limit-by account,mailbox
   firstcome sale line sal_...
   firstcome sale access-codes sal_... --count 200 > codes.txt
@@ -170,8 +168,8 @@ enum Verb {
         #[arg(long)]
         price: Option<Price>,
     },
-    /// Cancel a sale: close it, refund unshipped orders, and mail everybody affected. `firstcome sale
-    /// totals` shows what is left to do.
+    /// Cancel a sale: close it, refund unshipped orders, and mail everybody affected. Its product is then
+    /// sold only in sales. `firstcome sale totals` shows what is left to do.
     CallOff {
         /// Sale id (sal_...).
         #[arg(value_parser = parse::id)]
@@ -323,7 +321,9 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
             let body = AddedSaleVariant { product_id: product, units, price };
             show(&client, op::add_sale_variant(&id, &body), format, shown).await
         }
-        Verb::CallOff { id, reason } => call_off::run(&client, &id, reason, format).await,
+        Verb::CallOff { id, reason } => {
+            show(&client, op::call_off_sale(&id, &SaleCancellation { reason }), format, shown).await
+        }
         Verb::RetryRefunds { id, reason } => {
             show(&client, op::retry_sale_refunds(&id, &NewRefundRetry { reason }), format, object)
                 .await
@@ -400,6 +400,14 @@ fn list(page: &List<SaleBody>) -> String {
     page_table(page, &headers, |it| {
         let variants = Some(it.variants.len()).filter(|count| *count > 0);
         let state = if it.draft { format!("{} (draft)", it.state) } else { it.state.to_string() };
-        cells![it.id, it.title, state, it.opens_at, it.closes_at, it.price, variants]
+        cells![
+            it.id,
+            it.title,
+            state,
+            it.opens_at,
+            it.closes_at,
+            price::range(it.price_range()),
+            variants
+        ]
     })
 }

@@ -8,7 +8,7 @@ use firstcome_terminal::output::Format;
 use firstcome_terminal::parse;
 use serde_json::Value;
 
-use super::{admission, sale_only, shown, warn};
+use super::{admission, shown, warn};
 use crate::command::argument::{or_null, signed, with_raw};
 use crate::command::price::Price;
 use crate::command::time;
@@ -51,16 +51,16 @@ pub(super) struct Args {
     /// has closed. With an empty value, the product's date applies.
     #[arg(long, value_name = "DATE")]
     ships_from: Option<String>,
-    /// New pick-up instructions for future orders; an empty value restores the shop's default
-    /// instructions.
+    /// New pick-up instructions, also for open orders, whose buyers get a mail; an empty value restores
+    /// the shop's default instructions.
     #[arg(long, value_name = "TEXT")]
     pickup_instructions: Option<String>,
     /// Set it to false to publish a draft sale.
     #[arg(long, value_name = "true|false", value_parser = parse::flag)]
     draft: Option<bool>,
-    /// When publishing a draft, first make its product available only in sales, as the console does.
-    #[arg(long, requires = "draft")]
-    safe_defaults: bool,
+    /// For a draft: whether publishing it makes its product available only in sales [default: true].
+    #[arg(long, value_name = "true|false", value_parser = parse::flag)]
+    sale_only: Option<bool>,
     #[command(flatten)]
     admission: admission::Flags,
 }
@@ -82,15 +82,13 @@ impl Args {
             ships_from: self.ships_from.map(parse::day).map(or_null),
             pickup_instructions: self.pickup_instructions.map(or_null),
             draft: self.draft,
+            sale_only: self.sale_only,
             ..SaleChange::default()
         };
         let mut body = with_raw(&change, "disclosure", self.disclosure.map(Value::from));
         self.admission.add_to(&mut body, &sale.opening, client, format).await?;
         let change = op::update_sale::OPERATION.with_fields::<()>(&[&self.id], body);
         let publishes = sale.draft && self.draft == Some(false);
-        if publishes && self.safe_defaults {
-            sale_only::set(client, &sale.product_id, format).await?;
-        }
         let exit = show(client, change.if_match(read.etag()?), format, shown).await?;
         // The sale is fetched again only for its warnings. Ignore a failure, because that does not
         // affect publishing it.

@@ -514,6 +514,12 @@ codes! {
     /// Pay further money back without recording it.
     TooManyTransfers "too_many_transfers" 409 final;
 
+    /// The units in general stock come from a pre-order, and ship from `ships_from`. That is later than
+    /// the sale or order that would take them.
+    ///
+    /// Give the sale that day or a later one. If the units have arrived, clear the product's `ships_from`.
+    UnitsNotDue "units_not_due" 409 final;
+
     /// There are enough units, and nobody in line is about to get them.
     ///
     /// Place an order.
@@ -648,11 +654,14 @@ codes! {
     /// `more_errors` counts the rest.
     ///
     /// Some codes depend on the shop's state: `only_lower` for an entry's quantity,
-    /// `postponed_too_often` for a draw, `already_published` for a sale's `draft`,
+    /// `postponed_too_often` for a draw, `already_published`, `sold_outside_sales`,
+    /// `draw_without_entries` or `sale_time_passed` for publishing, `variants_keep_prices` or
+    /// `sale_keeps_price` for a price,
     /// `would_end_places` for shipping, `not_of_this_sale` for an access code, `not_returnable` or
     /// `more_than_announced` for a return, `already_recorded` or `no_such_transfer` for a transfer,
     /// `before_the_order` for a withdrawal, and `not_another_variant`, `other_price`,
-    /// `not_in_sale`, `more_than_ordered` or `too_many_lines` for an exchange.
+    /// `not_in_sale`, `bought_separately`, `handed_over`, `more_than_ordered` or `too_many_lines` for an
+    /// exchange.
     ///
     /// Fix the fields.
     ValidationFailed "validation_failed" 422 final;

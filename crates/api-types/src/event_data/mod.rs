@@ -174,6 +174,7 @@ fn of_change(order: OrderChangedData, what: &OrderEvent, currency: Option<Curren
         | OrderEvent::DeliveryReported
         | OrderEvent::CancellationRequested
         | OrderEvent::CancellationRejected
+        | OrderEvent::HandedOver
         | OrderEvent::ReturnRejected
         | OrderEvent::ReturnWithdrawn => json!(order),
     }

@@ -99,10 +99,8 @@ words! {
     }
     /// The code of a warning about a sale. `/manual/reference/sale-rules#warnings` explains each code.
     SaleWarningCode {
-        DrawPayTime "draw_pay_time", TransferTime "transfer_time", GeneralStock "general_stock",
-        OtherSale "other_sale", VariantWithoutUnits "variant_without_units", NoUnits "no_units",
-        DrawWithoutEntries "draw_without_entries", ShipsFromPast "ships_from_past",
-        LastSalePreOrder "last_sale_pre_order"
+        TransferTime "transfer_time", OtherSale "other_sale",
+        VariantWithoutUnits "variant_without_units", NoUnits "no_units", ShipsFromPast "ships_from_past"
     }
     /// How an order was placed.
     OrderSource { Direct "direct", Wishlist "wishlist", Waitlist "waitlist" }
@@ -144,7 +142,7 @@ words! {
         Settle "settle", RecordTransfer "record_transfer", ReverseTransfer "reverse_transfer",
         Waive "waive", Extend "extend", Exchange "exchange",
         Pack "pack", Unpack "unpack", Ship "ship",
-        CorrectShipment "correct_shipment", Redirect "redirect", Deliver "deliver",
+        CorrectShipment "correct_shipment", Redirect "redirect", Deliver "deliver", HandOver "hand_over",
         Refund "refund", ReceiveReturn "receive_return", RejectReturn "reject_return",
         DecideWithdrawal "decide_withdrawal", RejectCancellation "reject_cancellation", Reinstate "reinstate",
         Acknowledge "acknowledge"

@@ -17,6 +17,7 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
+use crate::sale::publishing;
 use crate::settings::row::Settings;
 use crate::settings::row::SettingsExtra;
 
@@ -52,6 +53,9 @@ impl Rule for FeatureLevelRaise {
                 show_customers: true,
                 ..SettingsExtra::default()
             });
+        }
+        if Level(level) == Feature::Unpublished.level() {
+            publishing::stop_older_drafts(draft);
         }
         Ok(Done::FeatureLevel(self.to))
     }

@@ -58,7 +58,7 @@ pub(crate) fn follow(draft: &mut Draft<'_>, sale: &Sale) {
         return;
     }
     let draw = row.unwrap_or_else(|| draft.put(Draw::new(sale.id)));
-    if draw.root.is_none() && sale.opens_at <= draft.now() {
+    if draw.root.is_none() && sale.has_begun(draft.now()) {
         let draw = seeded::to_freeze(draft, Arc::unwrap_or_clone(draw));
         let root = tree_of(draft.base(), sale.id).root(draw.entries).expect(NO_GAPS);
         draft.put(Draw { root: Some(root), ..draw });

@@ -18,7 +18,7 @@ use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
-use crate::sale::rules::publish;
+use crate::sale::store::publish;
 use crate::sale::variant::require_whole;
 
 impl Rule for DrawThrow {
@@ -37,7 +37,7 @@ impl Rule for DrawThrow {
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
         let sale = draft.get::<Sale>(self.sale).ok_or(Refusal::NotFound(Kind::Sale))?;
         require_whole(&sale)?;
-        if draft.now() < sale.opens_at {
+        if !sale.has_begun(draft.now()) {
             return Err(Refusal::SaleNotOpen { opens_at: sale.opens_at });
         }
         let randomness = Some(self.randomness(&sale)?);

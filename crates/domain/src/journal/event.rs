@@ -65,6 +65,7 @@ pub const EVENT_NAMES: &[&str] = &[
     "order.delivery_reported",
     "order.cancellation_requested",
     "order.cancellation_rejected",
+    "order.handed_over",
     "payment.confirming",
     "payment.declined",
     "payment.paid",
@@ -325,10 +326,12 @@ pub enum OrderEvent {
     TotalChanged(i64),
     /// The order's arrival was reported, without changing its status. From feature level 5 on.
     DeliveryReported,
-    /// The customer asked staff to cancel the order while it is being packed. From feature level 6 on.
+    /// The customer asked staff to cancel the order. From feature level 6 on.
     CancellationRequested,
     /// Staff rejected the customer's request to cancel the order. From feature level 6 on.
     CancellationRejected,
+    /// The items that are not shipped were handed over, apart from the parcel. From feature level 8 on.
+    HandedOver,
 }
 
 /// What happened to a user.
@@ -469,6 +472,7 @@ impl Event {
                 OrderEvent::DeliveryReported => "order.delivery_reported",
                 OrderEvent::CancellationRequested => "order.cancellation_requested",
                 OrderEvent::CancellationRejected => "order.cancellation_rejected",
+                OrderEvent::HandedOver => "order.handed_over",
             },
             Self::CarriedOver { .. } => "payment.carried_over",
             Self::Payment { what, .. } | Self::Refund { what, .. } => match what {

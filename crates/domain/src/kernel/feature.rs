@@ -330,6 +330,27 @@ features! {
     PendingRefundTax,
     ;
     EIGHTH:
+    /// Publishing or calling off a sale makes its product sale-only. A draw has a longer time to pay,
+    /// and is refused if nobody could enter it.
+    DropDefaults,
+    /// A sale's times do not pass until it is published, and a sale can bring new variants with it.
+    Unpublished,
+    /// General stock keeps the first day of shipping of the units that a pre-order returns to it.
+    StockDays,
+    /// Units from general stock that an exchange gives to an order count as part of the order's sale.
+    ExchangesInSale,
+    /// A unit that has left the shop is restocked only by a received return, or if staff ask for it.
+    AskedRestocks,
+    /// Staff decide late cancellations of items that are not shipped, and hand such items over apart
+    /// from a parcel. Open orders follow their sale's pick-up instructions.
+    Handovers,
+    /// A new product price that some buyers would not get must say what it applies to.
+    PriceScopes,
+    /// A reinstated order keeps the staff note.
+    KeptStaffNotes,
+    /// A request to hear of the next sale lasts until a sale opens or takes entries. Buyers with a
+    /// reminder are told of every change.
+    LastingRequests,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

@@ -81,9 +81,10 @@ fn join(mut mailing: Mailing, other: &Mailing) -> Mailing {
 }
 
 /// Checks whether this kind of notice also goes to buyers with a paid order after their sale has
-/// closed. That is so only for changes of the shipping date and of the cancellation deadline.
+/// closed. That is so only for changes of the shipping date, the cancellation deadline and the pick-up
+/// instructions.
 const fn is_for_orders(content: &Content) -> bool {
-    matches!(content, Content::ShipsFrom | Content::CancelUntil)
+    matches!(content, Content::ShipsFrom | Content::CancelUntil | Content::PickUp)
 }
 
 /// Checks whether this kind of notice is about changed terms or shipping fees. Such a notice also
@@ -103,6 +104,10 @@ fn compared(draft: &Draft<'_>) -> Vec<(Content, PoolId)> {
         pools.insert(PoolId::Sale(now.id));
         let is_closed = now.closed && !before.closed && now.extra.called_off_at.is_none();
         found.extend(is_closed.then_some((Content::Closed, PoolId::Sale(now.id))));
+        let has_moved = before.extra.pickup_instructions != now.extra.pickup_instructions;
+        if has_moved && !now.is_parent() && draft.has(Feature::Handovers) {
+            found.push((Content::PickUp, PoolId::Sale(now.id)));
+        }
     }
     for (_, now) in changed::<Draw>(draft).filter(|(before, now)| before.root != now.root) {
         let is_paused = after.get::<Sale>(now.sale).is_some_and(|it| it.paused);
@@ -228,7 +233,7 @@ fn of_product(view: &dyn RowSource, before: &Product, now: &Product) -> Vec<(Con
 
 /// Returns the sale or product that a notice about `pool` (the stock of one product or sale) is filed
 /// under. A variant's notices are filed under its parent sale or product. Notices that affect paid
-/// orders are filed under the product, unless the sale's own shipping date has changed.
+/// orders are filed under the product, unless they are about the sale's own terms.
 ///
 /// Returns `None` if the sale or product is missing, or the notice is no longer relevant. Most notices
 /// become irrelevant when the sale closes.
@@ -243,7 +248,10 @@ fn target_of(draft: &mut Draft<'_>, content: &Content, pool: PoolId) -> Option<P
                 return if is_news { Some(PoolId::Sale(sale.whole())) } else { None };
             }
             let own_day = |it: &Sale| it.extra.ships_from;
-            if draft.base().get::<Sale>(id).is_some_and(|it| own_day(&it) != own_day(&sale)) {
+            let before = draft.base().get::<Sale>(id);
+            if *content == Content::PickUp
+                || before.is_some_and(|it| own_day(&it) != own_day(&sale))
+            {
                 return Some(PoolId::Sale(sale.whole()));
             }
             sale.product

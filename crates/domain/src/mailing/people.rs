@@ -95,10 +95,14 @@ impl Mailing {
     /// A mailing about a canceled sale applies to the order lines that the cancellation affected. One
     /// about changed terms applies to unpaid orders, and one about changed shipping fees to unpaid
     /// orders without an address. One about a new shipping date applies to unshipped lines whose date
-    /// has changed since they were ordered. Any other mailing goes to customers who have units of the
-    /// line reserved or have bought them.
+    /// has changed since they were ordered, and one about pick-up instructions to lines that have yet to
+    /// be collected. Any other mailing goes to customers who have units of the line reserved or have
+    /// bought them.
     pub(super) fn concerns_order(&self, order: &Order, pool: PoolId, level: Level) -> bool {
-        let Some(line) = order.lines.iter().find(|it| it.pool == pool) else { return false };
+        order.lines.iter().any(|it| it.is_under(pool) && self.concerns_line(order, it, level))
+    }
+
+    fn concerns_line(&self, order: &Order, line: &Line, level: Level) -> bool {
         if matches!(self.content, Content::CalledOff(_)) {
             line.extra.is_called_off || line.extra.outlasts_call_off
         } else if matches!(self.content, Content::Message { to: Audience::CalledOff, .. }) {
@@ -109,6 +113,8 @@ impl Mailing {
             order.status == Status::PaymentPending && order.lacks_address()
         } else if self.content == Content::ShipsFrom {
             is_with_shop(order, line, level) && line.extra.ordered_ships_from.is_some()
+        } else if self.content == Content::PickUp {
+            line.extra.no_shipping && order.is_outstanding(line)
         } else {
             is_buyer(order, line, level)
         }
@@ -128,6 +134,7 @@ impl Mailing {
             Content::Stopped { .. }
             | Content::RefundRetry
             | Content::CancelUntil
+            | Content::PickUp
             | Content::Plan { .. } => false,
             Content::Offer | Content::Delayed => entry.is_waiting(),
             Content::SoldOut => {

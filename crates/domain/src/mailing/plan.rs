@@ -1,9 +1,9 @@
 //! Notifies buyers who asked to be reminded of a sale when its details change before it opens. From
 //! feature level 6 on.
 //!
-//! A buyer gets at most [`NOTICES_MAX`] of these notices. No count is stored per buyer. Instead, the
-//! mailing records when the earlier notices started, and a buyer is taken to have received those that
-//! started after they asked for the reminder.
+//! Below feature level 8, a buyer gets at most [`NOTICES_MAX`] of these notices. No count is stored per
+//! buyer. Instead, the mailing records when the earlier notices started, and a buyer is taken to have
+//! received those that started after they asked for the reminder.
 
 use std::collections::BTreeSet;
 
@@ -94,6 +94,9 @@ pub(super) fn notice(
         earlier.clone_from(before);
         earlier.extend((last.queued > 0).then_some(last.since.revision));
         earlier.drain(..earlier.len().saturating_sub(NOTICES_MAX));
+    }
+    if draft.has(Feature::LastingRequests) {
+        earlier.clear();
     }
     // Skip buyers who have already had the maximum number of notices about this sale. Those are the
     // buyers who booked their reminder before the oldest notice in `earlier`.

@@ -99,9 +99,11 @@ pub enum Content {
         /// What has changed.
         details: BTreeSet<Detail>,
         /// The indexes of the log entries that started the previous notices about changes to this sale,
-        /// oldest first. The list is capped at the number of such notices that one buyer may get.
+        /// oldest first. Only the feature levels before 8 keep this list, to limit those notices.
         earlier: Vec<Revision>,
     },
+    /// A sale's pick-up instructions have changed. From feature level 8 on.
+    PickUp,
 }
 
 /// A detail of an offer whose change buyers are notified of. Notices list the details in the order of
@@ -158,6 +160,7 @@ impl Content {
             Self::NotDrawn { .. } => "not_drawn",
             Self::Joined => "joined",
             Self::Plan { .. } => "plan",
+            Self::PickUp => "pick_up",
         }
     }
 
@@ -189,6 +192,7 @@ impl Content {
             }
             Self::CalledOff(_) | Self::ShipsFrom => (true, true, true),
             Self::RefundRetry | Self::CancelUntil => (true, false, false),
+            Self::PickUp => (true, true, false),
             Self::Changed(details) => (false, details.contains(&Detail::Item), true),
             Self::Fees => (false, true, true),
             Self::NotDrawn { .. } => (true, false, true),
@@ -292,6 +296,7 @@ impl Mailing {
                 | Content::Fees
                 | Content::ShipsFrom
                 | Content::Offer
+                | Content::PickUp
                 | Content::Plan { .. }
         ) && mail.about != (About::Reminder { is_last: true })
             && !(matches!(self.content, Content::Changed(_))

@@ -166,6 +166,7 @@ pub fn is_too_late(view: &dyn RowSource, mailing: &Mailing) -> bool {
         | Content::CancelUntil
         | Content::Delayed
         | Content::Fees
+        | Content::PickUp
         | Content::Joined => false,
     }
 }

@@ -12,6 +12,7 @@ use crate::draw::row::Draw;
 use crate::kernel::date::Date;
 use crate::kernel::value::{Millis, Money};
 use crate::product::row::Options;
+use crate::sale::row::pay_within_ms;
 use crate::seeded::waitlists as seeded;
 use crate::settings::row::SettingsExtra;
 use crate::shop::row::ShippingRule;
@@ -55,9 +56,7 @@ impl Shown {
                 .is_some_and(|it| it.is_checkout_external && it.adds_external_tax),
             units: view.get::<Pool>(pool).filter(|_| is_collecting).map(|it| it.balances.available),
             limit: sale.map(|it| seeded::told_limit(it.per_customer_limit)),
-            pay_within_ms: sale
-                .and_then(|it| it.pay_within_ms)
-                .unwrap_or_else(|| view.settings().pay_within_ms),
+            pay_within_ms: pay_within_ms(sale, view.settings().pay_within_ms, view.level()),
             closes_at: sale.and_then(|it| it.closes_at),
             no_shipping: product.no_shipping,
             is_final_sale: product.extra.is_final_sale,

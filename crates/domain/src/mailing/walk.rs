@@ -155,6 +155,8 @@ impl Walk {
             mailing_steps::call_off(draft, &order, mailing.target, reason)
         } else if mailing.content == Content::CancelUntil {
             mailing_steps::follow_cancel_until(draft, &order, pool)
+        } else if mailing.content == Content::PickUp {
+            mailing_steps::follow_pick_up(draft, &order, pool)
         } else if mailing.content == Content::RefundRetry {
             mailing_steps::retry_refunds(draft, &order)
         } else {

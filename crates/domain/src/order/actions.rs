@@ -6,10 +6,10 @@
 
 use super::command::{
     CancellationAsk, CancellationReject, OrderAddressSet, OrderCancel, OrderConfirm, OrderDeliver,
-    OrderExchange, OrderRedirect, OrderRefund, OrderReinstate, OrderReturn, OrderShip, OrderUnpack,
-    OrderWithdraw, OrdersAcknowledge, OrdersPack, ReceivedLine, RequestedLine, ReturnReceive,
-    ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo, SupplyExtra, WithdrawalDecide,
-    WithdrawalRecord,
+    OrderExchange, OrderHandOver, OrderRedirect, OrderRefund, OrderReinstate, OrderReturn,
+    OrderShip, OrderUnpack, OrderWithdraw, OrdersAcknowledge, OrdersPack, ReceivedLine,
+    RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, ShipTo,
+    SupplyExtra, WithdrawalDecide, WithdrawalRecord,
 };
 use super::reservation::OrderCommit;
 use super::row::{Order, Status};
@@ -62,7 +62,7 @@ actions! {
     SetAddress = "set_address",
     /// Cancel the order immediately.
     Cancel = "cancel",
-    /// The buyer asks staff to cancel an order that is being packed.
+    /// The buyer asks staff to cancel the order.
     RequestCancellation = "request_cancellation",
     /// The buyer withdraws from the contract, or staff record the buyer's withdrawal.
     Withdraw = "withdraw",
@@ -96,6 +96,8 @@ actions! {
     Redirect = "redirect",
     /// Staff mark the order as delivered, or as handed over without a parcel.
     Deliver = "deliver",
+    /// Staff hand over the items that are not shipped, apart from the parcel.
+    HandOver = "hand_over",
     /// Staff refund money or units.
     Refund = "refund",
     /// Staff record that a return has arrived.
@@ -135,7 +137,7 @@ pub fn possible(
     };
     let is_possible = |action: &OrderAction| {
         let samples = match reader {
-            Reader::Buyer => buyer_samples(view, order, *action),
+            Reader::Buyer => buyer_samples(view, order, *action, stamp),
             Reader::Staff => staff_samples(view, order, *action, stamp),
         };
         // Selecting the same payment method again does not change the order, but still counts as a
@@ -176,8 +178,14 @@ fn try_out(
 /// Returns the sample commands that are dry-run to see whether the buyer can take an action. There are
 /// none for a staff action.
 #[expect(clippy::wildcard_enum_match_arm, reason = "`staff_samples` names every action")]
-fn buyer_samples(view: &dyn RowSource, order: &Order, action: OrderAction) -> Vec<Action> {
+fn buyer_samples(
+    view: &dyn RowSource,
+    order: &Order,
+    action: OrderAction,
+    stamp: Stamp,
+) -> Vec<Action> {
     let id = order.id;
+    let needs_staff = order.needs_staff_to_cancel(stamp.now);
     match action {
         OrderAction::Commit => vec![Action::OrderCommit(OrderCommit { id, expected_total: None })],
         OrderAction::Pay if order.total > 0 => {
@@ -196,8 +204,8 @@ fn buyer_samples(view: &dyn RowSource, order: &Order, action: OrderAction) -> Ve
         OrderAction::SetAddress => {
             new_addresses(view, order).map(Action::OrderAddressSet).collect()
         }
-        OrderAction::Cancel => vec![Action::OrderCancel(OrderCancel { id })],
-        OrderAction::RequestCancellation if packed_at(view, order).is_some() => {
+        OrderAction::Cancel if !needs_staff => vec![Action::OrderCancel(OrderCancel { id })],
+        OrderAction::RequestCancellation if needs_staff || packed_at(view, order).is_some() => {
             vec![Action::CancellationAsk(CancellationAsk { id })]
         }
         OrderAction::Withdraw => vec![Action::OrderWithdraw(statement(id, Vec::new()))],
@@ -263,6 +271,11 @@ fn staff_samples(
             })]
         }
         OrderAction::Deliver => vec![Action::OrderDeliver(OrderDeliver { id })],
+        // Without a parcel, handing over is the same as delivering.
+        OrderAction::HandOver if order.status == Status::Paid && !order.needs_shipping() => {
+            Vec::new()
+        }
+        OrderAction::HandOver => vec![Action::OrderHandOver(OrderHandOver { id })],
         OrderAction::Refund => {
             // Some providers refund only multiples of ten minor units.
             let amounts = [Some(1), Some(10), order.payment.open_surplus()].into_iter().flatten();

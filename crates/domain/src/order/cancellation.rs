@@ -1,4 +1,5 @@
-//! Canceling an order, and the buyer's request for that while the order is being packed.
+//! Canceling an order, and the buyer's request for that when only staff can tell whether its units are
+//! still with the shop.
 
 use super::command::{CancellationAsk, CancellationReject, OrderCancel, OrderCancelWithRestock};
 use super::lifecycle::{amend, done, load, load_own, reachable, release_units, transition};
@@ -38,7 +39,7 @@ impl Rule for OrderCancel {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        cancel(draft, actor, self.id, true)
+        cancel(draft, actor, self.id, None)
     }
 }
 
@@ -54,15 +55,16 @@ impl Rule for OrderCancelWithRestock {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        cancel(draft, actor, self.id, self.restock)
+        cancel(draft, actor, self.id, Some(self.restock))
     }
 }
 
+/// Cancels an order. Unless staff choose with `restock`, the units that never left the shop are restocked.
 fn cancel(
     draft: &mut Draft<'_>,
     actor: Actor,
     id: OrderId,
-    restock: bool,
+    restock: Option<bool>,
 ) -> Result<Done, Refusal> {
     let (mut order, is_own) = reachable(draft, actor, id)?;
     let status = order.status;
@@ -73,17 +75,26 @@ fn cancel(
     if !is_staff && draft.has(Feature::ExactPacking) && label::is_packed(draft, &order) {
         return Err(Refusal::NotCancelable { status });
     }
+    if !is_staff && order.needs_staff_to_cancel(draft.now()) {
+        return ask_staff(draft, actor, order);
+    }
     if !is_own {
         require_within_limit(draft, actor, &order, refundable(&order))?;
     }
     if status == Status::PaymentPending {
+        let restock = restock.unwrap_or(true);
         let ending =
             if is_own { Ending::ByCustomer { restock } } else { Ending::ByStaff { restock } };
         return Ok(done(unpaid_end::begin(draft, order, ending)));
     }
     let is_wanted = is_own || order.has_open_cancellation();
     order.reason = Some(if is_wanted { EndReason::ByCustomer } else { EndReason::ByStaff });
-    release_units(draft, &mut order, if restock { Reason::Cancel } else { Reason::ReturnScrap });
+    let reason = match restock {
+        None => Reason::Cancel,
+        Some(true) => order.restock_reason(),
+        Some(false) => Reason::ReturnScrap,
+    };
+    release_units(draft, &mut order, reason);
     state::refund(draft, &mut order, RefundReason::Canceled, None);
     Ok(done(transition(draft, order, Status::Canceled)))
 }
@@ -119,22 +130,27 @@ impl Rule for CancellationAsk {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
-        let mut order = load_own(draft, user(actor)?, self.id)?;
-        if !label::is_packed(draft, &order) {
-            return cancel(draft, actor, self.id, true);
+        let order = load_own(draft, user(actor)?, self.id)?;
+        if !label::is_packed(draft, &order) && !order.needs_staff_to_cancel(draft.now()) {
+            return cancel(draft, actor, self.id, None);
         }
-        if order.has_open_cancellation() {
-            return Ok(done(order));
-        }
-        require_cancelable(draft, actor, &order)?;
-        if order.extra.cancellation.is_some() {
-            return Err(Refusal::NotCancelable { status: order.status });
-        }
-        label::keep_mark(draft, &mut order);
-        order.extra.cancellation = Some(CancellationRequest { at: draft.now(), verdict: None });
-        notify_of_change(draft, &order, OrderNotice::CancellationRequested);
-        Ok(done(amend(draft, order, OrderEvent::CancellationRequested)))
+        ask_staff(draft, actor, order)
     }
+}
+
+/// Records the buyer's request to cancel an order. Refuses if staff have rejected an earlier one.
+fn ask_staff(draft: &mut Draft<'_>, actor: Actor, mut order: Order) -> Result<Done, Refusal> {
+    if order.has_open_cancellation() {
+        return Ok(done(order));
+    }
+    require_cancelable(draft, actor, &order)?;
+    if order.extra.cancellation.is_some() {
+        return Err(Refusal::NotCancelable { status: order.status });
+    }
+    label::keep_mark(draft, &mut order);
+    order.extra.cancellation = Some(CancellationRequest { at: draft.now(), verdict: None });
+    notify_of_change(draft, &order, OrderNotice::CancellationRequested);
+    Ok(done(amend(draft, order, OrderEvent::CancellationRequested)))
 }
 
 impl CancellationReject {

@@ -134,6 +134,13 @@ pub struct OrderDeliver {
     pub id: OrderId,
 }
 
+/// `POST /v1/admin/orders/{id}/handovers`
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct OrderHandOver {
+    /// Which order.
+    pub id: OrderId,
+}
+
 /// An [`OrderDeliver`] that says when the parcel arrived.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct OrderDeliverAt {
@@ -187,8 +194,8 @@ pub struct OrderUnpack {
     pub id: OrderId,
 }
 
-/// `POST /v1/orders/{id}/cancellation-requests`: cancels an order, or asks staff to do so if it is
-/// being packed.
+/// `POST /v1/orders/{id}/cancellation-requests`: cancels an order, or asks staff to do so if the
+/// buyer cannot.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub struct CancellationAsk {
     /// Which order.
@@ -211,7 +218,7 @@ pub struct CancellationReject {
 pub struct OrderRefund {
     /// Which order.
     pub id: OrderId,
-    /// Whether the units are restocked or scrapped; with `None`, the order's status decides.
+    /// Whether the units are restocked or scrapped; `None` restocks those that never left the shop.
     pub restock: Option<bool>,
     /// The amount to refund in minor units, instead of the price of `lines`.
     pub amount: Option<i64>,
@@ -432,6 +439,7 @@ pub struct OrderExchange {
 impl Versioned for CancellationAsk {}
 impl Versioned for CancellationReject {}
 impl Versioned for OrderDeliverAt {}
+impl Versioned for OrderHandOver {}
 impl Versioned for OrderReenter {}
 impl Versioned for OrderRedirect {}
 impl Versioned for OrderUnpack {}

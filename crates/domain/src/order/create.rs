@@ -23,11 +23,12 @@ use crate::product::row::Product;
 use crate::restore::ShopMode;
 use crate::rule::{Rule, Touch};
 use crate::sale::lookup::product_of;
-use crate::sale::row::{Disclosure, Sale, ships_from};
+use crate::sale::row::{Disclosure, Sale, pay_within_ms};
 use crate::sale::rules::require_not_over;
 use crate::seeded::orders::announce;
 use crate::seeded::values as seeded;
 use crate::shop::row::Shop;
+use crate::stock::day;
 use crate::stock::movements::pool_of;
 use crate::stock::row::{PoolId, Usage};
 use crate::user::row::User;
@@ -199,11 +200,12 @@ pub(super) fn prepare(
 /// Returns the product's current details that a new order line keeps a copy of, such as the SKU,
 /// options, shipping terms and tax rate. The tax rate defaults to the shop's.
 pub(super) fn terms_of(draft: &mut Draft<'_>, product: &Product, sale: Option<&Sale>) -> LineExtra {
+    let needs_handover = product.no_shipping && draft.has(Feature::Handovers);
     let of_shop = || draft.get::<Shop>(())?.profile.tax_basis_points;
-    LineExtra {
+    let mut terms = LineExtra {
         no_shipping: product.no_shipping,
         is_final_sale: product.extra.is_final_sale,
-        ships_from: ships_from(product, sale),
+        needs_handover,
         sku: product.extra.sku.clone(),
         tax_basis_points: product.extra.tax_basis_points.or_else(of_shop).unwrap_or(0),
         options: product.extra.options.clone(),
@@ -215,7 +217,9 @@ pub(super) fn terms_of(draft: &mut Draft<'_>, product: &Product, sale: Option<&S
             Some(_) | None => None,
         },
         ..LineExtra::default()
-    }
+    };
+    day::promise(&mut terms, product, sale, sale.is_none(), draft.now());
+    terms
 }
 
 /// Runs the checks of [`create`] without placing the order. Returns the first refusal, or `None` if
@@ -408,7 +412,7 @@ pub(super) fn price_with_shipping(
     wanted: &[ResolvedLine],
     address: Option<&Destination>,
 ) -> Result<Terms, Refusal> {
-    let mut terms = price(wanted, draft.settings().pay_within_ms)?;
+    let mut terms = price(wanted, draft.settings().pay_within_ms, draft.level())?;
     if let Some(address) = address
         && wanted.iter().any(|it| !it.product.no_shipping)
     {
@@ -425,7 +429,7 @@ pub(super) fn price_with_shipping(
 
 /// Computes the total of the lines without shipping, and the shortest of their times to pay.
 /// Refuses mixed currencies and a total that overflows.
-fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> {
+fn price(wanted: &[ResolvedLine], shop_ms: i64, level: Level) -> Result<Terms, Refusal> {
     let first = wanted.first().map(ResolvedLine::unit_price);
     let currency = first.ok_or_else(|| field::invalid("/lines", "required"))?.currency;
     if wanted.iter().any(|line| line.unit_price().currency != currency) {
@@ -435,12 +439,9 @@ fn price(wanted: &[ResolvedLine], pay_within_ms: i64) -> Result<Terms, Refusal> 
         total.checked_add(line.unit_price().amount.checked_mul(i64::from(line.quantity))?)
     });
     let total = total.ok_or(Refusal::AmountOverflow)?;
-    let holds = wanted.iter().map(|line| {
-        let own = line.sale.as_ref().and_then(|sale| sale.pay_within_ms);
-        own.unwrap_or(pay_within_ms)
-    });
+    let holds = wanted.iter().map(|line| pay_within_ms(line.sale.as_deref(), shop_ms, level));
     // With several lines, the shortest time to pay applies to the whole order.
-    let pay_within_ms = holds.min().unwrap_or(pay_within_ms);
+    let pay_within_ms = holds.min().unwrap_or(shop_ms);
     Ok(Terms {
         total,
         shipping: ShippingFee::default(),

@@ -22,11 +22,12 @@ use crate::label::rules as label;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::link::PaymentLink;
 use crate::permission::Needs;
+use crate::product::draft_variants;
 use crate::product::row::Product;
 use crate::restore::ShopMode;
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
-use crate::sale::rules::add_empty_variant;
+use crate::sale::store::add_empty_variant;
 use crate::sale::variant;
 use crate::stock::movements::{Cause, shift};
 use crate::stock::row::{PoolId, Reason};
@@ -65,16 +66,22 @@ impl Rule for OrderExchange {
         let old = position_of(&order, self.from).and_then(|at| order.lines.get(at)).cloned();
         let old = old.ok_or_else(|| field::invalid("/from", "not_in_order"))?;
         field::require(quantity <= old.units_left(), "/quantity", "more_than_ordered")?;
+        field::require(!old.extra.is_handed_over, "/from", "handed_over")?;
         let (new, added) = other_variant(draft, &old, self)?;
         // The units reserved for an unpaid order are tied to its sale, so the new variant must be in the
         // same sale.
         let stays = new.whole_sale() == old.whole_sale();
-        field::require(stays || order.status == Status::Paid, "/to", "not_in_sale")?;
+        let keeps_stock = stays && (new.extra.bought_in.is_none() || old.extra.bought_in.is_some());
+        field::require(keeps_stock || order.status == Status::Paid, "/to", "not_in_sale")?;
+        let joined = order.lines.iter().find(|line| line.pool == new.pool).unwrap_or(&new);
+        field::require(joined.whole_sale() == new.whole_sale(), "/to", "bought_separately")?;
+        let promised = joined.extra.ships_from;
         if order.status == Status::Paid && order.extra.paid_lines.is_empty() {
             order.extra.paid_lines.clone_from(&order.lines);
         }
         replace(&mut order, &old, &new)?;
         let supply = find_supply(draft, &new, added.is_some(), &self.extra)?;
+        supply.require_due(draft, promised)?;
 
         if let Some(own) = added {
             require_same_price(draft, &old, supply.source())?;
@@ -131,7 +138,7 @@ fn other_variant(
     let sibling = siblings.iter().find(is_named).map(Arc::as_ref);
     let product = match (sibling, to) {
         (Some(sale), _) => draft.get::<Product>(sale.product),
-        (None, PoolId::Product(id)) => draft.get::<Product>(id),
+        (None, PoolId::Product(id)) => draft_variants::listed(draft, id),
         (None, PoolId::Sale(_)) => None,
     };
     let parent = old.extra.parent_product;
@@ -158,11 +165,15 @@ fn other_variant(
     let price = sale.map_or(product.price, |sale| sale.price);
     let is_same = price == old.unit_price || Some(price) == price_now(draft, old.pool);
     field::require(is_same, "/to", "other_price")?;
+    let stays_in_sale = sale.is_none() && draft.has(Feature::ExchangesInSale);
+    let bought_in = old.sale().filter(|_| stays_in_sale);
     let extra = LineExtra {
         refunded_quantity: 0,
         sku: product.extra.sku.clone(),
         options: product.extra.options.clone(),
-        parent_sale: sale.and_then(|sale| sale.extra.parent),
+        parent_sale: old.extra.parent_sale.filter(|_| sale.is_some() || stays_in_sale),
+        bought_in,
+        has_stock_day: sale.is_none() && product.extra.stock_ships_from.is_some(),
         is_from_exchange: true,
         draw_place: None,
         ..old.extra.clone()

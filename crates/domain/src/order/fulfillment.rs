@@ -100,21 +100,34 @@ impl Rule for OrderDeliverAt {
 
 /// Records that an order arrived or was handed over at `at`. Its return and withdrawal periods count
 /// from then.
-fn deliver(draft: &mut Draft<'_>, mut order: Order, at: Millis) -> Result<Done, Refusal> {
+pub(super) fn deliver(
+    draft: &mut Draft<'_>,
+    mut order: Order,
+    at: Millis,
+) -> Result<Done, Refusal> {
     if late_delivery::is_possible(draft, &order) {
         return Ok(done(late_delivery::report(draft, order, at)));
     }
     let is_handover =
         order.status == Status::Paid && !order.needs_shipping() && draft.has(Feature::OrderDetails);
-    if !is_handover {
+    if is_handover {
+        require_cleared(&order)?;
+        if order.has_open_cancellation() && draft.has(Feature::Handovers) {
+            notify_of_change(draft, &order, OrderNotice::CancellationRejected);
+        }
+    } else {
         require_status(&order, Status::Shipping)?;
-    } else if let Some(review) = order.payment.extra.review {
-        return Err(Refusal::PaymentUnderReview { review });
-    } else if order.has_open_withdrawal() {
-        return Err(Refusal::WithdrawalOpen);
     }
     order.extra.delivered_at = if draft.has(Feature::OrderTimes) { Some(at) } else { None };
     Ok(done(transition(draft, order, Status::Delivered)))
+}
+
+/// Refuses a handover while staff have yet to review the payment, or to decide on a withdrawal.
+pub(super) fn require_cleared(order: &Order) -> Result<(), Refusal> {
+    if let Some(review) = order.payment.extra.review {
+        return Err(Refusal::PaymentUnderReview { review });
+    }
+    if order.has_open_withdrawal() { Err(Refusal::WithdrawalOpen) } else { Ok(()) }
 }
 
 /// Confirms that the buyer keeps the goods, after which they can no longer return them. If the shop

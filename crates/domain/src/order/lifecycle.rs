@@ -141,6 +141,9 @@ pub(super) fn release(draft: &mut Draft<'_>, order: &mut Order, units: &[u32], r
     }
     for (line, quantity) in order.lines.iter().zip(units).filter(|(_, quantity)| **quantity > 0) {
         let quantity = u64::from(*quantity);
+        // Canceling does not bring back units that the buyer has collected.
+        let is_gone = reason == Reason::Cancel && line.extra.is_handed_over;
+        let reason = if is_gone { Reason::ReturnScrap } else { reason };
         if !seeded::loses_units(order) && !seeded::leaves_sold(line, quantity) {
             shift(draft, line.pool, reason, quantity, Cause::line(order.id, line));
         }

@@ -33,6 +33,7 @@ impl Order {
     pub fn is_outstanding(&self, line: &Line) -> bool {
         self.units_of(line) > 0
             && !self.is_paid_elsewhere()
+            && !line.extra.is_handed_over
             && (self.is_unshipped() || (line.extra.no_shipping && !self.is_handed_over()))
     }
 

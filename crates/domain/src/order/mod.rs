@@ -16,6 +16,7 @@ pub mod delivery;
 pub(crate) mod destination;
 mod exchange;
 pub(crate) mod fulfillment;
+pub mod handover;
 mod late_delivery;
 mod level1;
 pub(crate) mod lifecycle;

@@ -22,7 +22,7 @@ use crate::sale::row::Sale;
 use crate::settings::row::SettingsExtra;
 use crate::shop::row::Shop;
 use crate::stock::movements::{Cause, shift};
-use crate::stock::row::{PoolId, Reason, Usage};
+use crate::stock::row::{Reason, Usage};
 use crate::waitlist::queue as waitlist;
 use crate::waitlist::reentry;
 use crate::wishlist::row::WishlistItem;
@@ -178,7 +178,7 @@ fn hold(draft: &mut Draft<'_>, order: OrderId, customer: UserId, line: &Line) {
         draft.put(usage);
         waitlist::follow_hold(draft, customer, line, true);
     }
-    if let PoolId::Sale(id) = line.pool
+    if let Some(id) = line.sale()
         && let Some(sale) = draft.get::<Sale>(id)
     {
         person::charge(draft, &sale, order, customer, quantity);

@@ -35,8 +35,9 @@ use crate::permission::Needs;
 use crate::person::limit::Buyer;
 use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
-use crate::sale::row::{Sale, ships_from};
+use crate::sale::row::{Sale, pay_within_ms, ships_from};
 use crate::shop::pick_up;
+use crate::stock::day;
 use crate::stock::row::PoolId;
 
 impl Rule for OrderReinstate {
@@ -151,6 +152,11 @@ pub(crate) fn offers(
         if options.from_other_sale {
             supply = supply.or_from_other_sale(draft, ships_from(&product, sale.as_deref()));
         }
+        // A line from general stock inherits that stock's day, but a line of a sale keeps the sale's.
+        if let Some(sale) = &sale {
+            supply.require_due(draft, ships_from(&product, Some(sale)))?;
+        }
+        let sale = sale.or_else(|| draft.get::<Sale>(line.extra.bought_in?));
         offers.push(Offer { product, sale, supply });
     }
     check(draft, ended, &offers)?;
@@ -160,7 +166,7 @@ pub(crate) fn offers(
     Ok(offers)
 }
 
-/// Places a new order with the lines, prices and address of one that has ended. As with any new order,
+/// Places a new order with the lines, prices, address and staff note of one that has ended. As with any new order,
 /// this reserves the units, counts one use of the access code, and may mail the buyer. The order awaits
 /// payment, except that a free order may be paid at once.
 ///
@@ -184,17 +190,24 @@ pub(crate) fn place_again(
             line.extra = terms_of(draft, &offer.product, offer.sale.as_deref());
         } else if draft.has(Feature::Mailings) {
             // The shipping day may have changed since the order ended.
-            (line.extra.ships_from, line.extra.ordered_ships_from) =
-                (ships_from(&offer.product, offer.sale.as_deref()), None);
+            let is_general = matches!(line.pool, PoolId::Product(_));
+            let sale = offer.sale.as_deref();
+            day::promise(&mut line.extra, &offer.product, sale, is_general, draft.now());
+            line.extra.ordered_ships_from = None;
             line.extra.is_from_exchange = false;
         }
         if draft.has(Feature::KeptPickUps) {
             line.extra.pickup_instructions = pick_up::of_line(&draft.after(), ended, line);
         }
+        if line.extra.no_shipping && draft.has(Feature::Handovers) {
+            let current = offer.sale.as_ref().and_then(|it| it.extra.pickup_instructions.clone());
+            line.extra.pickup_instructions = current.or(line.extra.pickup_instructions.take());
+            (line.extra.needs_handover, line.extra.is_handed_over) = (true, false);
+        }
     }
-    let default_ms = draft.settings().pay_within_ms;
-    let holds = offers.iter().map(|it| it.sale.as_ref().and_then(|sale| sale.pay_within_ms));
-    let pay_within_ms = holds.map(|own| own.unwrap_or(default_ms)).min().unwrap_or(default_ms);
+    let shop_ms = draft.settings().pay_within_ms;
+    let holds = offers.iter().map(|it| pay_within_ms(it.sale.as_deref(), shop_ms, draft.level()));
+    let pay_within_ms = holds.min().unwrap_or(shop_ms);
     let placement = Placement {
         is_reentry: false,
         id,
@@ -220,7 +233,13 @@ pub(crate) fn place_again(
             Start::Binding
         },
     };
-    place(draft, placement)
+    let order = place(draft, placement);
+    if ended.extra.staff_note.is_none() || !draft.has(Feature::KeptStaffNotes) {
+        return order;
+    }
+    let mut order = Arc::unwrap_or_clone(order);
+    order.extra.staff_note.clone_from(&ended.extra.staff_note);
+    draft.put(order)
 }
 
 /// Records on an ended order which new order has replaced it, and publishes an event. A draw's report

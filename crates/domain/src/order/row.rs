@@ -1,5 +1,7 @@
 //! An order: units set aside for one customer until they are paid for or the order expires.
 
+use std::collections::BTreeSet;
+
 use serde::{Deserialize, Serialize};
 use strum::{IntoStaticStr, VariantNames};
 
@@ -173,22 +175,46 @@ optional_fields! {
         /// The pick-up instructions for this line, or `None` if the shop's general ones apply. From
         /// feature level 7 on.
         pub pickup_instructions: Option<String>,
+        /// Whether the units are from general stock that has the day of a pre-order. This field and
+        /// those declared after it are set from feature level 8 on.
+        pub has_stock_day: bool,
+        /// If an exchange gave the line units from general stock: the sale that it was bought in.
+        pub bought_in: Option<SaleId>,
+        /// Whether the line needs no shipping, and is under the rules for [handovers](super::handover).
+        pub needs_handover: bool,
+        /// Whether the line was handed over apart from the order's parcel.
+        pub is_handed_over: bool,
     }
 }
 
 impl Line {
+    /// Returns the sale that the line was bought in, whatever an exchange has given it since.
+    pub const fn sale(&self) -> Option<SaleId> {
+        match self.pool {
+            PoolId::Sale(sale) => Some(sale),
+            PoolId::Product(_) => self.extra.bought_in,
+        }
+    }
+
+    /// Returns whether mailings about the stock `pool` cover this line: its units are from there, or it
+    /// was bought there.
+    pub fn is_under(&self, pool: PoolId) -> bool {
+        self.pool == pool || self.sale().map(PoolId::Sale) == Some(pool)
+    }
+
     /// Returns the sale whose limit per customer this order line counts towards. For a variant, that is
     /// the parent sale that groups all the variants. Returns `None` if the line was not bought in a
     /// sale.
     pub fn whole_sale(&self) -> Option<SaleId> {
-        let PoolId::Sale(sale) = self.pool else { return None };
+        let sale = self.sale()?;
         Some(seeded::parent_sale(self.extra.parent_sale).unwrap_or(sale))
     }
 
     /// Returns whether this order line was bought from the product or sale `pool`. A sale that groups
     /// several variants also matches a line for any of those variants.
     pub fn is_from(&self, pool: PoolId) -> bool {
-        self.pool == pool || self.extra.parent_sale.map(PoolId::Sale) == Some(pool)
+        let sale = self.extra.parent_sale.or(self.extra.bought_in);
+        self.pool == pool || sale.map(PoolId::Sale) == Some(pool)
     }
 
     /// Returns whether this order line is for `product`, or for one of its variants.
@@ -399,7 +425,7 @@ optional_fields! {
         /// When staff last removed the order's "being packed" mark. Address exports for shipping labels
         /// before this time no longer count as the start of packing.
         pub unpacked_at: Option<Millis>,
-        /// The buyer's request to cancel the order, made while the order was being packed.
+        /// The buyer's request that staff cancel the order.
         pub cancellation: Option<CancellationRequest>,
         /// How many times the order's partial payments were rebooked to another country for tax
         /// purposes, because the shipping address changed.
@@ -444,7 +470,7 @@ pub enum Concern {
     /// The payment provider is holding one of the order's refunds, because the shop's balance there is
     /// too low.
     RefundHeld,
-    /// The buyer has asked to cancel the order while it is being packed. From level 6 on.
+    /// The buyer has asked staff to cancel the order. From level 6 on.
     CancellationRequested,
     /// The first day of shipping has moved into the future while the order is being packed. From level 7
     /// on.
@@ -702,6 +728,12 @@ impl Order {
         self.extra.paid_at
     }
 
+    /// Returns the sales that the order was bought in, and that exchanges have left it without units of.
+    fn former_pools(&self) -> BTreeSet<PoolId> {
+        let sales = self.lines.iter().filter_map(|line| line.extra.bought_in).map(PoolId::Sale);
+        sales.filter(|pool| self.lines.iter().all(|line| line.pool != *pool)).collect()
+    }
+
     /// Returns whether the order is in the status `Shipping` and has no tracking number.
     pub fn lacks_tracking_no(&self) -> bool {
         self.status == Status::Shipping && self.tracking_no.is_none()
@@ -780,6 +812,8 @@ indexes! {
     UnshippedByPool(1131, "unshipped_by_pool", IndexKind::Live): (PoolId, OrderId, u32);
     /// Orders that await a bank transfer, by their deadline.
     AwaitedTransfers(1136, "awaited_transfers", IndexKind::Live): (Millis, OrderId);
+    /// Orders whose parcel has left, and that still have items to hand over.
+    HandoversAfterParcel(1142, "handovers_after_parcel", IndexKind::Stored): (Revision, OrderId);
 }
 
 /// Returns the last 16 bytes of a payment provider's id for a captured payment. Two ids may share them.
@@ -840,6 +874,17 @@ impl Row for Order {
             if let (true, Some(pay_by)) = (unpaid, self.pay_by) {
                 rows.add::<HoldsDue>((line.pool, pay_by, id));
             }
+        }
+        for pool in self.former_pools() {
+            rows.add::<ExchangedOrdersByPool>((pool, ticket, id));
+            if status.is_terminal() {
+                rows.add::<EndedOrdersByPool>((pool, status, ticket, id));
+            } else {
+                rows.add::<LiveOrdersByPool>((pool, status, ticket, id));
+            }
+        }
+        if status.is_sold() && status != Status::Paid && self.awaits_handover() {
+            rows.add::<HandoversAfterParcel>((ticket, id));
         }
         if let Some(pay_by) = self.pay_by
             && self.awaits_transfer()

@@ -111,8 +111,7 @@ fn refund(
         return Err(Refusal::TooManyRefunds);
     }
 
-    // Determine whether the units are back with the shop. Those in a lost parcel, or kept by the buyer,
-    // are not.
+    // Below feature level 8, the order's status decides whether its units count as back with the shop.
     let is_back = match status {
         Status::Shipping | Status::Confirmed => false,
         Status::Delivered | Status::ReturnRequested => order.has_arrived() || !is_exact_refund,
@@ -123,18 +122,14 @@ fn refund(
         | Status::Canceled
         | Status::Returned => true,
     };
-    let restock = command.restock.unwrap_or(is_back);
-    // Units that need no shipping, such as tickets, are still with the shop and can be restocked.
+    let restock = command.restock.unwrap_or(is_back && !draft.has(Feature::AskedRestocks));
+    // Unless staff choose, restock the units that never left the shop, and scrap the others.
     let is_here = |line: &Line| status != Status::Confirmed && order.is_outstanding(line);
     let splits = !restock && command.restock.is_none() && draft.has(Feature::LinesApart);
     let lost =
         order.lines.iter().zip(&units).map(|(line, units)| if is_here(line) { 0 } else { *units });
     let scrapped: Vec<_> = if splits { lost.collect() } else { Vec::new() };
-    let movement = match (restock || splits, status) {
-        (false, _) => Reason::ReturnScrap,
-        (true, Status::Paid) => Reason::Cancel,
-        (true, _) => Reason::Restock,
-    };
+    let movement = if restock || splits { order.restock_reason() } else { Reason::ReturnScrap };
     let note = command.reason.clone();
     if ends {
         release(draft, &mut order, &scrapped, Reason::ReturnScrap);

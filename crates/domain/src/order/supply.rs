@@ -14,6 +14,7 @@ use crate::kernel::row::REVISIONS;
 use crate::outcome::Refusal;
 use crate::product::row::Product;
 use crate::sale::row::{Phase, Sale, SalesByProduct, ships_from};
+use crate::stock::day;
 use crate::stock::movements::{Cause, pool_of, transfer};
 use crate::stock::row::{PoolId, Reason};
 use crate::view::View as _;
@@ -87,6 +88,16 @@ impl Supply {
             && pool.waiting == 0
             && pool.balances.available >= self.quantity.into()
             && ships_from(&product, Some(&sale)) <= latest
+    }
+
+    /// Refuses if the units come from general stock that ships later than the day `promised`.
+    pub(super) fn require_due(
+        self,
+        draft: &mut Draft<'_>,
+        promised: Option<Date>,
+    ) -> Result<(), Refusal> {
+        let PoolId::Product(id) = self.source else { return Ok(()) };
+        draft.get::<Product>(id).map_or(Ok(()), |it| day::require_due(&it, promised, draft.now()))
     }
 
     /// Moves the units from `self.source` to `self.pool`, the stock that the order line buys from,

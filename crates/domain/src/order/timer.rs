@@ -12,8 +12,8 @@ use crate::kernel::id::OrderId;
 use crate::kernel::value::Millis;
 use crate::payment::link::Ending;
 use crate::payment::{closing, hold};
-use crate::sale::lookup::current_ships_from;
 use crate::seeded::orders as seeded;
+use crate::stock::day;
 use crate::stock::row::PoolId;
 use crate::stock::row::Reason;
 
@@ -67,7 +67,9 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: OrderId) {
             }
         }
         Status::ReturnRequested => {
-            let is_back = order.has_arrived() || !draft.has(Feature::ExactRefunds);
+            // Nobody has seen the units come back, so from feature level 8 on they are never restocked.
+            let is_back = (order.has_arrived() || !draft.has(Feature::ExactRefunds))
+                && !draft.has(Feature::AskedRestocks);
             returns::accept(
                 draft,
                 order,
@@ -93,12 +95,12 @@ fn shipping_put_off_until(draft: &mut Draft<'_>, order: &Order) -> Option<Millis
     let parcel = order.lines_left().filter(|line| !(has_lines_apart && line.extra.no_shipping));
     let keeps_own = draft.has(Feature::NextDrop);
     let days = parcel.filter_map(|line| {
-        // After an exchange for a variant from the product's general stock, the order line no longer
+        // Below feature level 8, a line that was exchanged for units from general stock no longer
         // refers to its sale, so that sale's shipping date cannot be looked up. Use the `ships_from`
         // stored in the line.
         let has_left = line.extra.is_from_exchange && matches!(line.pool, PoolId::Product(_));
         let own = if has_left && keeps_own { line.extra.ships_from } else { None };
-        current_ships_from(draft, line.pool).max(own)
+        day::of_line(draft, line).max(own)
     });
     let ships_from = days.max();
     review.or_else(|| ships_from.map(Date::start).filter(|start| now < *start))

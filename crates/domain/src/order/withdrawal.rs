@@ -153,8 +153,8 @@ fn all_selected_lines(order: &Order, units: &[u32], holds: impl Fn(&Line, u32) -
 ///
 /// An unpaid order is canceled, and a return that is already requested for the units goes ahead.
 /// Otherwise, staff decide if the withdrawal is late or includes a final sale. Units that have left the
-/// shop must be returned. If none have left, they are refunded at once, unless the order is being packed
-/// or has too many refunds, in which case staff decide.
+/// shop must be returned. If none have left, they are refunded at once. Staff decide instead if the order
+/// is being packed or has too many refunds, or if the rules for [handovers](super::handover) say so.
 fn effect_of(draft: &mut Draft<'_>, order: &Order, units: &[u32], at: Millis) -> WithdrawalEffect {
     let is_returning = order.status == Status::ReturnRequested;
     let BeforeReturn { status: stage, entered_at, due_at: mut end, .. } = order.stage();
@@ -175,9 +175,12 @@ fn effect_of(draft: &mut Draft<'_>, order: &Order, units: &[u32], at: Millis) ->
         // The withdrawal is late or includes a non-returnable item, so the buyer may have no right to
         // withdraw.
         WithdrawalEffect::WithStaff
-    } else if !all_selected_lines(order, units, |line, _| order.is_outstanding(line)) {
+    } else if !all_selected_lines(order, units, |line, _| {
+        order.is_outstanding(line) || (line.extra.is_handed_over && stage == Status::Paid)
+    }) {
         WithdrawalEffect::ReturnRequested
     } else if label::protects(draft, order, units)
+        || !all_selected_lines(order, units, |line, _| !order.needs_staff_for(line, at))
         || order.payment.extra.refunds.len() >= REFUNDS_MAX
     {
         WithdrawalEffect::WithStaff
@@ -265,7 +268,10 @@ impl Rule for WithdrawalDecide {
         let units: Vec<_> = order.lines.iter().map(|line| line.extra.withdrawn_quantity).collect();
         let has_left = self.shipped && order.status == Status::Paid && order.needs_shipping();
         let refunds = all_selected_lines(&order, &units, |line, _| {
-            order.is_outstanding(line) && (line.extra.no_shipping || !has_left)
+            // An order whose parcel is still to be sent cannot await a return. So staff accept the
+            // withdrawal from an item that they have handed over when they get it back.
+            let is_brought = line.extra.is_handed_over && order.status == Status::Paid && !has_left;
+            is_brought || (order.is_outstanding(line) && (line.extra.no_shipping || !has_left))
         });
         if self.accept && refunds {
             require_within_limit(draft, actor, &order, refund_for(&order, &units))?;

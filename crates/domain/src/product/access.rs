@@ -1,11 +1,10 @@
 //! Helpers that read and write product rows, shared by the product commands and the variant commands.
 
-use std::sync::Arc;
-
 use super::row::Product;
+use super::store::{publish, variant_rows};
 use super::variant::Variant;
 use crate::draft::Draft;
-use crate::journal::event::{Event, ProductEvent};
+use crate::journal::event::ProductEvent;
 use crate::kernel::id::ProductId;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::stock::movements::{Cause, open_pool, pool_of, shift};
@@ -28,11 +27,6 @@ pub(super) fn insert(draft: &mut Draft<'_>, product: Product, stock: u64) -> Don
     done(draft, &product)
 }
 
-pub(super) fn publish(draft: &mut Draft<'_>, product: &Product, what: ProductEvent) {
-    let discontinued = product.discontinued;
-    draft.publish(Event::Product { product: product.id, what, discontinued });
-}
-
 pub(super) fn done(draft: &mut Draft<'_>, product: &Product) -> Done {
     let pool = *pool_of(draft, PoolId::Product(product.id));
     if product.is_parent() {
@@ -48,12 +42,8 @@ pub(super) fn done(draft: &mut Draft<'_>, product: &Product) -> Done {
 /// Returns a product's variants with their general stock, including the changes that the current command
 /// has made so far.
 fn current_variants(draft: &mut Draft<'_>, parent: &Product) -> Vec<Variant> {
-    let rows = variant_rows(draft, parent).into_iter();
+    let rows = variant_rows(draft, parent).into_iter().take(parent.extra.variants.len());
     rows.map(|row| Variant::of(&row, row.price, *pool_of(draft, PoolId::Product(row.id)))).collect()
-}
-
-pub(super) fn variant_rows(draft: &mut Draft<'_>, parent: &Product) -> Vec<Arc<Product>> {
-    parent.extra.variants.iter().filter_map(|id| draft.get::<Product>(*id)).collect()
 }
 
 impl Variant {

@@ -83,7 +83,19 @@ optional_fields! {
         /// If the product has variants: all of them, in their new sort order.
         #[since(VariantOrder)]
         pub variants: Option<Vec<ProductId>>,
+        /// What the new price applies to.
+        #[since(PriceScopes)]
+        pub price_scope: Option<PriceScope>,
     }
+}
+
+/// What a product's new price applies to, besides the variants and unopened sales that follow it anyway.
+#[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct PriceScope {
+    /// Whether all variants give up their own prices.
+    pub variants: bool,
+    /// Whether the sales that are not over get the price.
+    pub sales: bool,
 }
 
 impl ProductUpdate {
@@ -113,7 +125,13 @@ impl ProductUpdate {
         set(&mut product.price, &self.price);
         set(&mut product.waitlist, &self.waitlist);
         set(&mut extra.is_final_sale, &changes.is_final_sale);
-        set(&mut extra.ships_from, &changes.ships_from);
+        if let Some(day) = changes.ships_from {
+            if extra.parent.is_some() {
+                extra.stock_ships_from = day;
+            } else if day != extra.ships_from.max(extra.stock_ships_from) {
+                (extra.ships_from, extra.stock_ships_from) = (day, None);
+            }
+        }
         set(&mut extra.sku, &changes.sku);
         set(&mut extra.is_draft, &changes.is_draft);
         set(&mut extra.is_sale_only, &changes.is_sale_only);
@@ -132,8 +150,14 @@ impl ProductUpdate {
 
     /// Returns the name of each field that a variant inherits from its parent product, and whether this
     /// update sets that field. With `Feature::VariantImages`, a variant may have its own pictures, so
-    /// `/images` is always reported as not set.
-    pub(super) fn inherited(&self, level: Level) -> impl IntoIterator<Item = (&'static str, bool)> {
+    /// `/images` is always reported as not set. So is `/ships_from` if the variant's stock has a day of
+    /// its own.
+    pub(super) fn inherited(
+        &self,
+        variant: &Product,
+        level: Level,
+    ) -> impl IntoIterator<Item = (&'static str, bool)> + use<> {
+        let has_own_day = variant.extra.stock_ships_from.is_some();
         [
             ("/name", self.name.is_some()),
             ("/description", self.description.is_some()),
@@ -141,7 +165,7 @@ impl ProductUpdate {
             ("/no_shipping", self.no_shipping.is_some()),
             ("/waitlist", self.waitlist.is_some()),
             ("/returnable", self.extra.is_final_sale.is_some()),
-            ("/ships_from", self.extra.ships_from.is_some()),
+            ("/ships_from", self.extra.ships_from.is_some() && !has_own_day),
             ("/cancel_until", self.extra.cancel_until.is_some()),
             ("/draft", self.extra.is_draft.is_some()),
             ("/sale_only", self.extra.is_sale_only.is_some()),

@@ -66,7 +66,7 @@ fn texts(name: Option<&String>, description: Option<&String>, url: Option<&Strin
         .line("/image_url", url.map(String::as_str), IMAGE_URL_CHARS_MAX)
 }
 
-fn pictures(errors: Errors, images: &[ProductImage]) -> Errors {
+pub(super) fn pictures(errors: Errors, images: &[ProductImage]) -> Errors {
     let each = images.iter().take(IMAGES_MAX).enumerate();
     each.fold(errors.list("/images", images, IMAGES_MAX), |errors, (at, image)| {
         errors.line(&format!("/images/{at}/alt"), image.alt.as_deref(), ALT_CHARS_MAX)

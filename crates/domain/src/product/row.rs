@@ -77,6 +77,16 @@ optional_fields! {
         /// product's.
         #[since(VariantImages)]
         pub has_own_images: bool,
+        /// The first day of shipping of the general stock, if a pre-order has returned units to it. A
+        /// variant does not inherit this.
+        #[since(StockDays)]
+        pub stock_ships_from: Option<Date>,
+        /// For a parent: the variants that draft sales have added, and that are not in `variants` yet.
+        #[since(Unpublished)]
+        pub draft_variants: Vec<ProductId>,
+        /// Whether `stock_ships_from` was last changed by a delay, and not by the return of other units.
+        #[since(StockDays)]
+        pub is_stock_postponed: bool,
     }
 }
 
@@ -96,6 +106,11 @@ impl Product {
     /// Returns whether the product has variants. A product with variants has no stock of its own.
     pub const fn is_parent(&self) -> bool {
         !self.extra.variants.is_empty()
+    }
+
+    /// Returns the ids of the product's variants, those of draft sales last, and then its own id.
+    pub fn with_variants(&self) -> impl Iterator<Item = ProductId> {
+        self.extra.variants.iter().chain(&self.extra.draft_variants).copied().chain([self.id])
     }
 
     /// Returns whether the product may be sold from `pool`, which is either general stock or a sale's

@@ -1,9 +1,12 @@
 //! Creating, updating and discontinuing products.
 
-use super::access::{done, insert, load, publish};
+use std::sync::Arc;
+
+use super::access::{done, insert, load};
 use super::command::{ProductChanges, ProductCreate, ProductSetStatus, ProductUpdate};
 use super::row::{Options, Product, ProductExtra};
-use super::{fields, variant_rules};
+use super::store::{follow, publish, store, variant_rows};
+use super::{fields, pricing, variant_rules};
 use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::ProductEvent;
@@ -12,9 +15,9 @@ use crate::kernel::extra::OptionalFields as _;
 use crate::kernel::value::RowStamp;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
-use crate::permission::Needs;
+use crate::permission::{Needs, may};
 use crate::rule::Rule;
-use crate::sale::corrections;
+use crate::sale::{corrections, postponement, publishing};
 use crate::view::View as _;
 use crate::waitlist::queue;
 
@@ -46,7 +49,11 @@ impl Rule for ProductUpdate {
         Needs::Staff(Permission::ProductsWrite)
     }
 
-    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
+        if self.extra.price_scope.is_some_and(|it| it.sales) && !may(actor, Permission::SalesWrite)
+        {
+            return Err(Refusal::PermissionDenied);
+        }
         let begins_to_ship = |it: &Product| {
             it.no_shipping && [Some(it.id), it.extra.parent].contains(&Some(self.id))
         };
@@ -103,6 +110,9 @@ fn create(draft: &mut Draft<'_>, command: &ProductCreate) -> Result<Done, Refusa
             has_own_price: false,
             has_own_images: false,
             is_discontinued_alone: false,
+            stock_ships_from: None,
+            is_stock_postponed: false,
+            draft_variants: Vec::new(),
             ..extra.clone()
         },
     };
@@ -124,20 +134,50 @@ fn update(draft: &mut Draft<'_>, command: &ProductUpdate) -> Result<Done, Refusa
     variant_rules::require_own_fields(draft, &product, command)?;
     errors.refuse()?;
     fields::sku(draft, changes.sku.as_ref().and_then(Option::as_ref), product.id)?;
+    let doubt =
+        command.price.and_then(|it| pricing::doubt(&draft.after(), &product, it, draft.now()));
+    if let Some(code) = doubt.filter(|_| changes.price_scope.is_none()) {
+        return Err(field::invalid("/price_applies_to", code));
+    }
+    let publishes = product.extra.is_draft && changes.is_draft == Some(false);
+    if publishes {
+        publishing::require_sales_in_time(draft, &product)?;
+    }
     command.apply(&mut product);
     if let Some(parent) = product.extra.parent
         && !product.extra.has_own_images
     {
         product.extra.images = load(draft, parent)?.extra.images;
     }
-    let product = draft.put(product);
-    publish(draft, &product, ProductEvent::Updated);
-    variant_rules::follow(draft, &product, ProductEvent::Updated);
+    let product = store(draft, product);
+    if changes.ships_from.is_some() {
+        clear_stock_days(draft, &product);
+        postponement::follow_product(draft, &product);
+    }
+    if command.price.is_some() {
+        if let Some(scope) = changes.price_scope {
+            pricing::spread(draft, &product, scope);
+        }
+        pricing::follow_variants(draft, &product);
+    }
     corrections::follow_prices(draft);
+    if publishes {
+        publishing::follow_product(draft, &product);
+    }
     if changes.variants.is_some() {
         corrections::follow_order(draft, &product);
     }
     Ok(done(draft, &product))
+}
+
+/// Removes the days that pre-orders gave to the general stock of the product's variants.
+fn clear_stock_days(draft: &mut Draft<'_>, parent: &Product) {
+    for variant in variant_rows(draft, parent) {
+        let mut variant = Arc::unwrap_or_clone(variant);
+        if variant.extra.stock_ships_from.take().is_some() {
+            store(draft, variant);
+        }
+    }
 }
 
 /// Stops new orders on the product and its sales, or allows them again. Existing orders are not
@@ -156,7 +196,7 @@ fn set_status(draft: &mut Draft<'_>, command: &ProductSetStatus) -> Result<Done,
     if product != before {
         product = (*draft.put(product)).clone();
         publish(draft, &product, ProductEvent::StatusChanged);
-        variant_rules::follow(draft, &product, ProductEvent::StatusChanged);
+        follow(draft, &product, ProductEvent::StatusChanged);
     }
     Ok(done(draft, &product))
 }

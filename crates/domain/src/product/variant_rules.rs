@@ -3,10 +3,11 @@
 //! A variant's row holds copies of the fields that it inherits, and a change to the parent updates those
 //! copies. So placing an order reads only one product row, even for a variant.
 
-use super::access::{insert, load, publish, variant_rows};
+use super::access::{insert, load};
 use super::command::{ProductChanges, ProductUpdate, VariantCreate};
 use super::fields;
 use super::row::{Options, Product, ProductExtra};
+use super::store::{inheriting, publish, variant_rows};
 use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::ProductEvent;
@@ -18,7 +19,7 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::rule::Rule;
-use crate::sale::row::SalesByProduct;
+use crate::sale::row::{Sale, SalesByProduct};
 use crate::stock::movements::pool_of;
 use crate::stock::row::PoolId;
 use crate::view::View as _;
@@ -65,16 +66,27 @@ impl Rule for VariantCreate {
 /// because a product with variants cannot be sold itself.
 fn require_room(draft: &mut Draft<'_>, parent: &Product) -> Result<(), Refusal> {
     field::require(parent.extra.parent.is_none(), "/parent_id", "is_variant")?;
-    field::require(parent.extra.variants.len() < VARIANTS_MAX, "/parent_id", "too_many_variants")?;
+    field::require(has_room(parent, 1), "/parent_id", "too_many_variants")?;
+    field::require(can_have_variants(draft, parent), "/parent_id", "has_stock")
+}
+
+pub(super) const fn has_room(parent: &Product, more: usize) -> bool {
+    let count = parent.extra.variants.len().saturating_add(parent.extra.draft_variants.len());
+    count.saturating_add(more) <= VARIANTS_MAX
+}
+
+/// Returns whether the product has variants already, or has never had stock, a waitlist or a sale of its
+/// own.
+pub(super) fn can_have_variants(draft: &mut Draft<'_>, parent: &Product) -> bool {
     if parent.is_parent() {
-        return Ok(());
+        return true;
     }
     let pool = pool_of(draft, PoolId::Product(parent.id));
     let first = (parent.id, false, REVISIONS.0, SaleId::new(0));
     let last = (parent.id, true, REVISIONS.1, SaleId::new(u128::MAX));
-    let has_sales = !draft.base().scan::<SalesByProduct>(first, last, 1).is_empty();
-    let is_unused = pool.balances.stocked() == 0 && pool.waiting == 0 && !has_sales;
-    field::require(is_unused, "/parent_id", "has_stock")
+    let mut sales = draft.base().scan::<SalesByProduct>(first, last, usize::MAX).into_iter();
+    let has_sales = sales.any(|(.., id)| draft.get::<Sale>(id).is_some_and(|it| !it.is_parent()));
+    pool.balances.stocked() == 0 && pool.waiting == 0 && !has_sales
 }
 
 /// Refuses options that are invalid, or that a variant other than `id` already has.
@@ -106,46 +118,9 @@ pub(super) fn require_own_fields(
     let Some(parent) = product.extra.parent else {
         return field::require(options.is_none(), "/options", "needs_parent");
     };
-    for (pointer, is_changed) in command.inherited(draft.level()) {
+    for (pointer, is_changed) in command.inherited(product, draft.level()) {
         field::require(!is_changed, pointer, "inherited")?;
     }
     let parent = load(draft, parent)?;
     options.as_ref().map_or(Ok(()), |options| require_distinct(draft, &parent, product.id, options))
-}
-
-/// Copies the inherited fields of a changed parent product to its variants. Publishes the event
-/// `what` for each variant that changes.
-pub(super) fn follow(draft: &mut Draft<'_>, parent: &Product, what: ProductEvent) {
-    for before in variant_rows(draft, parent) {
-        let variant = inheriting(&before, parent);
-        if variant != *before {
-            let variant = draft.put(variant);
-            publish(draft, &variant, what);
-        }
-    }
-}
-
-/// Returns a copy of the variant `own` with its inherited fields taken from `parent`. It keeps its
-/// id, SKU and options, and any price or images of its own.
-pub fn inheriting(own: &Product, parent: &Product) -> Product {
-    let pictured = if own.extra.has_own_images { own } else { parent };
-    Product {
-        id: own.id,
-        price: if own.extra.has_own_price { own.price } else { parent.price },
-        discontinued: parent.discontinued || own.extra.is_discontinued_alone,
-        due_at: own.due_at,
-        row: own.row,
-        extra: ProductExtra {
-            sku: own.extra.sku.clone(),
-            variants: Vec::new(),
-            parent: Some(parent.id),
-            options: own.extra.options.clone(),
-            has_own_price: own.extra.has_own_price,
-            images: pictured.extra.images.clone(),
-            has_own_images: own.extra.has_own_images,
-            is_discontinued_alone: own.extra.is_discontinued_alone,
-            ..parent.extra.clone()
-        },
-        ..parent.clone()
-    }
 }

@@ -3,7 +3,7 @@
 use std::sync::Arc;
 
 use super::asking;
-use super::booking::{Booking, MailStatus};
+use super::booking::{Booking, MailStatus, has_entered};
 use super::command::NextDropStep;
 use super::request::{
     AnnouncedProducts, NextDropList, NextDropRequest, RequestsByProduct, whole_product,
@@ -39,9 +39,9 @@ const BATCH_MAX: usize = 128;
 pub enum Service {
     /// Every buyer who asked to hear of the next drop gets a reminder for this sale.
     Remind,
-    /// Each request becomes a mail, because the sale opens too soon for a reminder.
+    /// Each buyer gets a mail, because the sale opens too soon for a reminder, or takes entries.
     Mail,
-    /// The requests are deleted, because the sale is sold out or over.
+    /// The requests are deleted, because the sale has used them up.
     Drop,
     /// The requests are kept for a later sale, because nobody could ever buy in this one without an
     /// access code.
@@ -51,7 +51,7 @@ pub enum Service {
 impl Service {
     /// Returns what to do at `now` with buyers' requests to be told of a product's next sale, given that
     /// `sale` is that sale. Returns `None` while the requests must wait: the sale has no units yet, is
-    /// paused, or its product is not offered.
+    /// paused, or takes no entries for its draw yet, or its product is not offered.
     pub fn of(view: &dyn RowSource, sale: &Sale, now: Millis) -> Option<Self> {
         if sale.is_over(now) {
             return Some(if sale.opened { Self::Drop } else { Self::Keep });
@@ -62,7 +62,11 @@ impl Service {
         if !view.get::<Product>(sale.product)?.is_offered() {
             return None;
         }
-        if now.plus(LEAD_MS) <= sale.opens_at {
+        if sale.extra.admission.draw.is_some() && view.level().has(Feature::LastingRequests) {
+            if !sale.has_opened_entries(now) {
+                return None;
+            }
+        } else if now.plus(LEAD_MS) <= sale.opens_at {
             return Some(Self::Remind);
         }
         let pools = sale.sales_with_stock().filter_map(|id| view.get::<Pool>(PoolId::Sale(id)));
@@ -97,16 +101,42 @@ impl NextDropList {
     ) -> Option<(Arc<Sale>, Revision, Service)> {
         self.announced.iter().find_map(|(id, announced_at)| {
             let sale = view.get::<Sale>(*id)?;
-            let service = Service::of(view, &sale, now)?;
+            let mut service = Service::of(view, &sale, now)?;
+            let tells = matches!(service, Service::Remind | Service::Mail);
+            if tells
+                && view.level().has(Feature::LastingRequests)
+                && self.batch(view, sale.extra.told_until, *announced_at, 1).is_empty()
+            {
+                service = has_started(&sale, now).then_some(Service::Drop)?;
+            }
             Some((sale, *announced_at, service))
         })
     }
+
+    /// Returns up to `limit` requests that were made between two log indexes, oldest first.
+    fn batch(
+        &self,
+        view: &dyn RowSource,
+        from: Option<Revision>,
+        until: Revision,
+        limit: usize,
+    ) -> Vec<(ProductId, Revision, UserId)> {
+        let first = (self.product, from.unwrap_or(REVISIONS.0), UserId::new(0));
+        let last = (self.product, until, UserId::new(u128::MAX));
+        view.scan::<RequestsByProduct>(first, last, limit)
+    }
+}
+
+/// Returns whether the sale has opened, or has taken entries.
+fn has_started(sale: &Sale, now: Millis) -> bool {
+    sale.has_begun(now) || sale.has_opened_entries(now)
 }
 
 /// Returns whether this sale is published, needs no access code, and is not the sale of a single
 /// variant.
 const fn is_public(sale: &Sale) -> bool {
-    sale.extra.parent.is_none() && !sale.extra.is_draft && !sale.extra.admission.needs_code
+    let is_published = !sale.extra.is_draft && !sale.extra.is_unpublished;
+    sale.extra.parent.is_none() && is_published && !sale.extra.admission.needs_code
 }
 
 /// Records each sale that the current command has made public in its product's `NextDropList`, so that
@@ -143,9 +173,11 @@ impl Rule for NextDropStep {
         let Some((sale, announced_at, service)) = list.next(&draft.after(), draft.now()) else {
             return Ok(Done::Accepted);
         };
-        let first = (self.product, REVISIONS.0, UserId::new(0));
-        let until = (self.product, announced_at, UserId::new(u128::MAX));
-        let batch = draft.base().scan::<RequestsByProduct>(first, until, BATCH_MAX);
+        let tells = service != Service::Drop && draft.has(Feature::LastingRequests);
+        // Telling a buyer does not use up their request while the sale may still be called off unopened.
+        let keeps = tells && !has_started(&sale, draft.now());
+        let mut told_until = sale.extra.told_until;
+        let batch = list.batch(draft.base(), told_until.filter(|_| tells), announced_at, BATCH_MAX);
         if service == Service::Keep || batch.is_empty() {
             let mut list = Arc::unwrap_or_clone(list);
             list.announced.retain(|(id, _)| *id != sale.id);
@@ -155,7 +187,7 @@ impl Rule for NextDropStep {
 
         let room = room(draft.base(), draft.now(), self.per_day);
         let mut queued = 0_u32;
-        for (product, _, customer) in batch {
+        for (product, asked, customer) in batch {
             let Some(request) = draft.get::<NextDropRequest>((customer, product)) else { continue };
             if !sweep::has_room(draft) || (service == Service::Mail && queued == room) {
                 break;
@@ -164,7 +196,7 @@ impl Rule for NextDropStep {
                 let variant =
                     request.variant.and_then(|it| sale_of_variant(draft.base(), &sale, it));
                 book(draft, &sale, customer, variant, request.asked);
-            } else if service == Service::Mail && should_mail(draft, sale.id, customer) {
+            } else if service == Service::Mail && should_mail(draft, &sale, customer) {
                 notify(
                     draft,
                     customer,
@@ -172,7 +204,16 @@ impl Rule for NextDropStep {
                 );
                 queued = queued.saturating_add(1);
             }
-            asking::remove(draft, &request);
+            if keeps {
+                told_until = Some(Revision::new(asked.get().saturating_add(1)));
+            } else {
+                asking::remove(draft, &request);
+            }
+        }
+        if told_until != sale.extra.told_until {
+            let mut sale = Arc::unwrap_or_clone(sale);
+            sale.extra.told_until = told_until;
+            draft.put_unstamped(sale);
         }
         count_queued(draft, queued);
         Ok(Done::Accepted)
@@ -191,12 +232,18 @@ pub fn sale_of_variant(view: &dyn RowSource, sale: &Sale, chosen: ProductId) -> 
 }
 
 /// Returns whether to mail a buyer about a new sale, and if so counts the mail towards their daily
-/// limit. They get none if they have no active account, have reached that limit, or hear of the sale
-/// through a reminder.
-fn should_mail(draft: &mut Draft<'_>, sale: SaleId, customer: UserId) -> bool {
-    let reminder = draft.get::<SaleReminder>((sale, customer));
+/// limit. They get none if they have no active account, have reached that limit, have entered, or hear of the sale
+/// through a reminder. The reminder of a draw does not count, because it comes only just before entries
+/// close.
+fn should_mail(draft: &mut Draft<'_>, sale: &Sale, customer: UserId) -> bool {
+    let reminder = draft.get::<SaleReminder>((sale.id, customer));
     let booking = reminder.and_then(|it| Booking::of(&draft.after(), &it, None));
-    if booking.is_some_and(|it| it.status != MailStatus::TooLate) {
+    let is_draw = sale.extra.admission.draw.is_some() && draft.has(Feature::LastingRequests);
+    let is_mailed =
+        |status| status == MailStatus::TooLate || (is_draw && status == MailStatus::Scheduled);
+    if booking.is_some_and(|it| !is_mailed(it.status))
+        || (is_draw && has_entered(&draft.after(), sale, customer))
+    {
         return false;
     }
     let user = draft.get::<User>(customer);

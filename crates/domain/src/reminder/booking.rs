@@ -104,7 +104,7 @@ impl Booking {
 
 /// Returns whether the sale is a draw in which the customer has an entry that is still waiting, for
 /// any variant.
-fn has_entered(view: &dyn RowSource, sale: &Sale, customer: UserId) -> bool {
+pub(super) fn has_entered(view: &dyn RowSource, sale: &Sale, customer: UserId) -> bool {
     if sale.extra.admission.draw.is_none() {
         return false;
     }

@@ -1,8 +1,9 @@
 //! Requests to hear of a product's next sale. From level 7 on.
 //!
 //! A request waits until a sale of the product becomes public. The leader then works through the requests in
-//! the order in which they were made: each becomes a reminder of that sale, or one mail if the sale opens too
-//! soon for a reminder. Either way, the request is used up.
+//! the order in which they were made: each buyer gets a reminder of that sale, or one mail if the sale opens
+//! too soon for a reminder. For a draw, the mail comes when its entries open. The requests are used up
+//! once the sale opens or takes entries; below feature level 8, as soon as their buyers are told.
 
 use serde::{Deserialize, Serialize};
 

@@ -1,11 +1,12 @@
-//! The safe defaults for a new sale, and the warnings about its settings. The console and the command
-//! line use both. The API has its own defaults, but returns the same warnings.
+//! The warnings about a sale's settings.
 
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use super::row::{Sale, SalesByProduct, Warning, ships_from};
+use super::row::{Sale, SalesByProduct, Warning, pay_within_ms, ships_from};
+use crate::draft::Draft;
 use crate::kernel::date::Date;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::row::REVISIONS;
 use crate::payment::transfer::TRANSFER_MS;
@@ -14,36 +15,33 @@ use crate::stock::row::{Balances, Pool, PoolId};
 use crate::view::{RowSource, View as _};
 
 const HOUR_SECONDS: i64 = 3_600;
-/// The default time to pay in a sale with a draw. Winners may be offline, and half a day gives them time
-/// to sleep and read their mail.
-const DRAW_PAY_WITHIN_SECONDS: i64 = 12 * HOUR_SECONDS;
 /// The payment period that is suggested to a shop that accepts bank transfers. It covers a long weekend.
 pub const TRANSFER_PAY_WITHIN_SECONDS: i64 = 5 * 24 * HOUR_SECONDS;
 /// The most open sales of a product that are read to check whether any overlaps with a given sale.
 const OTHER_SALES_MAX: usize = 20;
 
-/// The terms that a new sale should get unless its seller chooses others.
-#[derive(Clone, Copy, PartialEq, Eq, Debug)]
-pub struct SafeDefaults {
-    /// The sale's own time to pay. `None` means that the shop's setting is sufficient.
-    pub pay_within_seconds: Option<i64>,
-    /// Whether the product should be sold only in sales, so that their limits cannot be bypassed.
-    pub sale_only: bool,
-}
-
-impl SafeDefaults {
-    /// Returns the defaults for a sale with or without a draw. `shop_seconds` is the shop's setting for
-    /// the time to pay.
-    pub fn of(is_draw: bool, shop_seconds: i64) -> Self {
-        let pay_within_seconds =
-            if is_draw { Some(DRAW_PAY_WITHIN_SECONDS.max(shop_seconds)) } else { None };
-        Self { pay_within_seconds, sale_only: true }
-    }
-}
-
 /// Returns the warnings about a sale's probably unintended settings, given the rows in `view`. A closed
 /// sale and a variant's sale have none.
 pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
+    let mut warnings = stored_warnings(view, sale);
+    warnings.retain(|it| Warning::CURRENT.contains(it));
+    warnings
+}
+
+/// Returns the warnings that a new sale stores, so that a retry gets the same response.
+pub(super) fn first_warnings(draft: &Draft<'_>, sale: &Sale) -> Vec<Warning> {
+    if draft.has(Feature::DropDefaults) {
+        return warnings(&draft.after(), sale);
+    }
+    let mut warnings = stored_warnings(&draft.after(), sale);
+    if draft.has(Feature::NextDropRequests) && forgets_pre_order(draft.base(), sale) {
+        warnings.push(Warning::LastSalePreOrder);
+    }
+    warnings
+}
+
+/// Returns a sale's warnings, including those that only the feature levels before 8 store.
+fn stored_warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
     if sale.closed || sale.extra.parent.is_some() {
         return Vec::new();
     }
@@ -55,7 +53,7 @@ pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
     let has_no_units = parts.iter().all(is_empty);
     let created_at = sale.row.created.now;
     let is_draw = sale.extra.admission.draw.is_some();
-    let pay_within_ms = sale.pay_within_ms.unwrap_or_else(|| view.settings().pay_within_ms);
+    let pay_within_ms = pay_within_ms(Some(sale), view.settings().pay_within_ms, view.level());
     let takes_transfers = view.shop().profile.payment_instructions.is_some()
         && parts.iter().any(|it| it.price.amount > 0);
     // Accept a shipping start date up to one day before the sale was created, because the shop's time
@@ -79,7 +77,7 @@ pub fn warnings(view: &dyn RowSource, sale: &Sale) -> Vec<Warning> {
 /// Returns whether staff may have forgotten to make a new sale a pre-order: it has no shipping start
 /// date, although the product's previous sale has one that is still in the future. `view` must not
 /// contain the new sale yet.
-pub(super) fn forgets_pre_order(view: &dyn RowSource, sale: &Sale) -> bool {
+fn forgets_pre_order(view: &dyn RowSource, sale: &Sale) -> bool {
     if sale.extra.ships_from.is_some() {
         return false;
     }

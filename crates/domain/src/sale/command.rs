@@ -9,6 +9,7 @@ use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::value::{Millis, Money};
 use crate::kernel::version::Versioned;
+use crate::product::row::{Options, ProductImage};
 
 /// The error code for a sale's opening or closing time that is accepted only with `allow_past`.
 pub const NEEDS_ALLOW_PAST: &str = "needs_allow_past";
@@ -67,7 +68,24 @@ optional_fields! {
         /// The variants that have a price of their own.
         #[since(RepeatedDrops)]
         pub variant_prices: Vec<(ProductId, Money)>,
+        /// Whether publishing the sale makes its product sale-only; `None` leaves that to the default.
+        #[since(DropDefaults)]
+        pub sale_only: Option<bool>,
+        /// Those of `variants` that the product does not have yet.
+        #[since(Unpublished)]
+        pub new_variants: Vec<NewVariant>,
     }
+}
+
+/// A variant that a new sale adds to its product.
+#[derive(Clone, PartialEq, Eq, Debug, Serialize, Deserialize)]
+pub struct NewVariant {
+    /// Fresh id.
+    pub id: ProductId,
+    /// The variant's 1..=3 options, such as size and colour.
+    pub options: Options,
+    /// The variant's own pictures.
+    pub images: Vec<ProductImage>,
 }
 
 /// `PATCH /v1/admin/sales/{id}`; `None` leaves a field as it is.
@@ -111,9 +129,13 @@ optional_fields! {
         /// `Some(false)` publishes a draft. A published sale cannot become a draft again.
         #[since(NextDrop)]
         pub is_draft: Option<bool>,
-        /// New pick-up instructions for later orders; `Some(None)` uses the shop's.
+        /// New pick-up instructions; `Some(None)` uses the shop's. From feature level 8 on, open orders
+        /// get them too, even after the sale has closed.
         #[since(KeptPickUps)]
         pub pickup_instructions: Option<Option<String>>,
+        /// For a draft: whether publishing it makes its product sale-only.
+        #[since(DropDefaults)]
+        pub sale_only: Option<bool>,
     }
 }
 

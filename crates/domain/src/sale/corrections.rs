@@ -4,10 +4,11 @@
 use std::sync::Arc;
 
 use super::command::{SaleCallOff, SaleVariantAdd};
-use super::row::{Sale, SalesByProduct};
-use super::rules::{
-    done, end_whole, load_whole, publish, require_currency, require_not_over, store_and_publish,
-};
+use super::lookup::unclosed_sales;
+use super::publishing::whole_product;
+use super::row::Sale;
+use super::rules::{end_whole, require_currency, require_not_over};
+use super::store::{done, load_whole, publish, store_and_publish, store_whole};
 use super::{supply, variant};
 use crate::draft::Draft;
 use crate::field::{self, Errors};
@@ -15,17 +16,17 @@ use crate::journal::event::SaleEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
-use crate::kernel::row::REVISIONS;
-use crate::kernel::value::{NOTE_CHARS_MAX, VARIANTS_MAX};
+use crate::kernel::value::{Money, NOTE_CHARS_MAX, VARIANTS_MAX};
 use crate::kernel::version::Level;
 use crate::mailing;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
 use crate::product::row::Product;
+use crate::product::{draft_variants, store as product};
 use crate::rule::{Rule, Touch};
+use crate::stock::day;
 use crate::stock::movements::{pool_of, require_units};
 use crate::stock::row::{PoolId, UnitState};
-use crate::view::View as _;
 
 /// Copies each product price that the current command has changed to the product's unopened sales, if
 /// they are set to follow the product's price.
@@ -34,27 +35,27 @@ pub(crate) fn follow_prices(draft: &mut Draft<'_>) {
     let repriced = products.filter(|(before, now)| before.is_some_and(|it| it.price != now.price));
     let repriced: Vec<_> = repriced.map(|(_, product)| (product.id, product.price)).collect();
     for (product, price) in repriced {
-        let first = (product, false, REVISIONS.0, SaleId::new(0));
-        let last = (product, false, REVISIONS.1, SaleId::new(u128::MAX));
-        for (.., id) in draft.base().scan::<SalesByProduct>(first, last, usize::MAX) {
-            let sale = draft.get::<Sale>(id).filter(|sale| sale.takes_new_price(draft.now()));
-            if let Some(sale) = sale {
-                let sale = Sale { price, ..Arc::unwrap_or_clone(sale) };
-                store_and_publish(draft, sale, SaleEvent::Updated);
+        let sales = unclosed_sales(&draft.after(), product);
+        for sale in sales {
+            if sale.takes_new_price(draft.now()) {
+                set_price(draft, sale, price);
             }
         }
     }
 }
 
+/// Gives one sale a new price. The sales of its variants keep theirs.
+pub(crate) fn set_price(draft: &mut Draft<'_>, sale: Arc<Sale>, price: Money) {
+    store_and_publish(draft, Sale { price, ..Arc::unwrap_or_clone(sale) }, SaleEvent::Updated);
+}
+
 /// Sorts the variants in each of the product's sales into the same order as the product's own variants.
 /// Skips closed sales. Stores each sorted sale, and publishes an update event for it.
 pub(crate) fn follow_order(draft: &mut Draft<'_>, product: &Product) {
-    let first = (product.id, false, REVISIONS.0, SaleId::new(0));
-    let last = (product.id, false, REVISIONS.1, SaleId::new(u128::MAX));
-    for (.., id) in draft.base().scan::<SalesByProduct>(first, last, usize::MAX) {
-        let Some(sale) = draft.get::<Sale>(id).filter(|sale| !sale.closed) else { continue };
+    let sales = unclosed_sales(&draft.after(), product.id);
+    for sale in sales {
         let mut variants = variant::rows(draft, &sale);
-        variants.sort_by_key(|own| product.extra.variants.iter().position(|it| *it == own.product));
+        variants.sort_by_key(|own| product.with_variants().position(|it| it == own.product));
         let mut sale = Arc::unwrap_or_clone(sale);
         sale.extra.variants = variants.iter().map(|own| own.id).collect();
         store_and_publish(draft, sale, SaleEvent::Updated);
@@ -83,10 +84,10 @@ impl Rule for SaleVariantAdd {
         self.check().refuse()?;
         let mut sale = load_whole(draft, self.id)?;
         require_not_over(&sale, draft.now())?;
-        if sale.extra.admission.draw.is_some() && sale.opens_at <= draft.now() {
+        if sale.extra.admission.draw.is_some() && sale.has_begun(draft.now()) {
             return Err(Refusal::SaleOpen);
         }
-        let product = draft.get::<Product>(self.product);
+        let product = draft_variants::listed(draft, self.product);
         let product = product.filter(|it| it.extra.parent == Some(sale.product));
         let product = product.ok_or_else(|| field::invalid("/product_id", "not_a_variant"))?;
         let others = variant::rows(draft, &sale);
@@ -110,6 +111,10 @@ impl Rule for SaleVariantAdd {
             UnitState::Available,
             self.units,
         )?;
+        if day::inherit(draft, &mut sale, [(product.id, self.units)])? {
+            store_whole(draft, sale, None, SaleEvent::Updated);
+            sale = load_whole(draft, self.id)?;
+        }
         let mut own = variant::new(SaleId::new(draft.new_id()), &sale, &product, price);
         own.extra.follows_product &= self.price.is_none();
         sale.extra.variants.push(own.id);
@@ -148,6 +153,11 @@ impl Rule for SaleCallOff {
             sale.closes_at = Some(draft.now());
         }
         sale.extra.called_off_at = Some(draft.now());
+        // The sale's units return to general stock, where they must not go on sale unnoticed.
+        if !sale.extra.is_draft && draft.has(Feature::DropDefaults) {
+            let whole = whole_product(draft, &sale);
+            product::make_sale_only(draft, whole.id);
+        }
         let sale = end_whole(draft, sale);
         publish(draft, &sale, SaleEvent::CalledOff);
         mailing::rules::call_off(draft, &sale, &self.reason);

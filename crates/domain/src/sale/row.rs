@@ -2,16 +2,22 @@
 //! limit.
 
 use serde::{Deserialize, Serialize};
-use strum::{IntoStaticStr, VariantNames};
+use strum::IntoStaticStr;
 
 use super::admission::Admission;
 use crate::kernel::date::Date;
 use crate::kernel::extra::optional_fields;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{ProductId, SaleId};
 use crate::kernel::row::{IndexKind, IndexRows, LiveRows, Row, TableId, indexes, stamped};
 use crate::kernel::value::{Millis, Money, Revision, RowStamp};
+use crate::kernel::version::Level;
 use crate::product::row::Product;
 use crate::seeded::values as seeded;
+
+/// The least time to pay in a draw that has none of its own. Winners may be offline, and half a day
+/// gives them time to sleep and read their mail.
+const DRAW_PAY_WITHIN_MS: i64 = 12 * 3_600_000;
 
 /// How much of a sale's stock the public sees.
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Default, Serialize, Deserialize)]
@@ -117,11 +123,22 @@ optional_fields! {
         /// Where and when the sale's buyers collect an item that is not shipped. Overrides the shop's
         /// pickup instructions. From feature level 7 on.
         pub pickup_instructions: Option<String>,
+        /// Whether the sale's times stand still, because it or its product has yet to be
+        /// [published](super::publishing). This field and the ones after it need feature level 8.
+        pub is_unpublished: bool,
+        /// For a draft sale: whether publishing it makes its product sale-only, if staff have said so.
+        pub sale_only: Option<bool>,
+        /// Buyers who asked to hear of the product's next sale before this log index were told of this
+        /// one.
+        pub told_until: Option<Revision>,
+        /// If the sale has taken leftovers of a pre-order from general stock: their day.
+        pub stock_day: Option<Date>,
     }
 }
 
-/// Something about a sale that its seller has probably not intended.
-#[derive(IntoStaticStr, VariantNames)]
+/// Something about a sale that its seller has probably not intended. Only those in
+/// [`Warning::CURRENT`] are shown. Sales from before feature level 8 have also stored the others.
+#[derive(IntoStaticStr)]
 #[strum(serialize_all = "snake_case")]
 #[derive(Clone, Copy, PartialEq, Eq, Debug, Serialize, Deserialize)]
 pub enum Warning {
@@ -142,21 +159,49 @@ pub enum Warning {
     /// The first day of shipping that is set on the sale was already past when the sale was created.
     ShipsFromPast,
     /// The sale has no first day of shipping, although its product's previous sale is a pre-order that
-    /// has not begun to ship. This warning is given only when the sale is created, from feature level 7
-    /// on.
+    /// has not begun to ship.
     LastSalePreOrder,
 }
 
 impl Warning {
+    /// The warnings that staff are shown.
+    pub const CURRENT: [Self; 5] = [
+        Self::TransferTime,
+        Self::OtherSale,
+        Self::VariantWithoutUnits,
+        Self::NoUnits,
+        Self::ShipsFromPast,
+    ];
+
     /// Returns the string that stands for this warning in the API.
     pub fn as_str(self) -> &'static str {
         self.into()
     }
 }
 
-/// Returns the first day of shipping of a pre-order: that of its sale, or else that of its product.
+/// Returns the first day of shipping of a pre-order. In a sale, that is the sale's own day, or else its
+/// product's. Outside a sale, it is the later of the product's day and that of its general stock.
 pub fn ships_from(product: &Product, sale: Option<&Sale>) -> Option<Date> {
-    sale.and_then(|it| it.extra.ships_from).or(product.extra.ships_from)
+    match sale {
+        Some(sale) => sale.extra.ships_from.or(product.extra.ships_from),
+        None => product.extra.ships_from.max(product.extra.stock_ships_from),
+    }
+}
+
+/// Returns the time to pay in a sale that has none of its own, given the shop's time.
+pub fn default_pay_within_ms(is_draw: bool, shop_ms: i64, level: Level) -> i64 {
+    if is_draw && level.has(Feature::DropDefaults) {
+        shop_ms.max(DRAW_PAY_WITHIN_MS)
+    } else {
+        shop_ms
+    }
+}
+
+/// Returns how long an order from `sale`, or from general stock, may stay unpaid.
+pub fn pay_within_ms(sale: Option<&Sale>, shop_ms: i64, level: Level) -> i64 {
+    let is_draw = sale.is_some_and(|it| it.extra.admission.draw.is_some());
+    let own = sale.and_then(|it| it.pay_within_ms);
+    own.unwrap_or_else(|| default_pay_within_ms(is_draw, shop_ms, level))
 }
 
 impl Sale {
@@ -178,20 +223,31 @@ impl Sale {
         self.extra.variants.iter().copied().chain((!self.is_parent()).then_some(self.id))
     }
 
+    /// Returns whether the sale has reached its opening time at `now`.
+    pub fn has_begun(&self, now: Millis) -> bool {
+        !self.extra.is_unpublished && self.opens_at <= now
+    }
+
+    /// Returns whether the sale has a draw whose entries have opened at `now`.
+    pub fn has_opened_entries(&self, now: Millis) -> bool {
+        let plan = self.extra.admission.draw.as_ref().filter(|_| !self.extra.is_unpublished);
+        plan.is_some_and(|it| it.entries_open_at.is_none_or(|from| from <= now))
+    }
+
     /// Returns whether the sale was closed, or has reached its closing time at `now`.
     pub fn is_over(&self, now: Millis) -> bool {
-        self.closed || self.closes_at.is_some_and(|end| end <= now)
+        self.closed || (!self.extra.is_unpublished && self.closes_at.is_some_and(|end| end <= now))
     }
 
     /// Checks whether the sale's price still follows its product's price.
     pub fn takes_new_price(&self, now: Millis) -> bool {
-        self.extra.follows_product && !self.closed && now < self.opens_at
+        self.extra.follows_product && !self.closed && !self.has_begun(now)
     }
 
     /// Returns when the sale's own next timer is due: its opening, then its closing. Returns `None`
-    /// if the sale is closed, or is open without a closing time.
+    /// if the sale is closed or unpublished, or is open without a closing time.
     pub(crate) fn next_timer(&self) -> Option<Millis> {
-        if self.closed {
+        if self.closed || self.extra.is_unpublished {
             None
         } else if self.opened {
             self.closes_at
@@ -209,7 +265,7 @@ impl Sale {
             Phase::Discontinued
         } else if self.paused {
             Phase::Paused
-        } else if now < self.opens_at {
+        } else if !self.has_begun(now) {
             Phase::Scheduled
         } else if available == 0 {
             Phase::SoldOut

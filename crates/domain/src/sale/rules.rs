@@ -8,14 +8,18 @@ use super::command::{
     SaleUpdate, SaleUpdateExtra,
 };
 use super::lookup::product_of;
-use super::row::{Sale, SaleExtra, Warning};
-use super::{advice, supply, variant};
+use super::publishing::{self, Publication};
+use super::row::{Sale, SaleExtra};
+use super::store::{
+    done, load, load_whole, publish, set_timer, store_and_publish, store_closed, store_whole,
+};
+use super::{advice, postponement, supply, variant};
 use crate::draft::Draft;
 use crate::draw::list as draw;
 use crate::draw::plan::{BEACON_BYTES_MAX, DrawPlan, Randomness};
 use crate::draw::report::units;
 use crate::field::{self, Errors};
-use crate::journal::event::{Event, SaleEvent};
+use crate::journal::event::SaleEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::date::Date;
 use crate::kernel::feature::Feature;
@@ -27,13 +31,13 @@ use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::permission::{self, Needs};
 use crate::person::limit as person;
+use crate::product::draft_variants;
 use crate::product::row::Product;
 use crate::rule::{Rule, Touch};
 use crate::settings::row::{LEVEL_1_HOLD_MS, PAY_WITHIN_MS};
 use crate::shop::row::TEXT_CHARS_MAX;
-use crate::stock::movements::{
-    Cause, open_pool, pool_of, require_units, return_leftover, shift, transfer,
-};
+use crate::stock::day;
+use crate::stock::movements::{Cause, pool_of, require_units, return_leftover, shift, transfer};
 use crate::stock::row::{PoolId, Reason, UnitState};
 use crate::waitlist::queue;
 
@@ -106,6 +110,10 @@ impl Rule for SaleCreate {
         if self.extra.restocks && !permission::may(actor, Permission::StockAdjust) {
             return Err(Refusal::PermissionDenied);
         }
+        if !self.extra.new_variants.is_empty() && !permission::may(actor, Permission::ProductsWrite)
+        {
+            return Err(Refusal::PermissionDenied);
+        }
         create(draft, self)
     }
 }
@@ -135,12 +143,13 @@ impl SaleUpdate {
         self.price.is_some() && self.extra == SaleUpdateExtra::default() && self.keeps_other_terms()
     }
 
-    /// Returns whether the update sets only the first day of shipping, which still matters for the orders
-    /// of a closed sale.
-    fn has_only_ships_from(&self) -> bool {
-        self.extra.ships_from.is_some()
-            && (self.price, self.extra.is_draft) == (None, None)
-            && self.extra.pickup_instructions.is_none()
+    /// Returns whether the update sets only what still matters for the orders of a closed sale: the first
+    /// day of shipping and, from feature level 8 on, the pick-up instructions.
+    fn is_only_for_orders(&self, level: Level) -> bool {
+        let has_pick_up = self.extra.pickup_instructions.is_some();
+        (self.extra.ships_from.is_some() || has_pick_up)
+            && (!has_pick_up || level.has(Feature::Handovers))
+            && (self.price, self.extra.is_draft, self.extra.sale_only) == (None, None, None)
             && self.keeps_other_terms()
     }
 
@@ -170,7 +179,9 @@ impl Rule for SaleUpdate {
     }
 
     fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
-        update(draft, self)
+        let done = update(draft, self)?;
+        postponement::follow_sale(draft, self.id);
+        Ok(done)
     }
 }
 
@@ -258,19 +269,55 @@ fn create(draft: &mut Draft<'_>, command: &SaleCreate) -> Result<Done, Refusal> 
         require_likely(command, draft.now())?;
     }
     errors.refuse_except(&["/variants"])?;
-    let product = draft.get::<Product>(command.product).ok_or(Refusal::NotFound(Kind::Product))?;
+    let product = draft_variants::listed(draft, command.product);
+    let product = product.ok_or(Refusal::NotFound(Kind::Product))?;
     if draft.get::<Sale>(command.id).is_some() {
         return Err(Refusal::IdInUse);
     }
-    let price = command.price.unwrap_or(product.price);
-    require_currency(price, product.price)?;
+    require_currency(command.price.unwrap_or(product.price), product.price)?;
     if product.discontinued {
         return Err(Refusal::ProductDiscontinued { product: product.id });
     }
-    let variants = variant::named(draft, command, &product, &errors)?;
+    let added = draft_variants::build(draft, &product, command)?;
+    let variants = variant::named(draft, command, &product, &added, &errors)?;
     supply::require(draft, product.id, command.units, &command.extra)?;
-    let ids: Vec<_> = variants.iter().map(|_| SaleId::new(draft.new_id())).collect();
-    let mut sale = Sale {
+    let mut sale = build(draft, command, &product);
+    let taken = command.variants.iter().copied().chain([(product.id, command.units)]);
+    day::inherit(draft, &mut sale, taken)?;
+    publishing::require_time_to_enter(draft, &sale)?;
+    let publication = if sale.extra.is_draft {
+        None
+    } else {
+        let named = command.variants.iter().map(|it| it.0).collect();
+        Some(Publication::check(draft, &sale, named, command.extra.sale_only)?)
+    };
+
+    draft_variants::add(draft, product.id, added);
+    if let Some(publication) = publication {
+        publication.apply(draft);
+    }
+    for (id, (product, units)) in sale.extra.variants.iter().zip(variants) {
+        let own_price = command.own_price(product.id);
+        let mut own = variant::new(*id, &sale, &product, own_price.or(command.price));
+        own.extra.follows_product &= own_price.is_none();
+        supply::stock(draft, &mut own, units);
+        store_and_publish(draft, own, SaleEvent::Created);
+    }
+    supply::stock(draft, &mut sale, command.units);
+    let mut sale = store_and_publish(draft, sale, SaleEvent::Created);
+    if draft.has(Feature::NextDrop) {
+        let mut warned = Arc::unwrap_or_clone(sale);
+        warned.extra.first_warnings = advice::first_warnings(draft, &warned);
+        sale = draft.put_unstamped(warned);
+    }
+    Ok(done(draft, &sale))
+}
+
+/// Builds the row of a new sale, with fresh ids for the sales of its variants.
+fn build(draft: &mut Draft<'_>, command: &SaleCreate, product: &Product) -> Sale {
+    let ids = command.variants.iter().map(|_| SaleId::new(draft.new_id())).collect();
+    let is_draft = command.extra.is_draft;
+    Sale {
         id: command.id,
         product: command.product,
         title: command.title.clone(),
@@ -278,7 +325,7 @@ fn create(draft: &mut Draft<'_>, command: &SaleCreate) -> Result<Done, Refusal> 
         closes_at: command.closes_at,
         per_customer_limit: command.per_customer_limit,
         pay_within_ms: command.pay_within_ms,
-        price,
+        price: command.price.unwrap_or(product.price),
         disclosure: command.disclosure,
         paused: false,
         waitlist: command.waitlist || command.admission.draw.is_some(),
@@ -291,30 +338,13 @@ fn create(draft: &mut Draft<'_>, command: &SaleCreate) -> Result<Done, Refusal> 
             admission: command.admission.clone(),
             follows_product: command.price.is_none() && draft.has(Feature::SaleCorrections),
             ships_from: command.extra.ships_from,
-            is_draft: command.extra.is_draft,
+            is_draft,
             pickup_instructions: command.extra.pickup_instructions.clone(),
+            is_unpublished: (is_draft || product.extra.is_draft) && draft.has(Feature::Unpublished),
+            sale_only: command.extra.sale_only.filter(|_| is_draft),
             ..SaleExtra::default()
         },
-    };
-    for (id, (product, units)) in sale.extra.variants.iter().zip(variants) {
-        let own_price = command.own_price(product.id);
-        let mut own = variant::new(*id, &sale, &product, own_price.or(command.price));
-        own.extra.follows_product &= own_price.is_none();
-        supply::stock(draft, &mut own, units);
-        store_and_publish(draft, own, SaleEvent::Created);
     }
-    supply::stock(draft, &mut sale, command.units);
-    let mut sale = store_and_publish(draft, sale, SaleEvent::Created);
-    if draft.has(Feature::NextDrop) {
-        let mut warned = Arc::unwrap_or_clone(sale);
-        warned.extra.first_warnings = advice::warnings(&draft.after(), &warned);
-        if draft.has(Feature::NextDropRequests) && advice::forgets_pre_order(draft.base(), &warned)
-        {
-            warned.extra.first_warnings.push(Warning::LastSalePreOrder);
-        }
-        sale = draft.put_unstamped(warned);
-    }
-    Ok(done(draft, &sale))
 }
 
 /// Updates a sale. Once it is open, its opening time cannot change, and its price can change only while
@@ -328,20 +358,30 @@ fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> 
         variant::require_whole(&sale)?;
     }
     field::version(sale.row, Some(command.if_version))?;
-    sale.extra.ships_from = command.extra.ships_from.unwrap_or(sale.extra.ships_from);
-    if sale.closed && command.has_only_ships_from() {
+    if let Some(day) = command.extra.ships_from.filter(|day| *day != sale.extra.ships_from) {
+        sale.extra.ships_from = day;
+        day::require_kept(draft, &sale)?;
+    }
+    field::set(&mut sale.extra.pickup_instructions, &command.extra.pickup_instructions);
+    if sale.closed && command.is_only_for_orders(draft.level()) {
         return Ok(store_closed(draft, sale));
     }
     require_not_over(&sale, draft.now())?;
-    let is_draft = command.extra.is_draft.unwrap_or(sale.extra.is_draft);
-    field::require(sale.extra.is_draft || !is_draft, "/draft", "already_published")?;
+    let had_begun = sale.has_begun(draft.now());
+    let was_draft = sale.extra.is_draft;
+    let is_draft = command.extra.is_draft.unwrap_or(was_draft);
+    field::require(was_draft || !is_draft, "/draft", "already_published")?;
+    let sale_only = command.extra.sale_only;
+    field::require(was_draft || sale_only.is_none(), "/sale_only", "already_published")?;
+    sale.extra.sale_only = sale_only.or(sale.extra.sale_only);
     sale.extra.is_draft = is_draft;
+    sale.extra.is_unpublished &= is_draft || product_of(draft, &sale).extra.is_draft;
     let fixed = command.opens_at.is_some()
         || (command.price.is_some() && !(corrects && sale.paused))
         || (command.pay_within_ms.is_some() && !corrects);
     let admission = sale.extra.admission.clone().with(command.admission.clone());
     let is_new_draw = admission.draw != sale.extra.admission.draw;
-    if (fixed || is_new_draw) && sale.opens_at <= draft.now() {
+    if (fixed || is_new_draw) && had_begun {
         return Err(Refusal::SaleOpen);
     }
     let price = command.price.unwrap_or(sale.price);
@@ -360,10 +400,9 @@ fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> 
     check_admission(field::check(), admission.per_second, plan, Some(opens_at)).refuse()?;
     let has_draw = plan.is_some();
     field::require(!has_draw || command.waitlist != Some(false), "/waitlist", "needed_by_draw")?;
-    let closes_later = is_window(opens_at.max(draft.now()), closes_at);
-    field::require(closes_later, "/closes_at", "out_of_range")?;
+    let start = if sale.extra.is_unpublished { opens_at } else { opens_at.max(draft.now()) };
+    field::require(is_window(start, closes_at), "/closes_at", "out_of_range")?;
     field::set(&mut sale.title, &command.title);
-    field::set(&mut sale.extra.pickup_instructions, &command.extra.pickup_instructions);
     sale.price = price;
     sale.extra.follows_product &= command.price.is_none();
     sale.opens_at = opens_at;
@@ -373,7 +412,26 @@ fn update(draft: &mut Draft<'_>, command: &SaleUpdate) -> Result<Done, Refusal> 
     sale.disclosure = command.disclosure.unwrap_or(sale.disclosure);
     sale.waitlist = has_draw || command.waitlist.unwrap_or(sale.waitlist);
     sale.extra.admission = admission;
+    if !had_begun {
+        publishing::require_time_to_enter(draft, &sale)?;
+    }
+    if was_draft && !is_draft {
+        publish_draft(draft, &mut sale)?;
+    }
     Ok(store_whole(draft, sale, command.price, SaleEvent::Updated))
+}
+
+/// Publishes a draft sale, unless that is refused. The caller stores the sale, which moves the units that
+/// it has yet to take from general stock.
+fn publish_draft(draft: &mut Draft<'_>, sale: &mut Sale) -> Result<(), Refusal> {
+    let variants = variant::rows(draft, sale);
+    let parts = variants.iter().map(Arc::as_ref).chain([&*sale]);
+    let taken: Vec<_> = parts.map(|it| (it.product, it.extra.units_to_take)).collect();
+    day::inherit(draft, sale, taken)?;
+    let sale_only = sale.extra.sale_only.take();
+    let products = variants.iter().map(|it| it.product).collect();
+    Publication::check(draft, sale, products, sale_only)?.apply(draft);
+    Ok(())
 }
 
 /// Moves units between a sale and its product's general stock, or adds new units to the sale.
@@ -381,7 +439,7 @@ fn allot(draft: &mut Draft<'_>, command: &SaleAllot) -> Result<Done, Refusal> {
     // Validation errors must use the command's field names here, not those of the API request, because a
     // refusal may be stored and replayed when the client retries.
     command.check_as("/quantity", "/note").refuse()?;
-    let sale = load(draft, command.id)?;
+    let mut sale = load(draft, command.id)?;
     if sale.is_parent() {
         return Err(Refusal::VariantRequired);
     }
@@ -398,6 +456,15 @@ fn allot(draft: &mut Draft<'_>, command: &SaleAllot) -> Result<Done, Refusal> {
         supply::note_added(draft, &sale, Reason::StockIn, command.quantity);
     } else {
         require_units(&pool_of(draft, from), UnitState::Available, command.quantity)?;
+    }
+    if command.allotment == Allotment::UpFromGeneral {
+        let mut whole = load(draft, sale.whole())?;
+        if day::inherit(draft, &mut whole, [(sale.product, command.quantity)])? {
+            store_whole(draft, whole, None, SaleEvent::Updated);
+            sale = load(draft, sale.id)?;
+        }
+    } else if command.allotment == Allotment::Down {
+        day::note_return(draft, &sale);
     }
     transfer(draft, (from, to), Reason::Allot, command.quantity, cause);
     Ok(done(draft, &sale))
@@ -443,7 +510,7 @@ pub(super) fn end_whole(draft: &mut Draft<'_>, sale: Sale) -> Sale {
 /// Runs the sale's timer: publishes its opening, or ends it at its closing time.
 pub(crate) fn when_due(draft: &mut Draft<'_>, id: SaleId) {
     let Some(mut sale) = draft.get::<Sale>(id).map(|row| (*row).clone()) else { return };
-    let opens = !sale.opened && sale.opens_at <= draft.now();
+    let opens = !sale.opened && sale.has_begun(draft.now());
     if opens {
         sale.opened = true;
         draw::follow(draft, &sale);
@@ -461,20 +528,6 @@ pub(crate) fn when_due(draft: &mut Draft<'_>, id: SaleId) {
     }
 }
 
-/// Stores the sale with its timer set to `due_at`, or cleared if `None`.
-///
-/// If the sale has a draw or an admission rate, its version is not raised. Such a sale's timer may fire
-/// repeatedly for minutes while the waitlist is served, and edits by staff would keep failing their
-/// version check.
-pub(crate) fn set_timer(draft: &mut Draft<'_>, sale: Sale, due_at: Option<Millis>) {
-    let sale = Sale { due_at, ..sale };
-    if sale.extra.admission.is_managed() {
-        draft.put_unstamped(sale);
-    } else {
-        draft.put(sale);
-    }
-}
-
 fn end(draft: &mut Draft<'_>, mut sale: Sale) -> Sale {
     let was_closed = sale.closed;
     sale.closed = true;
@@ -488,104 +541,12 @@ fn end(draft: &mut Draft<'_>, mut sale: Sale) -> Sale {
     if !was_closed {
         supply::discard(draft, &sale);
         return_leftover(draft, &sale, None);
+        if sale.extra.is_draft {
+            draft_variants::discard(draft, sale.product);
+        }
         publish(draft, &sale, SaleEvent::Closed);
     }
     sale
-}
-
-/// Stores a sale that staff changed, copies its inherited fields to its variants' sales, and
-/// publishes the event `what` for each. `price`, if given, replaces every variant's price.
-fn store_whole(
-    draft: &mut Draft<'_>,
-    mut sale: Sale,
-    price: Option<Money>,
-    what: SaleEvent,
-) -> Done {
-    for own in variant::rows(draft, &sale) {
-        let mut own = variant::inheriting(&own, &sale, price);
-        supply::take_rest(draft, &mut own);
-        store_and_publish(draft, own, what);
-    }
-    supply::take_rest(draft, &mut sale);
-    let sale = store_and_publish(draft, sale, what);
-    done(draft, &sale)
-}
-
-/// Stores a closed sale with a new shipping start date, and copies that date to the sales of its
-/// variants. Leaves the timers of all these sales unchanged, because they may still be needed to finish
-/// closing the waitlists.
-fn store_closed(draft: &mut Draft<'_>, sale: Sale) -> Done {
-    for own in variant::rows(draft, &sale) {
-        let mut own = Arc::unwrap_or_clone(own);
-        own.extra.ships_from = sale.extra.ships_from;
-        let own = draft.put(own);
-        publish(draft, &own, SaleEvent::Updated);
-    }
-    let sale = draft.put(sale);
-    publish(draft, &sale, SaleEvent::Updated);
-    done(draft, &sale)
-}
-
-/// Stores a sale that staff created or changed, updates its timer and its draw, and publishes the event
-/// `what`. If the opening time has passed, opens the sale at once. Otherwise its timer would do so right
-/// after the edit, and make the returned version stale.
-pub(super) fn store_and_publish(
-    draft: &mut Draft<'_>,
-    mut sale: Sale,
-    what: SaleEvent,
-) -> Arc<Sale> {
-    let opens = !sale.opened && sale.opens_at <= draft.now();
-    sale.opened = sale.opened || opens;
-    sale.due_at = sale.next_timer();
-    let sale = draft.put(sale);
-    draw::follow(draft, &sale);
-    publish(draft, &sale, what);
-    if opens {
-        publish(draft, &sale, SaleEvent::Opened);
-    }
-    sale
-}
-
-pub(super) fn load_whole(draft: &mut Draft<'_>, id: SaleId) -> Result<Sale, Refusal> {
-    let sale = load(draft, id)?;
-    variant::require_whole(&sale)?;
-    Ok(sale)
-}
-
-fn load(draft: &mut Draft<'_>, id: SaleId) -> Result<Sale, Refusal> {
-    draft.get::<Sale>(id).map(|row| (*row).clone()).ok_or(Refusal::NotFound(Kind::Sale))
-}
-
-/// Stores the sale of an additional variant, with no units, and adds it to its parent sale. The parent
-/// may already be closed, and its timer is not changed.
-pub(crate) fn add_empty_variant(draft: &mut Draft<'_>, mut own: Sale) {
-    let Some(parent) = draft.get::<Sale>(own.whole()) else { return };
-    let mut parent = Arc::unwrap_or_clone(parent);
-    parent.extra.variants.push(own.id);
-    own.extra.follows_product = false;
-    own.due_at = own.next_timer();
-    open_pool(draft, PoolId::Sale(own.id));
-    let own = draft.put(own);
-    publish(draft, &own, SaleEvent::Created);
-    let parent = draft.put(parent);
-    publish(draft, &parent, SaleEvent::Updated);
-}
-
-pub(crate) fn publish(draft: &mut Draft<'_>, sale: &Sale, what: SaleEvent) {
-    let available = variant::available(draft, sale);
-    let discontinued = product_of(draft, sale).discontinued;
-    let phase = sale.phase(discontinued, available, draft.now());
-    draft.publish(Event::Sale { sale: sale.id, what, phase });
-}
-
-pub(super) fn done(draft: &mut Draft<'_>, sale: &Sale) -> Done {
-    let pool = *pool_of(draft, PoolId::Sale(sale.id));
-    let discontinued = product_of(draft, sale).discontinued;
-    if sale.is_parent() {
-        let variants = variant::current(draft, sale);
-        return Done::ParentSale(Box::new(sale.clone()), pool, discontinued, variants);
-    }
-    Done::Sale(Box::new(sale.clone()), pool, discontinued)
 }
 
 /// Refuses with `sale_closed` if the sale was closed, or has reached its closing time.

@@ -77,11 +77,12 @@ pub(super) fn rows(draft: &mut Draft<'_>, parent: &Sale) -> Vec<Arc<Sale>> {
 }
 
 /// Returns the variants that a new sale names, with their units. Refuses unless each is a variant
-/// of the sale's product and has enough stock.
+/// of the sale's product and has enough stock, or is one of those that the sale adds.
 pub(super) fn named(
     draft: &mut Draft<'_>,
     command: &SaleCreate,
     parent: &Product,
+    added: &[Product],
     errors: &Errors,
 ) -> Result<Vec<(Arc<Product>, u64)>, Refusal> {
     let named = &command.variants;
@@ -92,7 +93,9 @@ pub(super) fn named(
     let mut variants = Vec::new();
     for (at, (id, units)) in named.iter().enumerate() {
         let pointer = format!("/variants/{at}/product_id");
-        let product = draft.get::<Product>(*id).filter(|it| it.extra.parent == Some(parent.id));
+        let new = added.iter().find(|it| it.id == *id);
+        let listed = draft.get::<Product>(*id).filter(|_| parent.extra.variants.contains(id));
+        let product = listed.or_else(|| new.cloned().map(Arc::new));
         let product = product.ok_or_else(|| field::invalid(&pointer, "not_a_variant"))?;
         field::require(seen.insert(*id), &pointer, "duplicate")?;
         errors.refuse_at(&format!("/variants/{at}/units"))?;
@@ -104,7 +107,9 @@ pub(super) fn named(
         if product.discontinued {
             return Err(Refusal::ProductDiscontinued { product: *id });
         }
-        supply::require(draft, *id, *units, &command.extra)?;
+        if new.is_none() {
+            supply::require(draft, *id, *units, &command.extra)?;
+        }
         variants.push((product, *units));
     }
     Ok(variants)
@@ -117,6 +122,7 @@ pub(crate) fn new(id: SaleId, parent: &Sale, product: &Product, price: Option<Mo
         parent: Some(parent.id),
         variants: Vec::new(),
         first_warnings: Vec::new(),
+        told_until: None,
         ..parent.extra.clone()
     };
     Sale { id, product: product.id, price: price.unwrap_or(product.price), extra, ..parent.clone() }
@@ -138,6 +144,7 @@ pub(super) fn inheriting(own: &Sale, parent: &Sale, price: Option<Money>) -> Sal
             units_to_take: own.extra.units_to_take,
             units_added: own.extra.units_added,
             first_warnings: Vec::new(),
+            told_until: None,
             ..parent.extra.clone()
         },
         ..parent.clone()

@@ -6,6 +6,7 @@
 
 pub(crate) mod adjust;
 pub mod command;
+pub(crate) mod day;
 pub(crate) mod movements;
 pub mod row;
 pub mod shelf;

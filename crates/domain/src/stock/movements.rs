@@ -3,6 +3,7 @@
 
 use std::sync::Arc;
 
+use super::day;
 use super::row::{Balances, Movement, Pool, PoolId, Reason, UnitState};
 use crate::draft::Draft;
 use crate::draw::report::units::{self, Party};
@@ -131,5 +132,9 @@ pub(crate) fn return_leftover(draft: &mut Draft<'_>, sale: &Sale, order: Option<
     if available > 0 {
         let cause = Cause { order, ..Cause::default() };
         transfer(draft, (allotted, general), Reason::Leftover, available, cause);
+        // A discarded draft returns only the units that it took from general stock.
+        if !sale.extra.is_draft {
+            day::note_return(draft, sale);
+        }
     }
 }

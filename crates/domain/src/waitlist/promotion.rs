@@ -33,7 +33,7 @@ use crate::outcome::{Done, Refusal};
 use crate::person::limit::Buyer;
 use crate::product::row::Product;
 use crate::sale::row::{Sale, SalesByProduct};
-use crate::sale::rules::set_timer;
+use crate::sale::store::set_timer;
 use crate::seeded::waitlists as seeded;
 use crate::settings::row::SettingsExtra;
 use crate::stock::movements::pool_of;

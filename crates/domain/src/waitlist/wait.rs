@@ -11,7 +11,7 @@ use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::order::row::Order;
-use crate::sale::row::Sale;
+use crate::sale::row::{Sale, pay_within_ms};
 use crate::stock::row::{Pool, PoolId, UnitState};
 use crate::view::View as _;
 
@@ -33,7 +33,7 @@ pub(crate) fn begin(draft: &mut Draft<'_>, sale: &Sale, draw: &Draw) -> Option<M
         return None;
     }
     if draft.get::<UnitsWait>(sale.id).is_none_or(|last| are_new(draft, *last)) {
-        let span_ms = sale.pay_within_ms.unwrap_or_else(|| draft.settings().pay_within_ms);
+        let span_ms = pay_within_ms(Some(sale), draft.settings().pay_within_ms, draft.level());
         draft.put(UnitsWait { sale: sale.id, until: draft.now().plus(span_ms) });
     }
     until(draft, draw)

@@ -196,12 +196,12 @@ fn a_buyer_with_a_reminder_is_not_mailed_about_changes_after_being_told_that_the
 }
 
 #[test]
-fn a_buyer_is_mailed_about_the_first_three_changes_after_they_booked_a_reminder() {
+fn a_buyer_is_mailed_about_every_change_after_they_booked_a_reminder() {
     let mut shop = with_reminder();
     edit(&mut shop, Some(20), None);
     assert_eq!(finish_and_deliver(&mut shop), [1]);
     book(&mut shop, 2);
-    for (day, mailed) in [(21, vec![1, 2]), (22, vec![1, 2]), (23, vec![2]), (24, vec![])] {
+    for (day, mailed) in [(21, vec![1, 2]), (22, vec![1, 2]), (23, vec![1, 2]), (24, vec![1, 2])] {
         edit(&mut shop, Some(day), None);
         assert_eq!(finish_and_deliver(&mut shop), mailed, "day {day}");
     }

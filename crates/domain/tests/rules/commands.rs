@@ -242,6 +242,7 @@ fn every_command_round_trips_through_encoding_and_decoding() {
         .chain(&of_level_5)
         .chain(&samples::level_6_actions())
         .chain(&samples::level_7_actions())
+        .chain(&samples::level_8_actions())
         .map(|action| (action.tag(), action.name()))
         .collect();
     assert_eq!(known, Action::ALL.iter().copied().collect(), "a command has no sample");
@@ -260,6 +261,17 @@ fn every_command_round_trips_through_encoding_and_decoding() {
     }
     for action in of_level_5 {
         assert_eq!(encoded_and_decoded(&action, Level::FIFTH), action);
+    }
+}
+
+/// Nodes still running release 0.7.0 could not decode level 8 commands.
+#[test]
+fn feature_level_7_refuses_the_commands_and_values_of_level_8() {
+    for action in samples::level_8_actions() {
+        let refusal = Refusal::FeatureUnavailable { level: 8 };
+        assert_eq!(unavailable(&action, Level::SEVENTH), Some(refusal), "{action:?}");
+        assert_eq!(unavailable(&action, Level::EIGHTH), None, "{action:?}");
+        assert_eq!(encoded_and_decoded(&action, Level::EIGHTH), action);
     }
 }
 
@@ -368,8 +380,8 @@ fn commands_of_a_later_release_are_not_decoded() {
     ];
     for (tag, name) in Action::ALL {
         let later = match *name {
-            "SaleCreate" => 8,
-            "SaleUpdate" => 6,
+            "SaleCreate" => 10,
+            "SaleUpdate" => 7,
             _ if with_two_versions.contains(name) => 3,
             _ => 2,
         };

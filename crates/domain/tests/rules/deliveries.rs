@@ -183,8 +183,8 @@ fn an_order_delivered_before_the_shop_offered_withdrawals_stays_open_for_the_leg
 }
 
 #[test]
-fn an_automatically_accepted_return_is_restocked_only_if_the_delivery_was_reported() {
-    for (is_reported, available, scrapped) in [(true, 10, 0), (false, 9, 1)] {
+fn an_automatically_accepted_return_is_scrapped() {
+    for is_reported in [true, false] {
         let mut shop = left_to_timers(2);
         if is_reported {
             report_arrival(&mut shop, 2 * DAY);
@@ -193,6 +193,6 @@ fn an_automatically_accepted_return_is_restocked_only_if_the_delivery_was_report
         shop.now += DAY;
         shop.tick();
         assert_eq!(shop.row(1).status, Status::Returned);
-        assert_eq!((shop.stock(P).available, shop.stock(P).scrapped), (available, scrapped));
+        assert_eq!((shop.stock(P).available, shop.stock(P).scrapped), (9, 1));
     }
 }

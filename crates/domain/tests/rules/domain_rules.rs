@@ -413,7 +413,7 @@ fn with_backlog(orders: u128) -> Shop {
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 100_000)));
     let sales: Vec<SaleId> = (1..=20).map(SaleId::new).collect();
     for sale in &sales {
-        shop.done(STAFF, Action::SaleCreate(sale_of(*sale, 1_000)));
+        shop.sell_beside_stock(sale_of(*sale, 1_000));
     }
     let lines: Vec<_> = sales.iter().map(|sale| (PoolId::Sale(*sale), 1)).collect();
     for id in 1..=orders {

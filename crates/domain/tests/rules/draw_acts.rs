@@ -157,11 +157,13 @@ impl Tried {
             |it| Action::SettingsUpdate(settings(it, |it| it.refund_limit = Some(1))),
             "",
         );
-        self.with(
-            drop,
-            |it| Action::SettingsUpdate(settings(it, |it| it.pay_within_ms = MINUTE)),
-            "terms",
-        );
+        for (ms, expected) in [(2 * DAY, ""), (DAY, "terms")] {
+            self.with(
+                drop,
+                |it| Action::SettingsUpdate(settings(it, |it| it.pay_within_ms = ms)),
+                expected,
+            );
+        }
         self.with(
             drop,
             |it| Action::SettingsUpdate(settings(it, |it| it.pay_attempts = 1)),
@@ -304,9 +306,9 @@ impl Tried {
         self.is(&mut drop, adjust(Adjustment::Unscrap, 1), "units_held_back");
 
         let (mut drop, id) = shipped();
-        drop.wait(3 * PAY_WITHIN);
+        drop.wait(3 * DRAW_PAY_WITHIN);
         self.is(&mut drop, close(SALE), "closing");
-        drop.wait(PAY_WITHIN);
+        drop.wait(DRAW_PAY_WITHIN);
         self.with(
             &mut drop,
             |it| {
@@ -407,6 +409,14 @@ fn every_staff_command_is_classified_by_whether_it_can_affect_a_draw() {
     tried.is(&mut drop, Action::OrderRedirect(redirect), "order");
     let at = Millis::new(drop.shop.now);
     tried.is(&mut drop, Action::OrderDeliverAt(OrderDeliverAt { id, at }), "");
+
+    let mut drop = collecting();
+    let pick_up = product(&drop, |it| it.no_shipping = Some(true));
+    drop.shop.done(ADMIN, pick_up);
+    let mut drop = drop.throw();
+    let id = drop.won(0).id;
+    drop.shop.pay(id.get());
+    tried.is(&mut drop, Action::OrderHandOver(OrderHandOver { id }), "");
 
     let listed = [APART, OF_MONEY, ELSEWHERE].into_iter().flat_map(str::split_whitespace);
     let known: BTreeSet<_> = tried.0.into_iter().chain(listed).collect();

@@ -172,7 +172,7 @@ fn ordinary_payments_refunds_and_returns_are_not_reported_as_staff_interference_
     drop.honest(Action::OrderRefund(OrderRefund::whole(lost)));
     drop.shop.done(Actor::Node, declined(drop.won(6).id.get()));
     drop.shop.pay(drop.won(7).id.get());
-    drop.wait(PAY_WITHIN);
+    drop.wait(DRAW_PAY_WITHIN);
     drop.shop.done(customer(drop.order[0]), Action::OrderReturn(OrderReturn { id: first }));
     drop.honest(Action::ReturnReceive(ReturnReceive {
         id: first,
@@ -187,7 +187,7 @@ fn ordinary_payments_refunds_and_returns_are_not_reported_as_staff_interference_
     let units = Units { at_freeze: 4, added: 4, to_the_draw: 6, to_others: 1, ..Units::default() };
     assert_eq!((drop.outcome().units, units.free()), (units, 1));
 
-    drop.wait(PAY_WITHIN);
+    drop.wait(DRAW_PAY_WITHIN);
     drop.shows(&[&served[..], &[Unpaid; 4]].concat(), 0);
     let late =
         OrderReinstate { expired: drop.won(8).id, id: oid(100), extra: SupplyExtra::default() };
@@ -217,7 +217,7 @@ fn a_winner_whom_staff_prevented_from_paying_is_reported_as_removed_by_the_shop(
         drop.block(place, false);
     }
     drop.shop.pay(drop.won(1).id.get());
-    drop.wait(PAY_WITHIN);
+    drop.wait(DRAW_PAY_WITHIN);
     drop.shows(&[RemovedByShop, Paid, Holding], 1);
 
     let mut drop = Drop::collecting(Shop::empty(), 1, 1);
@@ -226,7 +226,7 @@ fn a_winner_whom_staff_prevented_from_paying_is_reported_as_removed_by_the_shop(
     let profile = Profile { shipping: vec![rule], ..Profile::default() };
     drop.warned(Action::ShopUpdate(ShopUpdate { if_version: 0, profile }), &["acts"]);
     let mut drop = drop.throw();
-    drop.wait(PAY_WITHIN);
+    drop.wait(DRAW_PAY_WITHIN);
     drop.shows(&[RemovedByShop], 1);
 }
 
@@ -251,7 +251,7 @@ fn canceling_refunding_or_failing_a_winners_order_is_reported_as_a_removal() {
 fn calling_off_a_draw_warns_staff_of_removing_winners_only_if_a_winner_still_has_an_order() {
     let mut drop = Drop::drawn(1, 1);
     assert_eq!(warning(&drop.shop, ADMIN, call_off(SALE)), ["removed_by_shop"]);
-    drop.wait(PAY_WITHIN);
+    drop.wait(DRAW_PAY_WITHIN);
     assert!(warning(&drop.shop, ADMIN, call_off(SALE)).is_empty());
 }
 
@@ -326,7 +326,7 @@ fn the_draw_report_lists_changes_to_the_sale_terms_made_while_entrants_are_waiti
     let mut drop = Drop::paused(1, 2);
     drop.update(|it| it.price = Some(won(9 * PRICE)));
     drop.update(|it| it.per_customer_limit = Some(1));
-    let settings = Settings { pay_within_ms: MINUTE, ..Settings::default() };
+    let settings = Settings { pay_within_ms: DAY, ..Settings::default() };
     drop.warned(Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }), &["changes"]);
     let rule = ShippingRule { countries: vec![None], fee: won(5), free_from: None };
     let profile = Profile { shipping: vec![rule], ..Profile::default() };
@@ -352,7 +352,7 @@ fn the_draw_report_still_counts_a_removed_entrant_after_their_draw_entry_is_dele
     assert_eq!(drop.shop.code(SUPPORT, remove(1)), "not_waiting");
     assert_eq!(drop.shop.code(customer(1), enter(11, S, 1, Pass::default())), "entry_removed");
     let mut drop = drop.throw();
-    drop.wait(PAY_WITHIN);
+    drop.wait(DRAW_PAY_WITHIN);
     let before = drop.outcome();
     assert_eq!((before.count(RemovedByShop), before.count(Unpaid)), (1, 1));
 

@@ -65,13 +65,13 @@ fn refused_target(code: &str) -> Refusal {
 }
 
 #[test]
-fn a_paid_order_leaves_its_sale_when_it_is_exchanged_for_a_size_that_the_sale_never_had() {
+fn a_paid_order_takes_general_stock_when_it_is_exchanged_for_a_size_that_the_sale_never_had() {
     let mut shop = shop_with_paid_order();
     let order = order_in(shop.done(STAFF, exchange(&shop, false)));
     let [line] = &order.lines[..] else { panic!("one line") };
     assert_eq!((line.pool, line.product), (PoolId::Product(NEW), NEW));
     assert_eq!(line.extra.options, [("Size".to_owned(), "42".to_owned())].into());
-    assert_eq!(line.extra.parent_sale, None);
+    assert_eq!(line.whole_sale(), Some(SALE));
     assert_eq!(shop.units(PoolId::Product(NEW)), [4, 0, 1]);
     assert_eq!(shop.units(size_in(&shop, SALE, 0)), [1, 0, 0]);
 }

@@ -69,7 +69,7 @@ fn ask_of(id: u128) -> Action {
 fn extending_a_sales_payment_deadlines_covers_all_unpaid_orders_across_several_log_entries() {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 300)));
-    shop.done(STAFF, Action::SaleCreate(sale_of(SALE, 290)));
+    shop.sell_beside_stock(sale_of(SALE, 290));
     for id in 1..=290 {
         shop.order(id, S, 1);
     }

@@ -25,9 +25,10 @@ fn draw_of(units: u64, needs_code: bool) -> Shop {
         admission: Admission { needs_code, ..fixture::local_draw() },
         opens_at: Millis::new(MINUTE),
         per_customer_limit: 3,
+        pay_within_ms: Some(PAY_WITHIN),
         ..sale_of(SALE, units)
     };
-    shop.done(STAFF, Action::SaleCreate(sale));
+    shop.sell_beside_stock(sale);
     shop
 }
 
@@ -154,7 +155,7 @@ fn orders_promoted_from_a_waitlist_do_not_count_towards_the_pending_order_limit(
     let settings = Settings { max_pending_orders: 1, ..Settings::default() };
     shop.done(ADMIN, Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings }));
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 10)));
-    shop.done(STAFF, Action::SaleCreate(SaleCreate { waitlist: true, ..sale_of(SALE, 0) }));
+    shop.sell_beside_stock(SaleCreate { waitlist: true, ..sale_of(SALE, 0) });
     shop.done(customer(1), join(1, S, 1));
     shop.order(1, P, 1);
     add_unit(&mut shop, SALE);

@@ -36,7 +36,8 @@ pub(crate) fn shop_of(people: u32, sale: SaleCreate) -> Shop {
         shop.memory.put(user);
     }
     quickly(&mut shop, STAFF, Action::ProductCreate(product_of(PRODUCT, 10_000)));
-    quickly(&mut shop, STAFF, Action::SaleCreate(SaleCreate { waitlist: true, ..sale }));
+    let extra = SaleCreateExtra { sale_only: Some(false), ..sale.extra };
+    quickly(&mut shop, STAFF, Action::SaleCreate(SaleCreate { waitlist: true, extra, ..sale }));
     shop
 }
 

@@ -21,6 +21,7 @@ use firstcome_testing::history::{History, Move, coverage};
 use firstcome_testing::memory::{Lookups as _, Memory, Step};
 use firstcome_testing::samples;
 
+use crate::drop_history::Drops;
 use crate::explained::assert_explained;
 
 const STEPS: usize = 200;
@@ -36,11 +37,13 @@ fn seeds() -> Range<u64> {
 /// the codes with which the command may be refused for its arguments even though the action is
 /// listed.
 fn action_of(
-    memory: &Memory,
+    history: &History,
     order: &Order,
-    action: &Action,
+    Command { actor, action, .. }: &Command,
 ) -> Option<(OrderAction, &'static str)> {
     use OrderAction as A;
+    let asks_staff =
+        actor.user() == Some(order.customer) && order.needs_staff_to_cancel(history.now);
     let is_unpaid = order.status == Status::PaymentPending;
     Some(match action {
         Action::OrderCommit(_) => (A::Commit, ""),
@@ -48,7 +51,8 @@ fn action_of(
         Action::OrderAddressSet(_) => {
             (A::SetAddress, "country_not_served price_changed payment_in_progress")
         }
-        Action::CancellationAsk(_) if packed_at(memory, order).is_some() => {
+        Action::OrderCancel(_) if asks_staff => (A::RequestCancellation, "not_cancelable"),
+        Action::CancellationAsk(_) if asks_staff || packed_at(&history.memory, order).is_some() => {
             (A::RequestCancellation, "")
         }
         Action::OrderCancel(_) | Action::OrderCancelWithRestock(_) | Action::CancellationAsk(_) => {
@@ -74,13 +78,17 @@ fn action_of(
         ),
         Action::TransferWaive(_) => (A::Waive, ""),
         Action::OrderExtend(_) => (A::Extend, "invalid_field"),
-        Action::OrderExchange(_) => (A::Exchange, "invalid_field sold_out"),
+        Action::OrderExchange(_) => (A::Exchange, "invalid_field sold_out units_not_due"),
         Action::OrdersPack(_) => (A::Pack, ""),
         Action::OrderUnpack(_) => (A::Unpack, ""),
         Action::OrderShip(_) if order.status == Status::Paid => (A::Ship, ""),
         Action::OrderShip(_) => (A::CorrectShipment, ""),
         Action::OrderRedirect(_) => (A::Redirect, ""),
         Action::OrderDeliver(_) => (A::Deliver, ""),
+        Action::OrderHandOver(_) if order.status == Status::Paid && !order.needs_shipping() => {
+            (A::Deliver, "")
+        }
+        Action::OrderHandOver(_) => (A::HandOver, ""),
         Action::OrderDeliverAt(_) => (A::Deliver, "invalid_field"),
         Action::OrderRefund(_) => (
             A::Refund,
@@ -91,7 +99,7 @@ fn action_of(
         Action::WithdrawalDecide(_) => (A::DecideWithdrawal, "refund_limit_exceeded"),
         Action::CancellationReject(_) => (A::RejectCancellation, ""),
         Action::OrderReinstate(it) if it.extra.from_other_sale => (A::Reinstate, ""),
-        Action::OrderReinstate(_) => (A::Reinstate, "sold_out"),
+        Action::OrderReinstate(_) => (A::Reinstate, "sold_out units_not_due"),
         Action::OrdersAcknowledge(_) => (A::Acknowledge, ""),
         _ => return None,
     })
@@ -115,6 +123,7 @@ struct Seen {
     listed: BTreeSet<OrderAction>,
     /// Whether an order has taken units from another sale.
     has_borrowed: bool,
+    drops: Drops,
     /// The stock and the length of each waitlist, according to the events.
     stock: BTreeMap<PoolId, (Balances, u32)>,
 }
@@ -124,6 +133,7 @@ impl Seen {
         let mut history = History::new(seed, Level::NEWEST);
         let events: Vec<_> = history.memory.journal().flat_map(|it| it.events.clone()).collect();
         self.read_stock(&events);
+        self.drops.begin();
         for number in 0..STEPS {
             let chosen = history.choose();
             let context = format!("in step {number} of seed {seed}: {:?}", chosen.command);
@@ -138,6 +148,7 @@ impl Seen {
             self.read_stock(&step.events());
             self.assert_stock(&history.memory, &context);
             assert_orders_keep_their_promises(&step, &context);
+            self.drops.check(&history, &chosen.command.action, &step, &context);
         }
     }
 
@@ -150,7 +161,7 @@ impl Seen {
         // A due timer would change the order together with the command.
         let order = order.filter(|_| memory.next_due().is_none_or(|at| history.now < at));
         let Some((before, (kind, excuses))) =
-            order.and_then(|it| Some((it.clone(), action_of(memory, &it, action)?)))
+            order.and_then(|it| Some((it.clone(), action_of(history, &it, &chosen.command)?)))
         else {
             return history.apply(&chosen.command);
         };
@@ -274,6 +285,7 @@ fn random_order_histories_keep_the_invariants_and_match_the_offered_actions_and_
     let unlisted: Vec<_> = OrderAction::ALL.iter().filter(|it| !seen.listed.contains(it)).collect();
     assert!(unlisted.is_empty(), "no history used {unlisted:?}");
     assert!(seen.has_borrowed, "no order took units from another sale");
+    seen.drops.assert_all_met();
 }
 
 /// At feature level 5, recording a bank transfer for a free reservation also records a capture of

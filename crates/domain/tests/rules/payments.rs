@@ -355,7 +355,7 @@ fn a_full_refund_ends_the_order_as_canceled_or_returned() {
         assert_eq!((order.status, order.payment.status), (end, PaymentStatus::RefundPending));
     }
     let balances = shop.stock(S);
-    assert_eq!((balances.available, balances.sold, balances.scrapped), (2, 0, 1));
+    assert_eq!((balances.available, balances.sold, balances.scrapped), (1, 0, 2));
 }
 
 /// The call is retried even after a permanent refusal, because an owed refund is never dropped.

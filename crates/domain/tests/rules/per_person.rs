@@ -27,7 +27,7 @@ fn shop_with(opens_at: i64, admission: Admission) -> Shop {
     let mut shop = Shop::empty();
     shop.done(STAFF, Action::ProductCreate(product_of(PRODUCT, 102)));
     let sale = SaleCreate { admission, opens_at: Millis::new(opens_at), ..sale_of(SALE, 100) };
-    shop.done(STAFF, Action::SaleCreate(sale));
+    shop.sell_beside_stock(sale);
     shop
 }
 
@@ -107,7 +107,7 @@ fn a_single_use_access_code_stays_taken_from_draw_entry_until_its_order_expires_
     shop.done(Actor::Node, Action::DrawThrow(fixture::throw(SALE)));
     assert_eq!(shop.units(S)[1], 1);
     assert_eq!(shop.code(customer(3), order_with(3, CODE)), "access_code_invalid");
-    shop.now += PAY_WITHIN;
+    shop.now += DRAW_PAY_WITHIN;
     assert_eq!(shop.code(customer(3), order_with(3, Pass::default())), "access_code_invalid");
     shop.done(customer(3), order_with(3, CODE));
     shop.pay(3);

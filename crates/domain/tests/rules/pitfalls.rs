@@ -724,7 +724,7 @@ fn an_order_that_fails_several_checks_is_refused_by_the_documented_precedence() 
         closes_at: Some(Millis::new(100)),
         ..sale_of(SaleId::new(3), 1)
     };
-    shop.done(STAFF, Action::SaleCreate(later));
+    shop.sell_beside_stock(later);
     shop.done(STAFF, pause(SALE));
     let set_status = |if_version, discontinued| {
         Action::ProductSetStatus(ProductSetStatus { id: PRODUCT, if_version, discontinued })

@@ -58,7 +58,7 @@ const FIRST_INDEX: TableId = TableId(1000);
 fn one_of_each() -> Memory {
     let mut shop = Shop::with_sale(5);
     let later = SaleCreate { opens_at: Millis::new(MINUTE), ..sale_of(SaleId::new(2), 1) };
-    shop.done(STAFF, Action::SaleCreate(later));
+    shop.sell_beside_stock(later);
     shop.ask_with_key(customer(71), key(1, 1), order_of(81, &[(S, 1), (P, 1)]));
     shop.order(82, S, 1);
     shop.pay(82);
@@ -69,7 +69,7 @@ fn one_of_each() -> Memory {
     shop.done(customer(83), save(1, 3));
     shop.done(customer(83), save(2, 3));
     let line = SaleCreate { waitlist: true, ..sale_of(SaleId::new(3), 0) };
-    shop.done(STAFF, Action::SaleCreate(line));
+    shop.sell_beside_stock(line);
     shop.done(customer(84), join(1, PoolId::Sale(SaleId::new(3)), 1));
     shop.done(customer(85), join(2, PoolId::Sale(SaleId::new(3)), 1));
     shop.done(customer(85), leave(2));
@@ -108,7 +108,7 @@ fn one_of_each() -> Memory {
     let limit_by = Some(LimitBy { mailbox: false, claim: true });
     let admission = Admission { limit_by, ..fixture::local_draw() };
     let sale = SaleCreate { admission, opens_at: Millis::new(1), ..sale_of(drawn, 1) };
-    shop.done(STAFF, Action::SaleCreate(sale));
+    shop.sell_beside_stock(sale);
     shop.done(STAFF, Action::AccessCodesAdd(fixture::access_code(drawn, 1)));
     let pass = Pass { access_code: None, claim: Some([1; 16]) };
     shop.done(customer(88), enter(8, PoolId::Sale(drawn), 1, pass));
@@ -250,6 +250,9 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     (awaited.pay_by, awaited.extra.is_transfer_asked) = (Some(until), true);
     awaited.payment = Payment::default();
     memory.put(awaited);
+    let mut waiting = Order { id: oid(84), status: Status::Shipping, ..order.clone() };
+    (waiting.lines[0].extra.no_shipping, waiting.lines[0].extra.needs_handover) = (true, true);
+    memory.put(waiting);
     let notice =
         Notice::OrderChanged { order: order.id, change: OrderNotice::CancellationRequested };
     let mail = memory.all::<Effect>().next().unwrap().clone();

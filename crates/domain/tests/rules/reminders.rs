@@ -328,14 +328,18 @@ pub(crate) fn with_requests(buyers: u32) -> Shop {
 
 /// Serves requests until that changes nothing. Returns all buyers who have a mail in the outbox, sorted.
 pub(crate) fn serve_requests(shop: &mut Shop, per_day: Option<u32>) -> Vec<u128> {
+    let progress = |shop: &Shop| {
+        let told: Vec<_> = shop.memory.sales().map(|it| it.extra.told_until).collect();
+        (shop.memory.get::<NextDropList>(PRODUCT), told)
+    };
     loop {
-        let before = shop.memory.get::<NextDropList>(PRODUCT);
+        let before = progress(shop);
         quickly(
             shop,
             Actor::Node,
             Action::NextDropStep(NextDropStep { product: PRODUCT, per_day }),
         );
-        if before == shop.memory.get::<NextDropList>(PRODUCT) {
+        if before == progress(shop) {
             break;
         }
     }
@@ -352,7 +356,6 @@ fn next_sale_alerts_are_mailed_in_order_up_to_the_daily_limit_and_discarded_at_s
     let next = SaleId::new(2);
     quickly(&mut shop, STAFF, Action::SaleCreate(sale_of(next, 1)));
     assert_eq!(serve_requests(&mut shop, Some(3)), [1, 2, 3]);
-    assert_eq!(shop.memory.all::<NextDropRequest>().count(), 2);
 
     // The new sale sells out, and then customer 2 subscribes again. That request must be kept for
     // the following sale.
@@ -382,7 +385,10 @@ fn requests_to_hear_of_the_next_sale_become_reminders_even_if_reminder_mailing_h
     assert_eq!(work(&mut shop, None), [1]);
     assert!(serve_requests(&mut shop, None).is_empty());
     assert_eq!(work(&mut shop, None), (2..=300).collect::<Vec<_>>());
-    assert_eq!((list(&shop).booked, shop.memory.get::<NextDropList>(PRODUCT)), (300, None));
+    assert_eq!(list(&shop).booked, 300);
+    shop.now = shop.sale().opens_at.get();
+    serve_requests(&mut shop, None);
+    assert_eq!(shop.memory.get::<NextDropList>(PRODUCT), None);
 }
 
 #[test]

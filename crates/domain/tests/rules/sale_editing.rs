@@ -55,7 +55,7 @@ fn an_upcoming_sale_follows_the_products_price_until_staff_set_a_price_for_the_s
     for (price, expected) in [(None, 1_200), (Some(won(800)), 800)] {
         let mut shop = Shop::with_product();
         let sale = SaleCreate { opens_at: Millis::new(DAY), price: None, ..sale_of(SALE, 1) };
-        shop.done(STAFF, Action::SaleCreate(sale));
+        shop.sell_beside_stock(sale);
         let title = Some("New".into());
         let update = SaleUpdate { title, price, ..no_update(SALE, shop.sale().row.version) };
         shop.done(STAFF, Action::SaleUpdate(update));
@@ -82,7 +82,7 @@ fn the_waitlist_of_a_sale_without_a_draw_can_be_turned_on_and_off() {
 }
 
 #[test]
-fn only_the_first_day_of_shipping_can_be_changed_after_a_sale_has_closed() {
+fn only_what_matters_to_its_orders_can_be_changed_after_a_sale_has_closed() {
     let mut shop = Shop::with_sale(1);
     shop.done(STAFF, close(SALE));
     let day = Date::of(Millis::new(30 * DAY));
@@ -91,9 +91,7 @@ fn only_the_first_day_of_shipping_can_be_changed_after_a_sale_has_closed() {
 
     let with_price = SaleUpdate { price: Some(won(1)), ..delay.clone() };
     let with_title = SaleUpdate { title: Some("New".into()), ..delay.clone() };
-    let mut with_pick_up = delay.clone();
-    with_pick_up.extra.pickup_instructions = Some(Some("At the door.".into()));
-    for update in [with_price, with_title, with_pick_up] {
+    for update in [with_price, with_title] {
         assert_eq!(shop.code(STAFF, Action::SaleUpdate(update)), "sale_closed");
     }
     shop.done(STAFF, Action::SaleUpdate(delay));

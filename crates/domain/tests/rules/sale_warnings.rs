@@ -31,11 +31,15 @@ fn pre_order(id: SaleId, day: i64) -> SaleCreate {
 }
 
 #[test]
-fn creating_a_sale_warns_if_it_has_no_units_or_leaves_stock_that_can_be_bought_outside_the_sale() {
-    for (units, expected) in
-        [(10, vec![]), (9, vec!["general_stock"]), (0, vec!["general_stock", "no_units"])]
-    {
-        assert_eq!(create(&mut Shop::with_product(), sale_of(SALE, units)), expected);
+fn a_new_sale_stores_the_warnings_of_its_feature_level() {
+    for (level, units, expected) in [
+        (Level::NEWEST, 9, vec![]),
+        (Level::NEWEST, 0, vec!["no_units"]),
+        (Level::SEVENTH, 10, vec![]),
+        (Level::SEVENTH, 9, vec!["general_stock"]),
+        (Level::SEVENTH, 0, vec!["general_stock", "no_units"]),
+    ] {
+        assert_eq!(create(&mut Shop::at(level).and_product(), sale_of(SALE, units)), expected);
     }
 }
 
@@ -75,14 +79,15 @@ fn a_payment_deadline_under_one_day_causes_a_warning_only_if_bank_transfer_is_po
 }
 
 #[test]
-fn a_sale_with_no_ship_date_gets_a_warning_if_the_previous_sale_ships_in_the_future() {
+fn at_feature_level_7_a_sale_with_no_ship_date_gets_a_warning_if_the_previous_sale_ships_in_the_future()
+ {
     for (now, next, expected) in [
         (30 * DAY - 1, sale_of(NEXT, 10), vec!["last_sale_pre_order"]),
         (30 * DAY - 1, pre_order(NEXT, 60), vec![]),
         (30 * DAY, sale_of(NEXT, 10), vec![]),
         (31 * DAY, sale_of(NEXT, 10), vec![]),
     ] {
-        let mut shop = Shop::with_product();
+        let mut shop = Shop::at(Level::SEVENTH).and_product();
         shop.done(STAFF, Action::SaleCreate(pre_order(SALE, 30)));
         shop.done(STAFF, close(SALE));
         shop.now = now;
@@ -91,8 +96,8 @@ fn a_sale_with_no_ship_date_gets_a_warning_if_the_previous_sale_ships_in_the_fut
 }
 
 #[test]
-fn a_discarded_draft_of_a_pre_order_causes_no_warning_on_the_next_sale() {
-    let mut shop = Shop::with_product();
+fn at_feature_level_7_a_discarded_draft_of_a_pre_order_causes_no_warning_on_the_next_sale() {
+    let mut shop = Shop::at(Level::SEVENTH).and_product();
     let mut draft = pre_order(SALE, 30);
     draft.extra.is_draft = true;
     shop.done(STAFF, Action::SaleCreate(draft));

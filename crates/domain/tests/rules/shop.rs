@@ -20,7 +20,6 @@ use firstcome_domain::payment::Provider;
 use firstcome_domain::receipt::{ReceiptKey, ReceiptScope};
 use firstcome_domain::reconciliation::Report;
 use firstcome_domain::registry::{AnyRow, Declared, INDEXES, TABLES};
-use firstcome_domain::sale::AdmissionChanges;
 use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::{Balances, PoolId};
 use firstcome_domain::throttle::Device;
@@ -28,10 +27,11 @@ use firstcome_domain::user::Account;
 use firstcome_domain::value::{Currency, EmailIndex, Language, Money, Sealed};
 use firstcome_domain::view::{KeySink, RowSource};
 use firstcome_domain::{
-    AddressId, Answer, Change, Decision, EffectId, MessageId, Millis, OrderId, Outcome, ProductId,
-    Refusal, SaleId, SessionId, UserId, WaitlistEntryId, invariant,
+    AddressId, Answer, Change, Decision, EffectId, Feature, MessageId, Millis, OrderId, Outcome,
+    ProductId, Refusal, SaleId, SessionId, UserId, View as _, WaitlistEntryId, invariant,
 };
 use firstcome_testing::fixture;
+pub(crate) use firstcome_testing::fixture::{no_product_update, no_sale_update as no_update};
 use firstcome_testing::memory::{Lookups as _, Memory, Step};
 
 use crate::people::{Personal, asked};
@@ -39,6 +39,8 @@ use crate::people::{Personal, asked};
 pub(crate) const MINUTE: i64 = 60_000;
 pub(crate) const DAY: i64 = 24 * 60 * MINUTE;
 pub(crate) const PAY_WITHIN: i64 = 15 * MINUTE;
+/// The time to pay in a draw that has none of its own.
+pub(crate) const DRAW_PAY_WITHIN: i64 = DAY / 2;
 pub(crate) const PRICE: i64 = 1_000;
 
 pub(crate) const PRODUCT: ProductId = ProductId::new(1);
@@ -276,37 +278,6 @@ pub(crate) fn sale_of(id: SaleId, units: u64) -> SaleCreate {
     fixture::sale(id, PRODUCT, units)
 }
 
-pub(crate) fn no_product_update(id: ProductId, if_version: u64) -> ProductUpdate {
-    ProductUpdate {
-        id,
-        if_version,
-        name: None,
-        description: None,
-        image_url: None,
-        no_shipping: None,
-        price: None,
-        waitlist: None,
-        extra: ProductChanges::default(),
-    }
-}
-
-pub(crate) fn no_update(id: SaleId, if_version: u64) -> SaleUpdate {
-    SaleUpdate {
-        id,
-        if_version,
-        title: None,
-        price: None,
-        opens_at: None,
-        closes_at: None,
-        per_customer_limit: None,
-        pay_within_ms: None,
-        disclosure: None,
-        waitlist: None,
-        admission: AdmissionChanges::default(),
-        extra: SaleUpdateExtra::default(),
-    }
-}
-
 pub(crate) const fn pause(id: SaleId) -> Action {
     Action::SalePause(SalePause { id, if_version: None })
 }
@@ -380,8 +351,14 @@ impl Shop {
 
     pub(crate) fn and_sale(self, units: u64) -> Self {
         let mut shop = self.and_product();
-        shop.done(STAFF, Action::SaleCreate(sale_of(SALE, units)));
+        shop.sell_beside_stock(sale_of(SALE, units));
         shop
+    }
+
+    /// Creates a sale that leaves its product's general stock on sale.
+    pub(crate) fn sell_beside_stock(&mut self, mut sale: SaleCreate) -> Done {
+        sale.extra.sale_only = self.memory.level().has(Feature::DropDefaults).then_some(false);
+        self.done(STAFF, Action::SaleCreate(sale))
     }
 
     /// Runs a command, and checks that every invariant holds afterwards.
@@ -429,6 +406,32 @@ impl Shop {
     /// Customer `id` orders `quantity` units under the order id `id`.
     pub(crate) fn order(&mut self, id: u128, pool: PoolId, quantity: u32) -> Order {
         order_in(self.done(customer(id), order_of(id, &[(pool, quantity)])))
+    }
+
+    /// Returns the field and the code of the error that staff get for a command.
+    pub(crate) fn invalid(&mut self, action: Action) -> String {
+        match self.refused(ADMIN, action) {
+            Refusal::InvalidField { pointer, code } => format!("{pointer} {code}"),
+            other => panic!("not an invalid field: {other:?}"),
+        }
+    }
+
+    /// Builds an update of a sale's current version, with `change` applied.
+    pub(crate) fn sale_update(&self, id: SaleId, change: impl FnOnce(&mut SaleUpdate)) -> Action {
+        let mut update = no_update(id, self.memory.sale(id).unwrap().row.version);
+        change(&mut update);
+        Action::SaleUpdate(update)
+    }
+
+    /// Builds an update of a product's current version, with `change` applied.
+    pub(crate) fn product_update(
+        &self,
+        id: ProductId,
+        change: impl FnOnce(&mut ProductUpdate),
+    ) -> Action {
+        let mut update = no_product_update(id, self.memory.product(id).unwrap().row.version);
+        change(&mut update);
+        Action::ProductUpdate(update)
     }
 
     pub(crate) fn cancel(&mut self, id: u128) -> Step {

@@ -32,7 +32,7 @@ fn sell_out(mut shop: Shop, units: u32) -> Shop {
     let product = ProductCreate { waitlist: true, ..product_of(PRODUCT, units.into()) };
     shop.done(STAFF, Action::ProductCreate(product));
     let sale = SaleCreate { waitlist: true, per_customer_limit: 2, ..sale_of(SALE, units.into()) };
-    shop.done(STAFF, Action::SaleCreate(sale));
+    shop.sell_beside_stock(sale);
     for id in 1..=u128::from(units) {
         shop.order(id, S, 1);
     }

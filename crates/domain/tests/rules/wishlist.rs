@@ -3,6 +3,7 @@
 use firstcome_domain::command::{ProductChanges, *};
 use firstcome_domain::order::{Order, Source};
 use firstcome_domain::outcome::{Done, Kind};
+use firstcome_domain::product::command::PriceScope;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::value::{LINE_QUANTITY_MAX, LINES_MAX, WISHLIST_ITEMS_MAX};
 use firstcome_domain::wishlist::{Wish, WishlistItem};
@@ -67,7 +68,10 @@ fn a_wishlist_item_is_shown_with_the_current_price() {
         no_shipping: None,
         price: Some(won(5)),
         waitlist: None,
-        extra: ProductChanges::default(),
+        extra: ProductChanges {
+            price_scope: Some(PriceScope { variants: false, sales: false }),
+            ..ProductChanges::default()
+        },
     };
     shop.done(STAFF, Action::ProductUpdate(update));
     assert_eq!(price(&mut shop, P), won(5));

@@ -58,9 +58,9 @@ fn each_variant_keeps_its_word() {
     has_words::<domain::revenue::transaction::TransactionKind>(
         "payment refund chargeback reversal correction",
     );
-    has_words::<domain::sale::row::Warning>(
-        "draw_pay_time transfer_time general_stock other_sale variant_without_units no_units \
-         draw_without_entries ships_from_past last_sale_pre_order",
+    assert_eq!(
+        domain::sale::Warning::CURRENT.map(domain::sale::Warning::as_str),
+        ["transfer_time", "other_sale", "variant_without_units", "no_units", "ships_from_past"]
     );
     has_words::<domain::stock::row::Reason>(
         "stock_in stock_out scrap unscrap allot leftover hold pay release cancel restock \

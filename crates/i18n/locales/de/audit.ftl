@@ -89,6 +89,7 @@ word-done-OrdersAcknowledge = Bestellungen als gesehen markiert
 word-done-OrdersExport = Exportierte Bestellungen markiert
 word-done-OrdersPack = Bestellungen als „Wird gepackt“ markiert
 word-done-OrderUnpack = Bestellung als „Wird nicht gepackt“ markiert
+word-done-OrderHandOver = Artikel einer Bestellung übergeben
 word-done-CancellationReject = Stornierungsanfrage abgelehnt
 word-done-OrderDeliverAt = Bestellung rückwirkend als zugestellt markiert
 word-done-OrderRedirect = Neue Adresse für ein unzustellbares Paket eingetragen

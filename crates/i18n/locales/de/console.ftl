@@ -22,6 +22,7 @@ console-action-done = Fertig
 console-action-end-session = Sitzung beenden
 console-action-extend = Zahlungsfrist verlängern
 console-action-hand-over = Als übergeben markieren
+console-line-handed-over = Übergeben
 console-action-irreversible = Das lässt sich nicht rückgängig machen.
 console-action-mark-as-delivered = Als zugestellt markieren
 console-action-mark-as-paid = Als bezahlt markieren
@@ -140,7 +141,7 @@ console-edit-limit-note = Kunden behalten die Artikel, die sie schon haben.
 console-edit-opening-note = Wartende Käufer sehen den neuen Countdown.
 console-edit-preview-changes = Änderungen ansehen
 console-edit-price-note = Bestehende Bestellungen behalten ihren Preis.
-console-edit-return-timer-note = Rückgaben werden nach dieser Zeit erstattet und wieder eingelagert, auch wenn nichts zurückgekommen ist.
+console-edit-return-timer-note = Rücksendungen werden nach dieser Zeit erstattet, auch wenn nichts zurückkam. Ihr Bestand wird nicht erneut verkauft.
 console-edit-role-note = Die neue Rolle gilt sofort.
 console-edit-save = Speichern
 console-edit-settings-hint = Geben Sie Zeiten mit englischer Einheit an, etwa „15 minutes“, „2 hours“ oder „30 days“. Um einen Timer abzuschalten, lassen Sie sein Feld leer.
@@ -193,6 +194,7 @@ console-notice-buyers = { $count ->
    *[other] { $number } noch nicht versandte Bestellungen erhalten den neuen Termin und ihre Käufer eine E-Mail.
 }
 console-notice-shipping = Personen auf der Warteliste: { $number }. Jede erhält eine E-Mail, wenn Sie die Versandkosten für ihr Paket ändern oder nicht mehr in ihr Land liefern.
+console-notice-leftovers = Eine Verschiebung gilt auch für spätere Verkäufe und Bestellungen, die unverkaufte Artikel dieses Verkaufs übernommen haben.
 console-order-address-required = Die Adresse fehlt noch. Bis sie vorliegt, kann diese Bestellung nicht bezahlt werden.
 console-order-assumed = per Timer angenommen
 console-order-assumed-note = Ein Timer hat diesen Status gesetzt. Niemand hat ihn gemeldet.

@@ -22,32 +22,27 @@ drop-up-to = bis zu { $left }
 drop-use-product = Weiter
 word-colour = Farbe
 word-colour_option = Bezeichnung der Spalten
-word-sale-warning-draw_pay_time = Die Gewinner haben weniger als eine Stunde, um ihre E-Mail zu lesen und zu zahlen. Geben Sie ihnen mindestens 12 Stunden.
 word-sale-warning-transfer_time = Käufer können per Überweisung zahlen, haben dafür aber weniger als einen Tag. Ihre Bestellungen würden also vorher ablaufen. Geben Sie ihnen 5 Tage.
-word-sale-warning-general_stock = Der übrige Bestand des Produkts ist jederzeit für alle kaufbar, ohne die Höchstmenge dieses Verkaufs. Um das zu verhindern, bieten Sie das Produkt nur in Verkäufen an.
 word-sale-warning-other_sale = Ein anderer Verkauf dieses Produkts hat noch Bestand, den alle zusätzlich kaufen können. Beenden Sie ihn, falls er vorbei sein soll.
 word-sale-warning-variant_without_units = Eine Größe oder Farbe dieses Verkaufs hat keinen Bestand. Käufer können sie nicht wählen, bis Sie den Bestand anpassen.
 word-sale-warning-no_units = Der Verkauf hat keinen Bestand, daher kann niemand kaufen. Passen Sie den Bestand an.
-word-sale-warning-draw_without_entries = Der Verkauf ist beim Anlegen gestartet, daher konnte niemand an der Verlosung teilnehmen. Es gilt die Reihenfolge des Eingangs.
 word-sale-warning-ships_from_past = Der Versandbeginn liegt in der Vergangenheit, Bestellungen können also sofort versandt werden. Prüfen Sie das Jahr.
 drop-copied = Bedingungen und Preise sind die des letzten Drops, „{ $title }“. Termine und Zugangscodes werden nicht übernommen.
 drop-in-stock = { $left } auf Lager
 drop-new-units = Geben Sie die Stückzahl dieses Drops ein. Zuerst wird der vorhandene Bestand verwendet, der Rest wird neu eingebucht.
 drop-units-elsewhere = Dieser Verkauf hat noch Bestand ({ $count }). Um ihn im neuen Drop anzubieten, beenden Sie zuerst diesen Verkauf.
-drop-product-ships-from = Ohne eigenes Datum gilt für diesen Drop der Versandbeginn des Produkts: { $date }.
+drop-product-ships-from = Ohne eigenes Datum gilt für diesen Drop der Versandbeginn des Bestands: { $date }.
 drop-sale-draft = Dieser Verkauf ist ein Entwurf. Käufer sehen ihn nicht, und sein Produkt bleibt unverändert.
 drop-units-to-take = Bis Sie ihn veröffentlichen, bleiben die Artikel aus dem Bestand des Produkts ({ $count }) dort kaufbar. Der Verkauf übernimmt dann, was übrig ist.
 drop-sell-only-in-sales = Produkt nur in Verkäufen anbieten
-console-call-off-units-for-sale = Nicht versandte Artikel gehen zurück in den Bestand des Produkts. Dort sind sie sofort für alle kaufbar, ohne Höchstmenge pro Kunde.
 console-call-off-units-kept = Nicht versandte Artikel gehen zurück in den Bestand des Produkts. Niemand kann sie kaufen, bis Sie sie in einen anderen Verkauf aufnehmen.
 console-give-time-to-pay = Käufern { $time } zum Zahlen geben …
-console-sale-closed-note = Der Verkauf ist beendet. Nur der Versandbeginn seiner Bestellungen lässt sich noch ändern.
+console-sale-closed-note = Der Verkauf ist beendet. Nur Versandbeginn und Abholhinweise seiner Bestellungen lassen sich noch ändern.
 console-notice-reminders = Wer eine Erinnerung bestellt hat ({ $number }), erfährt die Änderung per E-Mail, außer nach bereits drei solchen E-Mails.
 console-import-unread-values = Diese Spalte wird nicht gelesen. Ihre Werte: { $values }
 word-pay_unit-days = Tage
 word-to_hand_over = Zu übergebende Bestellungen
 console-call-off-units-of-draft = Der neue Bestand dieses Entwurfs wird entfernt, der übrige geht zurück an das Produkt.
-word-sale-warning-last_sale_pre_order = Der letzte Verkauf des Produkts ist eine Vorbestellung, deren Versand noch aussteht, und dieser Verkauf hat keinen eigenen Versandbeginn. Geben Sie einen an, sofern die Ware nicht auf Lager ist.
 successor-size = Im nächsten Drop
 successor-size-link = { $size } im nächsten Drop ansehen
 word-from_other_sale = Stücke aus einem anderen Drop nehmen
@@ -63,14 +58,10 @@ drop-still-waiting = { $count ->
    *[other] { $count } Personen warten noch auf der Warteliste dieses Verkaufs. Weitere Stücke dort kämen ihnen zugute, ein neuer Drop nicht.
 }
 drop-requests = { $count ->
-    [one] Eine Person möchte vom nächsten Drop erfahren und erhält dazu eine E-Mail.
-   *[other] { $count } Personen möchten vom nächsten Drop erfahren und erhalten dazu eine E-Mail.
+    [one] Eine Person möchte vom nächsten Drop erfahren und erhält dazu eine E-Mail, sofern er keinen Zugangscode braucht.
+   *[other] { $count } Personen möchten vom nächsten Drop erfahren und erhalten dazu eine E-Mail, sofern er keinen Zugangscode braucht.
 }
 drop-own-prices = Andere Preise für einzelne Größen
 drop-own-prices-hint = Für den üblichen Preis bleibt das Feld leer.
-drop-last-is-pre-order = Der letzte Drop ist eine Vorbestellung mit Versand ab { $date }. Geben Sie den Versandbeginn dieses Drops an, oder dass er auf Lager ist.
-drop-date-or-stock = Geben Sie entweder ein Datum an, oder wählen Sie „Auf Lager“.
-word-in_stock = Auf Lager
-drop-in-stock-hint = Bestellungen können sofort versandt werden.
+drop-last-is-pre-order = Der letzte Drop ist eine Vorbestellung mit Versand ab { $date }. Ohne eigenes Datum wird dieser sofort versandt.
 next-drop-mail-other-sizes = Die Größe oder Variante, die Sie gewählt hatten, ist nicht dabei.
-drop-close-pre-order = Die unverkauften Stück ({ $number }) gehen ohne Versanddatum in den Bestand zurück, sodass Umtausch und späte Überweisungen sie nehmen können. Korrigieren Sie den Bestand, wenn sie nicht hergestellt werden.

@@ -247,3 +247,5 @@ problem-nothing_received-title = Keine Überweisung eingegangen
 problem-nothing_received-detail = Verbuchen Sie den Eingang, bevor Sie den Restbetrag erlassen.
 problem-too_many_transfers-title = Zu viele Überweisungen
 problem-too_many_transfers-detail = Für eine Bestellung lassen sich höchstens 20 Überweisungen verbuchen, zurückgebuchte eingeschlossen.
+problem-units_not_due-title = Bestand noch nicht lieferbar
+problem-units_not_due-detail = Dieser Bestand stammt aus einer Vorbestellung, die später versandt wird, und lässt sich nicht früher zusagen. Ist er schon eingetroffen, löschen Sie den Versandbeginn des Produkts oder der Variante.

@@ -49,3 +49,4 @@ next-drop-asked-hint = Wenn es einen gibt, erhalten Sie kurz vor dem Start oder 
 next-drop-to-shop = Zurück zum Shop
 next-drop-cancel = Nicht mehr informieren
 next-drop-mail-why = Sie haben { $shop } gebeten, Sie zum nächsten Drop zu informieren. Damit ist diese Bitte erledigt.
+next-drop-mail-draw-subject = Die Verlosung für { $name } ist eröffnet

@@ -91,6 +91,7 @@ word-done-OrdersAcknowledge = Marked orders as seen
 word-done-OrdersExport = Marked exported orders
 word-done-OrdersPack = Marked orders as being packed
 word-done-OrderUnpack = Marked an order as not being packed
+word-done-OrderHandOver = Handed over items of an order
 word-done-CancellationReject = Rejected a request to cancel
 word-done-OrderDeliverAt = Marked an order as delivered at an earlier time
 word-done-OrderRedirect = Gave an undeliverable parcel a new address

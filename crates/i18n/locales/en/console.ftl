@@ -22,6 +22,7 @@ console-action-done = Done
 console-action-end-session = End session
 console-action-extend = Give more time to pay
 console-action-hand-over = Mark as handed over
+console-line-handed-over = Handed over
 console-action-irreversible = This cannot be undone.
 console-action-mark-as-delivered = Mark as delivered
 console-action-mark-as-paid = Mark as paid
@@ -150,7 +151,7 @@ console-edit-limit-note = Customers keep the units that they already have.
 console-edit-opening-note = Waiting buyers see the new countdown.
 console-edit-preview-changes = Preview the changes
 console-edit-price-note = Existing orders keep their price.
-console-edit-return-timer-note = Returns are refunded and restocked after this time, even if nothing came back.
+console-edit-return-timer-note = Returns are refunded after this time, even if nothing came back. Their units are not sold again.
 console-edit-role-note = The new role applies at once.
 console-edit-save = Save
 console-edit-settings-hint = Write times with a unit, such as 15 minutes, 2 hours or 30 days. To switch a timer off, leave its field empty.
@@ -210,6 +211,7 @@ console-notice-buyers = { $count ->
    *[other] { $number } orders that are not shipped get the new date, and their buyers a mail.
 }
 console-notice-shipping = People in line: { $number }. Each gets a mail if you change the fee for their parcel, or stop shipping to their country.
+console-notice-leftovers = A delay also reaches the later sales and orders that have this sale’s unsold units.
 
 console-order-address-required = The address is still to follow. Until then, this order cannot be paid.
 console-order-assumed = assumed by a timer

@@ -23,13 +23,10 @@ word-colour = Colour
 word-colour_option = What the columns are called
 # By the code of a warning about a sale. The API sends the English text.
 
-word-sale-warning-draw_pay_time = The winners have less than an hour to read their mail and pay. Give them 12 hours or more.
 word-sale-warning-transfer_time = Buyers are offered a bank transfer, but have less than a day to pay, so their orders would expire first. Give them 5 days.
-word-sale-warning-general_stock = Anybody can buy the product’s other units at any time, without this sale’s limit. To prevent that, sell the product only in sales.
 word-sale-warning-other_sale = Another sale of this product has units left, which anybody can buy beside this one. Close it if it should be over.
 word-sale-warning-variant_without_units = A size or colour of this sale has no units. Buyers cannot choose it until you restock it.
 word-sale-warning-no_units = The sale has no units, so nobody can buy. Restock it.
-word-sale-warning-draw_without_entries = The sale opened when it was created, so nobody could enter its draw. It is first come, first served.
 word-sale-warning-ships_from_past = The first day of shipping is in the past, so its orders can ship at once. Check the year.
 # The next drop.
 
@@ -37,20 +34,18 @@ drop-copied = The terms and prices are those of the last drop, “{ $title }”.
 drop-in-stock = { $left } in stock
 drop-new-units = Enter how many units this drop has. Those in stock are used first, and the rest are added as new units.
 drop-units-elsewhere = This sale still holds units ({ $count }). To sell the same ones in the new drop, close it first.
-drop-product-ships-from = Without a date of its own, this drop ships from the product’s date, { $date }.
+drop-product-ships-from = Without a date of its own, this drop ships when its stock does, from { $date }.
 drop-sale-draft = This sale is a draft. Buyers do not see it, and its product stays as it is.
 drop-units-to-take = Until you publish it, units from the product’s stock ({ $count }) stay on sale there. The sale then takes those that are left.
 drop-sell-only-in-sales = Sell the product only in sales
-console-call-off-units-for-sale = The units that are not shipped go back to the product’s stock. Anybody can buy them there at once, without a limit per customer.
 console-call-off-units-kept = The units that are not shipped go back to the product’s stock. Nobody can buy them until you put them into another sale.
 console-give-time-to-pay = Give buyers { $time } to pay…
-console-sale-closed-note = The sale is closed. Only the first day of shipping for its orders can still change.
+console-sale-closed-note = The sale is closed. Only the shipping day and the pick-up instructions for its orders can still change.
 console-notice-reminders = Those who have booked a reminder ({ $number }) are mailed the change, unless they have had three such mails.
 console-import-unread-values = This column is not read. Its values: { $values }
 word-pay_unit-days = Days
 word-to_hand_over = Orders to hand over
 console-call-off-units-of-draft = The new units of this draft are removed, and the others go back to the product’s stock.
-word-sale-warning-last_sale_pre_order = The product’s last sale is a pre-order that has not begun to ship, and this sale has no first day of shipping of its own. Give it one, unless its units are in stock.
 successor-size = In the next drop
 successor-size-link = Get { $size } in the next drop
 word-from_other_sale = Take units from another drop
@@ -66,14 +61,10 @@ drop-still-waiting = { $count ->
    *[other] { $count } people still wait in the line of this sale. Restocking it would serve them; a new drop does not.
 }
 drop-requests = { $count ->
-    [one] One buyer has asked to hear of the next drop, and gets a mail about it.
-   *[other] { $count } buyers have asked to hear of the next drop, and get a mail about it.
+    [one] One buyer has asked to hear of the next drop, and gets a mail unless it needs an access code.
+   *[other] { $count } buyers have asked to hear of the next drop, and get a mail unless it needs an access code.
 }
 drop-own-prices = Other prices for single sizes
 drop-own-prices-hint = Leave a cell empty for the usual price.
-drop-last-is-pre-order = The last drop is a pre-order that ships from { $date }. Enter this one’s first day of shipping, or say that it is in stock.
-drop-date-or-stock = Enter a date, or else choose “In stock”.
-word-in_stock = In stock
-drop-in-stock-hint = Its orders can ship at once.
+drop-last-is-pre-order = The last drop is a pre-order that ships from { $date }. Without a date of its own, this one ships at once.
 next-drop-mail-other-sizes = It does not have the size or version that you had chosen.
-drop-close-pre-order = Its unsold units ({ $number }) return to stock without their shipping date, so exchanges and late transfers can take them. Adjust the stock if they will not be made.

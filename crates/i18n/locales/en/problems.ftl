@@ -355,3 +355,5 @@ problem-nothing_received-title = No transfer has arrived
 problem-nothing_received-detail = Record what has arrived before you waive the rest.
 problem-too_many_transfers-title = Too many transfers
 problem-too_many_transfers-detail = An order records at most 20 transfers, including reversed ones.
+problem-units_not_due-title = Units not due yet
+problem-units_not_due-detail = These units come from a pre-order that ships later, so they cannot be promised for an earlier day. If they have arrived, clear the shipping day of the product or variant.

@@ -57,3 +57,4 @@ next-drop-asked-hint = If there is one, you get a mail shortly before it opens, 
 next-drop-to-shop = Back to the shop
 next-drop-cancel = Do not tell me
 next-drop-mail-why = You asked { $shop } to tell you of the next drop. That request is now used up.
+next-drop-mail-draw-subject = The draw for { $name } is open for entries

@@ -91,6 +91,7 @@ word-done-OrdersAcknowledge = 주문 확인 완료 표시
 word-done-OrdersExport = 내보낸 주문 표시
 word-done-OrdersPack = 주문을 포장 중으로 표시
 word-done-OrderUnpack = 주문의 포장 중 표시 해제
+word-done-OrderHandOver = 주문 상품 전달
 word-done-CancellationReject = 취소 요청 거절
 word-done-OrderDeliverAt = 이전 시각으로 배송 완료 표시
 word-done-OrderRedirect = 배송 불가 소포의 배송지 변경

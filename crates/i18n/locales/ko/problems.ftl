@@ -352,3 +352,5 @@ problem-nothing_received-title = 입금 내역 없음
 problem-nothing_received-detail = 잔액을 면제하기 전에 입금을 먼저 기록하세요.
 problem-too_many_transfers-title = 입금 기록이 너무 많음
 problem-too_many_transfers-detail = 한 주문에는 취소한 기록을 포함해 입금을 20건까지 기록할 수 있습니다.
+problem-units_not_due-title = 아직 발송할 수 없는 수량
+problem-units_not_due-detail = 이 수량은 더 늦게 발송되는 예약 판매에서 돌아온 것이라 더 이른 날짜로 약속할 수 없습니다. 이미 입고되었다면 상품 또는 옵션의 발송 시작일을 지우세요.

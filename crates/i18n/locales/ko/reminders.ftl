@@ -49,3 +49,4 @@ next-drop-asked-hint = 다음 드롭이 있으면 오픈 직전이나 오픈할 
 next-drop-to-shop = 상점으로 돌아가기
 next-drop-cancel = 알림 취소
 next-drop-mail-why = { $shop }에 다음 드롭 알림을 신청하셔서 보내 드립니다. 이 신청은 이번 메일로 종료됩니다.
+next-drop-mail-draw-subject = { $name } 추첨 응모가 시작되었습니다

@@ -12,7 +12,7 @@ use firstcome_domain::mailing::row::Detail;
 use firstcome_domain::mailing::{About, Content, Mailing};
 use firstcome_domain::order::Order;
 use firstcome_domain::reminder::SaleReminder;
-use firstcome_domain::sale::{Sale, ships_from};
+use firstcome_domain::sale::Sale;
 use firstcome_domain::stock::PoolId;
 use firstcome_domain::waitlist::WaitlistEntry;
 use firstcome_i18n::text;
@@ -100,7 +100,7 @@ impl Writer<'_> {
         let (l, About::Order(id)) = (self.locale, about) else { return Vec::new() };
         let Some(order) = self.rows.get::<Order>(id) else { return Vec::new() };
         let product = &offer.product;
-        let day = ships_from(&offer.product, offer.sale.as_deref());
+        let day = offer.day;
         let date = |day| l.calendar_date(&rfc3339::format_date(day));
         let moved = order.lines_left().filter(|line| {
             let is_sibling =

@@ -11,14 +11,15 @@ use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::variant::full_name;
 use firstcome_domain::draw::tree;
+use firstcome_domain::kernel::date::Date;
 use firstcome_domain::mailing::row::Detail;
 use firstcome_domain::mailing::{About, Content, Mailing, MailingMail, is_too_late, people};
 use firstcome_domain::order::short_hold::TURN_HOLD_MS;
 use firstcome_domain::order::{LineExtra, Order, PaymentStatus};
 use firstcome_domain::payment::facts::{RefundEntry, RefundStatus};
 use firstcome_domain::product::Product;
-use firstcome_domain::sale::{Disclosure, Sale, ships_from};
-use firstcome_domain::shop::ShippingRule;
+use firstcome_domain::sale::{Disclosure, Sale, pay_within_ms, ships_from};
+use firstcome_domain::shop::{ShippingRule, pick_up};
 use firstcome_domain::stock::{Pool, PoolId};
 use firstcome_domain::value::{CountryCode, Money};
 use firstcome_domain::waitlist::row::EntryRemoval;
@@ -64,6 +65,8 @@ pub(super) struct Offer {
     pub(super) name: String,
     pub(super) product: Arc<Product>,
     pub(super) sale: Option<Arc<Sale>>,
+    /// The first day of shipping that applies to the recipient.
+    pub(super) day: Option<Date>,
 }
 
 impl Writer<'_> {
@@ -94,7 +97,13 @@ impl Writer<'_> {
         let mailing = self.rows.get::<Mailing>(mail.mailing);
         let mailing = mailing.filter(|it| !it.has_replaced(mail) && !is_too_late(self.rows, it))?;
         let l = self.locale;
-        let offer = self.offer(mail.pool)?;
+        let mut offer = self.offer(mail.pool)?;
+        let order =
+            if let About::Order(id) = mail.about { self.rows.get::<Order>(id) } else { None };
+        let line = order.iter().flat_map(|it| &it.lines).find(|it| it.is_under(mail.pool));
+        if let Some(line) = line.filter(|_| mailing.content == Content::ShipsFrom) {
+            offer.day = line.extra.ships_from;
+        }
         let name = offer.name.as_str();
         let shop = self.shop.name.as_str();
         let entry = if let About::Entry(id) = mail.about {
@@ -133,6 +142,17 @@ impl Writer<'_> {
                 self.new_day(&offer),
                 self.rest_of_order(&offer, mail.about).into_iter().chain(kept).collect(),
             ),
+            Content::PickUp => {
+                let place = pick_up::of_line(self.rows, order.as_ref()?, line?);
+                say(
+                    text!(l, "mailing-pick-up-subject", name = name),
+                    text!(l, "mailing-pick-up", name = name),
+                    vec![place.map_or_else(
+                        || Block::Text(text!(l, "mail-order-questions")),
+                        Block::Lines,
+                    )],
+                )
+            }
             Content::Offer if offer.product.is_offered_in(mail.pool) => say(
                 text!(l, "mailing-offered-subject", name = name),
                 text!(l, "mailing-offered", name = name),
@@ -236,7 +256,8 @@ impl Writer<'_> {
         let (product, sale) = people::offer(self.rows, pool)?;
         let name =
             full_name(sale.as_ref().map_or(&product.name, |it| &it.title), &product.extra.options);
-        Some(Offer { name, product, sale })
+        let day = ships_from(&product, sale.as_deref());
+        Some(Offer { name, product, sale, day })
     }
 
     /// Returns the sentence that tells a buyer about a changed detail of a sale or product, such as its
@@ -315,8 +336,7 @@ impl Writer<'_> {
         let product = &offer.product;
         let sale = offer.sale.as_deref();
         let price = sale.map_or(product.price, |sale| sale.price);
-        let hold_ms = sale.and_then(|sale| sale.pay_within_ms);
-        let hold_ms = hold_ms.unwrap_or_else(|| self.rows.settings().pay_within_ms);
+        let hold_ms = pay_within_ms(sale, self.rows.settings().pay_within_ms, self.rows.level());
         let profile = &self.rows.shop().profile;
         let has_fee =
             !profile.shipping.is_empty() && !product.no_shipping && entry.country.is_some();
@@ -412,7 +432,9 @@ impl Writer<'_> {
                 _ if order.is_external() && (!is_taken || !order.status.is_terminal()) => {
                     text!(l, "elsewhere-called-off", order = name)
                 }
-                _ if !is_taken && order.is_handed_over() => {
+                _ if !is_taken
+                    && (order.is_handed_over() || has(order, |it| it.is_handed_over)) =>
+                {
                     text!(l, "mailing-order-handed-over", order = name)
                 }
                 _ if !is_taken => text!(l, "mailing-order-shipped", order = name),
@@ -426,7 +448,11 @@ impl Writer<'_> {
             };
             let is_by_transfer = payment.captures.first().is_some_and(|it| it.provider.is_none());
             let has_others = order.lines.iter().any(|it| !it.is_from(mailing.target));
+            let has_rest =
+                order.status.is_sold() && order.lines.iter().any(|it| it.units_left() > 0);
             let more = [
+                (is_taken && has_rest && !order.is_external())
+                    .then(|| text!(l, "mailing-order-rest-stays")),
                 may_have_sent.then(|| text!(l, "order-transfer-ended")),
                 (is_by_transfer && amount > 0).then(|| text!(l, "order-refund-by-transfer")),
                 (is_unpaid && has_others).then(|| text!(l, "mailing-order-other-items")),
@@ -447,7 +473,7 @@ impl Writer<'_> {
 
     /// Returns the first day of shipping for a product or sale, if that day is still in the future.
     pub(super) fn ships_from(&self, offer: &Offer) -> Option<String> {
-        let day = ships_from(&offer.product, offer.sale.as_deref())?;
+        let day = offer.day?;
         if self.now >= day.start() {
             return None;
         }

@@ -58,8 +58,8 @@ pub(super) fn write(
 }
 
 /// Renders the subject and body of the mail that announces the sale `id` to a buyer who asked to be told
-/// about a product's next sale. It is used when the sale opens too soon for a reminder, and is then the
-/// buyer's only mail. `wanted` is the variant that the buyer chose. Returns `None` once the sale is sold
+/// about a product's next sale. It is used for a draw, or when the sale opens too soon for a reminder, and
+/// is then the buyer's only mail. `wanted` is the variant that the buyer chose. Returns `None` once the sale is sold
 /// out or over.
 pub(super) fn write_next_drop(
     rows: &ReadView,
@@ -74,7 +74,10 @@ pub(super) fn write_next_drop(
         return None;
     }
     let chosen = wanted.and_then(|variant| sale_of_variant(rows, &sale, variant));
-    let (subject, news) = opening(&sale, now, l, shop);
+    let (mut subject, news) = opening(&sale, now, l, shop);
+    if sale.extra.admission.draw.is_some() && now < sale.opens_at {
+        subject = text!(l, "next-drop-mail-draw-subject", name = sale.title.as_str());
+    }
     let body = [
         Some(Block::Text(news)),
         (wanted.is_some() && chosen.is_none())

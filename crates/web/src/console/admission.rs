@@ -69,7 +69,7 @@ pub(super) fn entered(v: &Visit, errors: &mut Errors) -> Map<String, Value> {
     // time, so that resubmitting the form gets the same response.
     let opens_now = v.form_value("opens_at").is_empty()
         || opens_at.is_some_and(|at| Some(at) <= rfc3339::parse(v.form_value("now")));
-    if values.contains_key(MODE.0) && opens_now {
+    if values.contains_key(MODE.0) && opens_now && v.form_value("draft") != "true" {
         errors.add("opens_at", text!(v, "console-admission-draw-needs-time"));
     }
     to_request(v, &mut values, &json!({ "opens_at": opens_at.map(rfc3339::format) }), errors);

@@ -41,7 +41,10 @@ pub(super) fn of_price(product: &ProductBody) -> u64 {
 }
 
 /// Counts the people on the waitlists of all products, and of the sales for which `counts` is true.
-pub(super) async fn of_shop(v: &Visit, counts: fn(&SaleBody) -> bool) -> Result<u64, PageError> {
+pub(super) async fn of_shop(
+    v: &Visit,
+    counts: impl Fn(&SaleBody) -> bool + Send,
+) -> Result<u64, PageError> {
     let sales = all(v, op::list_sales()).await?;
     let products = all(v, op::list_products()).await?;
     let in_sales = sales.iter().filter(|sale| counts(sale)).map(|sale| waiting(&sale.stock));

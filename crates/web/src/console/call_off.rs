@@ -8,7 +8,7 @@ use maud::{Html, html};
 use serde_json::Value;
 
 use super::parts::titled;
-use super::{action, message, product};
+use super::{action, message};
 use crate::error::PageError;
 use crate::format::number;
 use crate::page::Page;
@@ -35,7 +35,6 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
         return Ok(Page::Redirect(page));
     }
     let people = v.send(op::get_sale_audience(id)).await?;
-    let product = v.send(op::get_product(&sale.product_id)).await?;
     let body = html! {
         p.hint { a href=(page) { (sale.title) } }
         ul {
@@ -45,10 +44,7 @@ pub(super) async fn ask(v: &Visit, id: &str) -> Result<Page, PageError> {
             li { (text!(v, "console-call-off-line", count = number(v, people.line))) }
             li { (text!(v, "console-call-off-mail")) }
             @if sale.draft { li { (text!(v, "console-call-off-units-of-draft")) } }
-            @else if !product.is_sold_outside_sales() { li { (text!(v, "console-call-off-units-kept")) } }
-        }
-        @if product.is_sold_outside_sales() && !sale.draft {
-            div.waiting { p { (text!(v, "console-call-off-units-for-sale")) } (product::sale_only_button(v, &product)) }
+            @else { li { (text!(v, "console-call-off-units-kept")) } }
         }
         (action::unfolded(v, &format!("sales/{id}/cancellations"), &page, &html! {}, &Value::Null))
     };

@@ -12,7 +12,7 @@ use serde_json::json;
 use super::parts::{Head, cell, more, search, table};
 use super::{action, import, new_drop, product, require_staff, stock};
 use crate::error::{PageError, or_nothing};
-use crate::format::{money, time};
+use crate::format::{price_range, time};
 use crate::page::Page;
 use crate::picture;
 use crate::visit::Visit;
@@ -64,7 +64,7 @@ pub(super) async fn products(v: &Visit) -> Result<Page, PageError> {
                 @if !it.variants.is_empty() { " " small { (text!(v, "console-product-variants", count = it.variants.len())) } }
             },
             product::status(v, it, available),
-            cell(money(v, &it.price)),
+            cell(price_range(v, it.price_range())),
             cell(available),
         ]
     });

@@ -1,7 +1,8 @@
 //! The form for a product's pictures per colour. All variants of one colour share one picture field.
 
+use firstcome_api_types::image::NewProductImage;
 use firstcome_api_types::op;
-use firstcome_api_types::product::{NewProductImage, ProductBody, ProductChange, ProductImageBody};
+use firstcome_api_types::product::{ProductBody, ProductChange, ProductImageBody};
 use firstcome_api_types::variant::ProductVariantBody;
 use firstcome_i18n::text;
 use maud::{Html, html};

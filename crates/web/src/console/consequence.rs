@@ -4,12 +4,11 @@
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
-use firstcome_api_types::words::SaleState;
 use firstcome_domain::payment::transfer::TRANSFER_MS;
 use firstcome_i18n::text;
 use serde_json::Value;
 
-use crate::format::{is_ahead, money, number};
+use crate::format::{money, number};
 use crate::visit::Visit;
 
 /// Returns the note that tells staff what changing `field` to `new` will affect, or `None` if there
@@ -80,17 +79,6 @@ pub(super) fn leftovers(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Op
         .then(|| text!(v, "console-close-units", number = number(v, left)))
 }
 
-/// Returns the note telling staff that the unsold units of a pre-order lose their shipping date when the
-/// sale closes.
-pub(super) fn pre_order_leftovers(v: &Visit, sale: &SaleBody) -> Option<String> {
-    let left = sale.stock.numbers.unwrap_or_default().available;
-    let is_pre_order = sale.ships_from.as_deref().is_some_and(|day| is_ahead(v, day));
-    if !is_pre_order || left == 0 || sale.draft {
-        return None;
-    }
-    Some(text!(v, "drop-close-pre-order", number = number(v, left)))
-}
-
 /// Returns the notes that tell staff whether a sale will follow a change of its product's price,
 /// and which of its variants keep their own price.
 pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec<String> {
@@ -103,11 +91,4 @@ pub(super) fn of_price(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Vec
     let others = sale.variants.iter().filter(|it| it.price != product.price);
     let others = others.map(|it| keeps(&full_name(&sale.title, &it.options), &it.price));
     [text!(v, "console-price-sale-takes", title = &sale.title)].into_iter().chain(others).collect()
-}
-
-/// Checks whether a sale has opened, even if it is paused now. The `Paused` state does not say whether
-/// the sale had opened. But opening a sale sets `updated_at`, so it counts as opened if `updated_at` is
-/// at or after `opens_at`.
-pub(super) fn has_opened(sale: &SaleBody) -> bool {
-    matches!(sale.state, SaleState::Open | SaleState::SoldOut) || sale.opens_at <= sale.updated_at
 }

@@ -60,6 +60,7 @@ mod publication;
 mod refund;
 mod return_receipt;
 mod sale;
+mod sale_only;
 mod second_factor;
 mod shop;
 mod stock;

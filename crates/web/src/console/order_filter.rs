@@ -15,8 +15,8 @@ use crate::error::{PageError, or_nothing};
 use crate::visit::Visit;
 
 /// The query parameters of the console's order list that are passed on to the API's order list.
-const PASSED_ON: [&str; 6] =
-    ["status", "parcel", "pre_order", "packed", "attention", "reservation"];
+const PASSED_ON: [&str; 7] =
+    ["status", "parcel", "to_hand_over", "pre_order", "packed", "attention", "reservation"];
 /// The query string that selects orders being packed: they have a packing slip or shipping label, but
 /// are not shipped yet.
 pub(super) const BEING_PACKED: &str = "status=paid&parcel=true&packed=true";

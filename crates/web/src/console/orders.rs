@@ -61,11 +61,7 @@ pub(super) const TO_SHIP: [Queue; 4] = [
         query: "status=paid&parcel=true&pre_order=true",
         count: |all| all.pre_orders,
     },
-    Queue {
-        name: "to_hand_over",
-        query: "status=paid&parcel=false",
-        count: |all| all.to_hand_over,
-    },
+    Queue { name: "to_hand_over", query: "to_hand_over=true", count: |all| all.to_hand_over },
 ];
 pub(super) const TO_LOOK_AT: [Queue; 2] = [
     Queue { name: "attention", query: "attention=any", count: |all| all.attention },

@@ -14,7 +14,7 @@ use super::field::IMAGES;
 use super::parts::{Grid, Head, figures, or_dash, table};
 use super::{action, audience, colours, consequence, edit, new_drop, require_staff, stock};
 use crate::error::PageError;
-use crate::format::{money, time};
+use crate::format::{is_ahead, money, price_range, time};
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
@@ -68,6 +68,8 @@ fn units(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Html {
     let all = stock::sum(product.variants.iter().map(of_variant).chain([own]));
     let in_sales = all.available.saturating_sub(stock::total(product).available);
     let options: Vec<_> = product.variants.iter().map(|variant| &variant.options).collect();
+    let (lowest, highest) = product.price_range();
+    let has_range = lowest != highest;
     let grid = Grid::new(&options, colours::option(product)).render(|at| {
         let variant = &product.variants[at];
         let numbers = of_variant(variant);
@@ -76,7 +78,10 @@ fn units(v: &Visit, product: &ProductBody, sales: &[SaleBody]) -> Html {
             @if variant.status == Availability::Discontinued { " " (badge(v, &variant.status)) }
             // Omit the sold count, because units that were sold in earlier sales are not known here.
             (stock::others(v, Numbers { sold: 0, ..numbers }))
-            @if variant.price != product.price { small { (money(v, &variant.price)) } }
+            @if has_range { small { (money(v, &variant.price)) } }
+            @if let Some(day) = variant.ships_from.as_deref().filter(|day| is_ahead(v, day)) {
+                small { (text!(v, "console-ships-from", day = v.locale.calendar_date(day))) }
+            }
             @if let Some(sku) = &variant.sku { small { code { (sku) } } }
         }
     });
@@ -122,24 +127,10 @@ pub(super) fn draft_notice(v: &Visit, product: &ProductBody) -> Html {
     }
 }
 
-/// Renders the button that sets a product's `sale_only` flag, so that it can be bought only in sales,
-/// and then returns to the current page. Renders nothing for a variant, which follows its parent
-/// product's setting.
-pub(super) fn sale_only_button(v: &Visit, product: &ProductBody) -> Html {
-    let can_change = v.may(op::update_product::OPERATION);
-    html! { @if can_change && product.parent_id.is_none() {
-        form method="post" action={ "/console/products/" (product.id) "/edit" } {
-            (form::key()) (form::hidden("next", v.path())) (form::hidden("sale_only", "true"))
-            (form::hidden("version", &format!("\"{}\"", product.version)))
-            button.quiet { (text!(v, "drop-sell-only-in-sales")) }
-        }
-    } }
-}
-
 fn facts(v: &Visit, product: &ProductBody) -> Html {
     html! {
         p.facts {
-            (status(v, product, product.sales.iter().flatten().filter_map(|it| it.stock.numbers).map(|it| it.available).sum())) span { (money(v, &product.price)) }
+            (status(v, product, product.sales.iter().flatten().filter_map(|it| it.stock.numbers).map(|it| it.available).sum())) span { (price_range(v, product.price_range())) }
             @if let Some(rate) = product.tax_basis_points { span { (text!(v, "console-tax-included", rate = v.locale.percent(rate))) } }
             @if let Some(sku) = &product.sku { code { (sku) } }
             @if !product.returnable { span { (word(v, "not_returnable")) } }
@@ -176,7 +167,7 @@ fn drops(v: &Visit, sales: &[SaleBody], is_draft: bool) -> Html {
         [
             html! { a href={ "/console/sales/" (sale.id) } { (sale.title) } },
             stock::sale_state(v, sale, is_draft || sale.draft),
-            html! { (money(v, &sale.price)) @if !sale.keeps_its_price() { br; small { (text!(v, "console-price-follows-product")) } } },
+            html! { (price_range(v, sale.price_range())) @if !sale.keeps_its_price() { br; small { (text!(v, "console-price-follows-product")) } } },
             time(v, &sale.opens_at),
             or_dash(sale.stock.numbers.map(|it| it.available)),
         ]

@@ -2,13 +2,13 @@
 //! any warnings about the sale.
 
 use firstcome_api_types::op;
-use firstcome_api_types::product::{ProductBody, ProductChange};
+use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::{SaleBody, SaleChange};
 use firstcome_api_types::words::{SaleState, SaleWarningCode};
 use firstcome_i18n::text;
 use maud::{Html, html};
 
-use super::{consequence, product};
+use super::{consequence, product, sale_only};
 use crate::error::PageError;
 use crate::page::Page;
 use crate::visit::Visit;
@@ -25,17 +25,12 @@ pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>)
         div data-live={ (format!("{shown:?}")) @for it in warnings { " " (it.code) } } {
             @if sale.draft && sale.state != SaleState::Closed { (draft_notice(v, sale, product)) }
             @else if let Some(product) = product { (product::draft_notice(v, product)) }
-            // For an unpublished sale, skip the warning that the product can also be bought outside the
-            // sale. The draft notice above already has a checkbox that restricts the product to sales.
-            @for it in warnings.iter().filter(|it| !sale.draft || it.code != SaleWarningCode::GeneralStock) {
+            @for it in warnings {
                 div.waiting data-warning=(it.code) {
-                    p { @match consequence::transfer_time(v, sale.pay_within_seconds) {
+                    p { @match consequence::transfer_time(v, Some(v.shop.time_to_pay(Some(sale)))) {
                         Some(note) if it.code == SaleWarningCode::TransferTime => (note),
                         _ => (word(v, format!("sale-warning-{}", it.code))),
                     } }
-                    @if let Some(product) = product.filter(|_| it.code == SaleWarningCode::GeneralStock) {
-                        (product::sale_only_button(v, product))
-                    }
                 }
             }
         }
@@ -44,19 +39,14 @@ pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>)
 
 /// Renders the notice that buyers do not see a sale yet, with the buttons that preview and publish it.
 fn draft_notice(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Html {
-    let is_sold_beside = product.is_some_and(|it| !it.sale_only && it.parent_id.is_none());
+    let is_sold_beside = product.is_some_and(|it| !it.sale_only);
     html! {
         form.waiting method="post" action={ "/console/sales/" (sale.id) "/publication" } {
             (form::key()) (form::hidden("next", v.path()))
             p { (text!(v, "drop-sale-draft")) }
             @if let Some(count) = sale.units_to_take.filter(|it| *it > 0) { p { (text!(v, "drop-units-to-take", count = count)) } }
             @if v.may(op::update_sale::OPERATION) {
-                @if is_sold_beside && v.may(op::update_product::OPERATION) {
-                    label.check {
-                        input type="checkbox" name="sale_only" value="true" checked;
-                        span { (text!(v, "drop-sell-only-in-sales")) small { (word(v, "hint.sale_only")) } }
-                    }
-                }
+                @if is_sold_beside { (sale_only::checkbox(v, sale.sale_only != Some(false))) }
                 div.steps {
                     a.button.quiet href={ (url::page_of(&sale.id)) "/preview" } { (text!(v, "drop-preview")) }
                     button { (text!(v, "console-product-publish")) }
@@ -66,20 +56,14 @@ fn draft_notice(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Ht
     }
 }
 
-/// Publishes a draft sale. If the form sets `sale_only`, first makes the product available only in
-/// sales, so that its general stock is never on offer alongside this sale. Submitting the form again
-/// changes nothing.
+/// Publishes a draft sale. Submitting the form again changes nothing.
 pub(super) async fn submit(v: &Visit, id: &str) -> Result<Page, PageError> {
-    let sale_only = form::flag(v, "sale_only").map_err(|why| form::invalid(v, "sale_only", why))?;
-    let (sale, sale_version) = v.get_with_etag(op::get_sale(id)).await?;
+    let choice = sale_only::entered(v).map_err(|why| form::invalid(v, "sale_only", why))?;
+    let (sale, version) = v.get_with_etag(op::get_sale(id)).await?;
     if sale.draft {
-        let (product, version) = v.get_with_etag(op::get_product(&sale.product_id)).await?;
-        if sale_only == Some(true) && !product.sale_only {
-            let change = ProductChange { sale_only, ..ProductChange::default() };
-            v.send(op::update_product(&product.id, &change).if_match(version)).await?;
-        }
-        let change = SaleChange { draft: Some(false), ..SaleChange::default() };
-        v.send(op::update_sale(id, &change).if_match(sale_version)).await?;
+        let sale_only = sale_only::prepare(v, &sale.product_id, choice).await?;
+        let change = SaleChange { draft: Some(false), sale_only, ..SaleChange::default() };
+        v.send(op::update_sale(id, &change).if_match(version)).await?;
     }
     Ok(Page::Redirect(format!("/console/sales/{id}")))
 }

@@ -2,9 +2,10 @@
 
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
-use firstcome_api_types::order::OrderBody;
+use firstcome_api_types::order::{LineBody, OrderBody};
 use firstcome_api_types::refund::NewRefund;
 use firstcome_api_types::words::OrderStatus;
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_i18n::text;
 use firstcome_input::number;
 use maud::{Html, html};
@@ -35,17 +36,6 @@ pub(super) fn button(v: &Visit, order: &OrderBody) -> Html {
         &text!(v, "console-action-refund"),
         &refund_form(v, order, &Value::Null, &conflict::seen(order)),
     )
-}
-
-/// Checks whether refunded units go back into stock by default. They do not if the order is in transit
-/// or confirmed (final). They also stay out of stock if the order is marked as delivered but nobody
-/// reported its arrival, because the parcel may be lost.
-fn restocks_by_default(order: &OrderBody) -> bool {
-    match order.status {
-        OrderStatus::Shipping | OrderStatus::Confirmed => false,
-        OrderStatus::Delivered | OrderStatus::ReturnRequested => order.arrived,
-        _ => true,
-    }
 }
 
 fn units_field(position: usize) -> String {
@@ -176,15 +166,17 @@ fn preview<'o>(
     if restock.is_none() && v.form().contains_key("restock") && units.iter().any(|it| *it > 0) {
         return Err(invalid(v, "restock", text!(v, "field-choice")));
     }
-    // By default, items that need no shipping (such as tickets) can go back into stock even when the
-    // order's shipped items do not.
-    let keeps_tickets = order.status != OrderStatus::Confirmed && !order.handed_over;
-    let mut each =
-        order.lines.iter().zip(&units).filter(|(_, units)| **units > 0).map(|(line, _)| {
-            restock.unwrap_or_else(|| {
-                restocks_by_default(order) || (keeps_tickets && line.no_shipping)
-            })
-        });
+    // By default, the units that never left the shop go back into stock.
+    let is_here = |line: &LineBody| {
+        let is_kept =
+            line.no_shipping && order.status != OrderStatus::Confirmed && !order.handed_over;
+        !line.handed_over && (order.status == OrderStatus::Paid || is_kept)
+    };
+    let is_back = !v.shop.level.has(Feature::AskedRestocks)
+        && matches!(order.status, OrderStatus::Delivered | OrderStatus::ReturnRequested)
+        && order.arrived;
+    let refunded = order.lines.iter().zip(&units).filter(|(_, units)| **units > 0);
+    let mut each = refunded.map(|(line, _)| restock.unwrap_or_else(|| is_back || is_here(line)));
     let restocks = each.next().filter(|first| each.all(|it| it == *first));
     Ok(Preview { order, amount, units, restocks })
 }

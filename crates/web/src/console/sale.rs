@@ -16,14 +16,13 @@ use maud::{Html, html};
 use serde_json::json;
 
 use super::cluster::{self};
-use super::consequence::has_opened;
 use super::parts::{Grid, Head, cell, dialog, table};
 use super::{
     access_codes, action, audience, call_off, colours, consequence, edit, export, if_allowed,
     message, order_rows, publication, stock, totals, traffic, waitlist,
 };
 use crate::error::PageError;
-use crate::format::{countdown, money, time};
+use crate::format::{countdown, money, price_range, time};
 use crate::page::Page;
 use crate::visit::Visit;
 use crate::words::{badge, word};
@@ -54,7 +53,8 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
         product = current.ok().and_then(Result::ok).or(product);
     }
     let is_draft = sale.draft || product.as_ref().is_some_and(|it| it.draft);
-    let ships_from = sale.ships_from.as_ref().or_else(|| product.as_ref()?.ships_from.as_ref());
+    let ships_from =
+        product.as_ref().map_or(sale.ships_from.as_deref(), |it| it.ships_from_in(Some(&sale)));
     let cluster = if_allowed(v, op::get_cluster().local()).await?;
     let numbers = sale.stock.numbers;
     let sold = numbers.map(|it| it.sold);
@@ -73,7 +73,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
             p.facts {
                 (stock::sale_state(v, &sale, is_draft))
                 @if sale.state == SaleState::Scheduled && !is_draft { (countdown(v, &sale.opens_at)) }
-                span { (money(v, &sale.price)) }
+                span { (price_range(v, sale.price_range())) }
                 a href={ "/console/products/" (sale.product_id) } { (word(v, "product_id")) }
                 a href={ "/console/orders?q=" (id) } { (word(v, "orders")) }
                 @if !is_draft { a href=(url::page_of(id)) { (text!(v, "console-sale-as-buyers-see-it")) } }
@@ -113,7 +113,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
 }
 
 /// Renders the dates and the limits of a sale.
-fn terms(v: &Visit, sale: &SaleBody, ships_from: Option<&String>) -> Html {
+fn terms(v: &Visit, sale: &SaleBody, ships_from: Option<&str>) -> Html {
     html! {
         p.facts.hint {
             span { (word(v, "opens_at")) ": " (time(v, &sale.opens_at)) }
@@ -121,7 +121,7 @@ fn terms(v: &Visit, sale: &SaleBody, ships_from: Option<&String>) -> Html {
             @if let Some(day) = ships_from { span { (word(v, "ships_from")) ": " (v.locale.calendar_date(day)) } }
             @if let Some(at) = &sale.called_off_at { span { (word(v, "called_off")) ": " (time(v, at)) } }
             @if !sale.keeps_its_price() && sale.state != SaleState::Closed { span { (text!(v, "console-price-follows-product")) } }
-            span { (word(v, "pay_within")) ": " (v.locale.span(sale.pay_within_seconds.unwrap_or(v.shop.pay_within_seconds))) }
+            span { (word(v, "pay_within")) ": " (v.locale.span(v.shop.time_to_pay(Some(sale)))) }
             span { (word(v, "per_customer_limit")) ": " (sale.per_customer_limit) }
             @if let Some(count) = sale.reminders.filter(|it| *it > 0) { span { (word(v, "reminders")) ": " (count) } }
             (waitlist::terms(v, sale))
@@ -154,7 +154,6 @@ async fn head<'s>(
         consequence::line_end(v, audience::waiting(&sale.stock)),
         sale.draft.then(|| text!(v, "console-call-off-units-of-draft")),
         product.and_then(|product| consequence::leftovers(v, sale, product)),
-        consequence::pre_order_leftovers(v, sale),
     ];
     // Render this element even when it is empty, because the script matches the `data-live` elements of
     // a refreshed page by position.
@@ -227,7 +226,7 @@ fn add_variant(v: &Visit, sale: &SaleBody, product: &ProductBody) -> Option<Html
     let lacks = |id: &str| sale.variants.iter().all(|it| it.product_id != id);
     let others = product.variants.iter().filter(|it| it.status != Availability::Discontinued);
     let others: Vec<_> = others.filter(|it| lacks(&it.id)).collect();
-    let is_too_late = sale.opening.is_draw() && has_opened(sale);
+    let is_too_late = sale.opening.is_draw() && sale.opened;
     if others.is_empty() || is_too_late {
         return None;
     }
@@ -273,7 +272,7 @@ fn nodes(v: &Visit, cluster: &ClusterBody) -> Html {
 fn variants(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Html {
     let can_reprice = v.may(op::update_sale::OPERATION)
         && sale.state != SaleState::Closed
-        && (sale.paused || !has_opened(sale));
+        && (sale.paused || !sale.opened);
     let options: Vec<_> = sale.variants.iter().map(|variant| &variant.options).collect();
     let grid = Grid::new(&options, product.and_then(colours::option)).render(|at| {
         let variant = &sale.variants[at];

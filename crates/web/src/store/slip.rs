@@ -11,7 +11,7 @@ use crate::picture;
 use crate::visit::Visit;
 
 /// Renders an order's packing slip: the shop's logo, the recipient, the sender and the items, without
-/// prices. Leaves out order lines that need no shipping or have no units left.
+/// prices. Items that the buyer picks up are listed apart, until they are handed over.
 pub(crate) fn render(v: &Visit, Slip { order, customer, is_copy }: &Slip) -> Html {
     // The "copy" mark is for the person who packs, so it is in the staff member's language, not the
     // buyer's.
@@ -20,6 +20,7 @@ pub(crate) fn render(v: &Visit, Slip { order, customer, is_copy }: &Slip) -> Htm
     let language = customer.language.as_deref().unwrap_or_default();
     let v = &v.in_language(Locale::among(&v.shop.languages, language));
     let lines = || order.lines.iter().filter(|it| !it.no_shipping && units_left(it) > 0);
+    let picked_up = order.lines.iter().filter(|it| it.no_shipping && !it.handed_over);
     let has_skus = lines().any(|it| it.sku.is_some());
     html! {
         article.slip lang=(v.locale.tag()) {
@@ -44,6 +45,10 @@ pub(crate) fn render(v: &Visit, Slip { order, customer, is_copy }: &Slip) -> Htm
                     td { (units_left(it)) } td { (it.full_name()) }
                     @if has_skus { td { (it.sku.as_deref().unwrap_or_default()) } }
                 } } }
+            }
+            @for it in picked_up.filter(|it| units_left(it) > 0) {
+                p { strong { (text!(v, "terms-pick-up")) } ": " (units_left(it)) " × " (it.full_name()) }
+                @if let Some(place) = &it.pickup_instructions { p.instructions { (place) } }
             }
         }
     }

@@ -135,8 +135,7 @@ fn current(
         .and_then(|it| it.country.as_deref())
         .filter(|_| !product.no_shipping);
     let fee = country.and_then(|it| v.shop.details.shipping_fee(it, &buy::times(price, quantity)));
-    let seconds =
-        sale.and_then(|sale| sale.pay_within_seconds).unwrap_or(v.shop.pay_within_seconds);
+    let seconds = v.shop.time_to_pay(sale);
     html! {
         strong.term { (text!(v, "waitlist-price-each", price = money(v, price))) }
         @if let Some(fee) = fee { span.term { (text!(v, "costs-shipping")) ": " (shipping::fee_text(v, &fee)) } }

@@ -72,7 +72,7 @@ impl TimedStock {
             let product = id(&admin.post(api, "/v1/admin/products", &key, &body)?)?;
             let body = json!({"product_id": product, "title": "timed", "units": UNITS,
                 "opens_at": after(0)?, "closes_at": closes_at, "per_customer_limit": UNITS,
-                "pay_within_seconds": DUE_SECONDS, "waitlist": true});
+                "pay_within_seconds": DUE_SECONDS, "waitlist": true, "sale_only": false});
             let sale = id(&admin.post(api, "/v1/admin/sales", &format!("{key}-sale"), &body)?)?;
             stock.products.push(product.clone());
             stock.sales.push(sale.clone());

@@ -9,8 +9,8 @@ use firstcome_domain::kernel::date::Date;
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::label::packed_at;
 use firstcome_domain::order::row::{
-    EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, LiveOrders, LiveOrdersByPool,
-    OrdersByConcern, OrdersByCustomer, OrdersByPool, OrdersByTicket,
+    EndedOrders, EndedOrdersByPool, ExchangedOrdersByPool, HandoversAfterParcel, LiveOrders,
+    LiveOrdersByPool, OrdersByConcern, OrdersByCustomer, OrdersByPool, OrdersByTicket,
 };
 use firstcome_domain::order::{Concern, Order, Status};
 use firstcome_domain::product::Product;
@@ -53,6 +53,8 @@ pub struct OrderFilter {
     pub product: Option<ProductId>,
     /// Only orders that have goods to ship (`true`), or only those that have none (`false`).
     pub has_parcel: Option<bool>,
+    /// Only orders with items that staff have yet to hand over (`true`), or only the others (`false`).
+    pub awaits_handover: Option<bool>,
     /// Only orders that are still pre-orders on the given day, so that their parcel cannot ship yet
     /// (`true`), or only the other orders (`false`).
     pub pre_order: Option<(bool, Date)>,
@@ -78,6 +80,7 @@ impl OrderFilter {
             && self.pool.is_none_or(|pool| order.lines.iter().any(|line| line.is_from(pool)))
             && self.product.is_none_or(|id| order.lines.iter().any(|line| line.is_of(id)))
             && self.has_parcel.is_none_or(|wanted| order.has_parcel_here() == wanted)
+            && self.awaits_handover.is_none_or(|wanted| order.awaits_handover() == wanted)
             && self.pre_order.is_none_or(|(wanted, day)| order.is_pre_order_on(day) == wanted)
             && self.is_packed.is_none_or(|wanted| packed_at(view, order).is_some() == wanted)
             && self.is_reservation.is_none_or(|wanted| order.is_uncommitted() == wanted)
@@ -91,7 +94,7 @@ impl OrderFilter {
 impl ReadView {
     /// Returns a page of the orders that match `filter`, ordered by creation. Scans the narrowest index
     /// that the filter allows. In order of preference, that is the index by reason for staff attention,
-    /// by customer, by stock pool, or by status, and otherwise that of all orders. A product filter uses
+    /// by customer, by stock pool, by handover or by status, and otherwise that of all orders. A product filter uses
     /// the index by stock pool, unless the product has too many pools.
     pub fn orders(
         &self,
@@ -165,6 +168,9 @@ impl ReadView {
             variants.map(|id| PoolId::Sale(*id)).chain([pool]).flat_map(of_pool).collect()
         } else if let Some(pools) = filter.product.and_then(|product| self.pools_of(product)) {
             pools.into_iter().flat_map(of_pool).collect()
+        } else if filter.awaits_handover == Some(true) {
+            let paid = IndexPrefix::of::<LiveOrders, _>(&Status::Paid);
+            vec![paid, IndexPrefix::of::<HandoversAfterParcel, _>(&())]
         } else {
             vec![match filter.status {
                 None => IndexPrefix::of::<OrdersByTicket, _>(&()),

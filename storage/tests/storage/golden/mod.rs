@@ -25,7 +25,7 @@ use firstcome_storage::{DataDir, Log, State};
 use serde::Deserialize;
 use serde::de::value::StrDeserializer;
 
-use self::values::{Values, level2, level3, level4, level5, level6, level7};
+use self::values::{Values, level2, level3, level4, level5, level6, level7, level8};
 use crate::contents::contents;
 use crate::recorded::{Home, further, golden, raised, recorded, unhex};
 use crate::shop::{LOG, STATE, entries, identity};
@@ -85,16 +85,15 @@ fn values_at_feature_level_7_encode_to_the_bytes_in_the_golden_file() {
     compare("v7/values.hex", &level7::all(Level::SEVENTH));
 }
 
-/// The first value that a later level adds or changes needs a module and a folder for that level.
 #[test]
-fn values_at_the_newest_feature_level_encode_as_at_feature_level_7() {
-    compare("v7/values.hex", &level7::all(Level::NEWEST));
+fn values_at_feature_level_8_encode_to_the_bytes_in_the_golden_file() {
+    compare("v8/values.hex", &level8::all(Level::EIGHTH));
 }
 
 /// Without a golden value, the encoding of a row type or a command could change unnoticed.
 #[test]
 fn every_table_and_every_command_has_golden_bytes() {
-    let values = level7::all(Level::NEWEST).encoded;
+    let values = level8::all(Level::NEWEST).encoded;
     for table in TABLES {
         assert!(values.iter().any(|(name, _)| name == table.name), "{}", table.name);
     }
@@ -137,6 +136,7 @@ fn every_outcome_and_every_event_has_golden_bytes() {
             level3::refusals(),
             level4::refusals(),
             level5::refusals(),
+            level8::refusals(),
         ]
         .concat(),
     );
@@ -148,6 +148,7 @@ fn every_outcome_and_every_event_has_golden_bytes() {
             level4::order_events(),
             level5::order_events(),
             level6::order_events(),
+            level8::order_events(),
         ]
         .concat(),
     );
@@ -161,7 +162,9 @@ fn every_outcome_and_every_event_has_golden_bytes() {
         ]
         .concat(),
     );
-    one_of_each(&[level3::contents(), level4::contents(), level6::contents()].concat());
+    one_of_each(
+        &[level3::contents(), level4::contents(), level6::contents(), level8::contents()].concat(),
+    );
     one_of_each(&[level6::warnings(), level7::warnings()].concat());
     one_of_each(&level7::stages());
 }

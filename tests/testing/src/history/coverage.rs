@@ -9,6 +9,9 @@ pub const fn is_issued(action: &Action) -> bool {
     match action {
         Action::ProductUpdate(_)
         | Action::StockAdjust(_)
+        | Action::SaleCreate(_)
+        | Action::SaleUpdate(_)
+        | Action::SaleAllot(_)
         | Action::SaleClose(_)
         | Action::OrderCreate(_)
         | Action::OrderCancel(_)
@@ -72,6 +75,7 @@ pub const fn is_issued(action: &Action) -> bool {
         | Action::CancellationAsk(_)
         | Action::CancellationReject(_)
         | Action::OrderDeliverAt(_)
+        | Action::OrderHandOver(_)
         | Action::OrderRedirect(_) => true,
         // It only differs from `OrderWithdraw` in how the buyer proves who they are.
         Action::WithdrawalByCode(_) => false,
@@ -95,9 +99,6 @@ pub const fn is_issued(action: &Action) -> bool {
         // `StockAdjust`, which is issued, covers that.
         Action::ProductCreate(_)
         | Action::ProductSetStatus(_)
-        | Action::SaleCreate(_)
-        | Action::SaleUpdate(_)
-        | Action::SaleAllot(_)
         | Action::SalePause(_)
         | Action::SaleResume(_)
         | Action::SettingsUpdate(_)

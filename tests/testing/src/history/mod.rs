@@ -5,6 +5,7 @@
 //! its invariants after each command. The same seed gives the same history.
 //!
 //! - `setup`: the shop, with free goods, tickets, a pre-order, variants in two sales, and waitlists
+//! - `drops`: further sales that come and go, as drafts and pre-orders, and new prices
 //! - `buyers`, `staff`, `node`: the commands of each kind of actor
 //! - `coverage`: which commands a history issues, and which it leaves out
 
@@ -15,6 +16,7 @@
 
 mod buyers;
 pub mod coverage;
+mod drops;
 mod node;
 mod setup;
 mod staff;
@@ -23,7 +25,7 @@ use firstcome_domain::command::{RequestedLine, ShipTo};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::order::{Order, Status};
 use firstcome_domain::value::{CountryCode, Sealed};
-use firstcome_domain::{Actor, Command, Millis, OrderId, Role, UserId};
+use firstcome_domain::{Actor, Command, Feature, Millis, OrderId, Role, UserId, View as _};
 use rand::rngs::StdRng;
 use rand::{RngExt as _, SeedableRng as _};
 
@@ -77,6 +79,9 @@ impl History {
     /// Chooses the next command, and may let time pass before it. The rules refuse many of these commands.
     pub fn choose(&mut self) -> Move {
         let order = self.some_order().filter(|_| self.chance(80));
+        if self.memory.level().has(Feature::StockDays) && self.chance(10) {
+            return Move { command: Command::new(ADMIN, self.change_of_drops()), order: None };
+        }
         let (actor, action) = match (&order, self.below(100)) {
             (None, ..55) => self.purchase(),
             (None, 55..70) => (ADMIN, self.change_of_shop()),

@@ -19,10 +19,10 @@ use firstcome_domain::{Feature, Outcome, ProductId, SaleId, UserId, View as _};
 use super::{ADMIN, DAY, History, MINUTE};
 use crate::{fixture, samples};
 
-const LAMP: ProductId = ProductId::new(1);
+pub(super) const LAMP: ProductId = ProductId::new(1);
 const PRE_ORDER: ProductId = ProductId::new(6);
-const HOODIE: ProductId = ProductId::new(7);
-const SIZES: [ProductId; 2] = [ProductId::new(8), ProductId::new(9)];
+pub(super) const HOODIE: ProductId = ProductId::new(7);
+pub(super) const SIZES: [ProductId; 2] = [ProductId::new(8), ProductId::new(9)];
 const LAMP_SALE: SaleId = SaleId::new(1);
 const HOODIE_SALE: SaleId = SaleId::new(2);
 /// The second sale of the hoodie. It exists only at levels with `Feature::OtherSaleUnits`.
@@ -40,7 +40,7 @@ const PRODUCTS: [(&str, i64, u16, bool); 7] = [
     ("Hoodie", 4_900, 1_900, false),
 ];
 
-fn price(amount: i64) -> Money {
+pub(super) fn price(amount: i64) -> Money {
     Money { amount, ..fixture::product(LAMP, 0).price }
 }
 
@@ -99,6 +99,8 @@ impl History {
         let has_second = level.has(Feature::OtherSaleUnits);
         let sizes =
             vec![(SIZES[0], 2), (SIZES[1], if has_second && self.chance(50) { 0 } else { 2 })];
+        let sale_only = level.has(Feature::DropDefaults).then_some(false);
+        let beside_stock = SaleCreateExtra { sale_only, ..SaleCreateExtra::default() };
         for (id, product, units, variants) in
             [(LAMP_SALE, LAMP, 2, Vec::new()), (HOODIE_SALE, HOODIE, 0, sizes)]
         {
@@ -107,6 +109,7 @@ impl History {
                 variants,
                 waitlist: true,
                 per_customer_limit: 2,
+                extra: beside_stock.clone(),
                 ..sale
             }));
         }
@@ -117,7 +120,7 @@ impl History {
                 variants,
                 price: Some(price(5_900)),
                 waitlist: true,
-                extra: SaleCreateExtra { ships_from, ..SaleCreateExtra::default() },
+                extra: SaleCreateExtra { ships_from, ..beside_stock },
                 ..fixture::sale(SECOND_SALE, HOODIE, 0)
             }));
         }
@@ -136,8 +139,13 @@ impl History {
         UserId::new(1 + self.below(CUSTOMERS.into()) as u128)
     }
 
-    /// Picks a sale's stock pool: that of the lamp, or that of one hoodie variant.
+    /// Picks a sale's stock pool: that of the lamp, of one hoodie variant, or of a later drop.
     pub(super) fn some_sale(&mut self) -> PoolId {
+        if let Some(drop) = self.last_drop().filter(|it| !it.closed)
+            && self.chance(50)
+        {
+            return PoolId::Sale(self.pick(&drop.sales_with_stock().collect::<Vec<_>>()));
+        }
         let has_second = self.memory.get::<Sale>(SECOND_SALE).is_some();
         let drop = if has_second && self.chance(20) { SECOND_SALE } else { HOODIE_SALE };
         let sizes = self.memory.get::<Sale>(drop).map(|it| it.extra.variants.clone());
@@ -249,19 +257,15 @@ impl History {
 
     fn new_shipping_day(&mut self) -> Action {
         let ahead = self.pick(&[0, 5 * DAY, 30 * DAY]);
-        Action::ProductUpdate(ProductUpdate {
-            id: PRE_ORDER,
-            if_version: self.memory.get::<Product>(PRE_ORDER).map_or(0, |it| it.row.version),
-            name: None,
-            description: None,
-            image_url: None,
-            no_shipping: None,
-            price: None,
-            waitlist: None,
-            extra: ProductChanges {
-                ships_from: Some(Some(Date::of(self.now.plus(ahead)))),
-                ..ProductChanges::default()
-            },
-        })
+        let mut update = self.no_update(PRE_ORDER);
+        update.extra.ships_from = Some(Some(Date::of(self.now.plus(ahead))));
+        Action::ProductUpdate(update)
+    }
+
+    pub(super) fn no_update(&self, id: ProductId) -> ProductUpdate {
+        fixture::no_product_update(
+            id,
+            self.memory.get::<Product>(id).map_or(0, |it| it.row.version),
+        )
     }
 }

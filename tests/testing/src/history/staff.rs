@@ -154,6 +154,10 @@ impl History {
 
     fn about_goods(&mut self, order: &Order) -> Action {
         let id = order.id;
+        if self.memory.level().has(Feature::Handovers) && order.awaits_handover() && self.chance(25)
+        {
+            return Action::OrderHandOver(OrderHandOver { id });
+        }
         let likely: &[usize] = match order.status {
             _ if self.chance(30) => &[0, 1, 2, 3, 4, 5, 6, 7, 8, 9, 10, 11],
             _ if order.payment.extra.review.is_some() => return self.about_review(order),

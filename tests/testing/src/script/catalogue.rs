@@ -1,5 +1,6 @@
 //! Commands about products, sales, stock, the settings and the feature level.
 
+use firstcome_domain::Feature;
 use firstcome_domain::command::{
     Action, Adjustment, Allotment, FeatureLevelRaise, ProductChanges, ProductCreate,
     ProductSetStatus, ProductUpdate, SaleAllot, SaleClose, SaleCreate, SaleCreateExtra, SalePause,
@@ -139,6 +140,8 @@ impl<S: Store> Script<S> {
     fn sale_create(&mut self, args: &mut ArgumentConsumer<'_>) -> Result<Action, Fail> {
         let id = self.sale(name(args)?);
         let product = args.take_key("product").unwrap_or("p");
+        // A script's sale leaves its product on sale, so that the script means the same at every level.
+        let sale_only = self.store.view().level().has(Feature::DropDefaults).then_some(false);
         Ok(Action::SaleCreate(SaleCreate {
             id,
             product: self.product(product),
@@ -157,7 +160,7 @@ impl<S: Store> Script<S> {
             waitlist: flag(args, "waitlist")? == Some(true),
             allow_past: true,
             variants: Vec::new(),
-            extra: SaleCreateExtra::default(),
+            extra: SaleCreateExtra { sale_only, ..SaleCreateExtra::default() },
             admission: if flag(args, "draw")? == Some(true) {
                 fixture::local_draw()
             } else {

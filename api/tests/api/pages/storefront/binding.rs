@@ -103,7 +103,10 @@ impl<'s> Buyer<'s> {
             }
         };
         let (offer, list) = match sale {
-            Some(terms) => (site.sale_of(product, terms).await, "/sales"),
+            Some(mut terms) => {
+                terms["sale_only"] = true.into();
+                (site.sale_of(product, terms).await, "/sales")
+            }
             None => (product.clone(), "/products"),
         };
         if start != Start::SaleWithoutAddress {

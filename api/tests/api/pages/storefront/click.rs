@@ -106,7 +106,7 @@ async fn a_price_change_during_login_must_be_confirmed_before_the_order_is_place
 async fn replaying_the_pending_purchase_cookie_creates_no_second_order_or_entry() {
     let site = shop().await;
     let product = site.product("Lamp", 9).await;
-    let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" } });
+    let draw = json!({ "opens_at": site.instant(3_600_000), "opening": { "mode": "draw" }, "sale_only": false });
     let draw = path(&site.sale_of(&product, draw).await, "/sales", "");
     let mut ann = clicked(&site, &draw, "/places").await;
     for (page, action, undo) in [

@@ -146,8 +146,5 @@ async fn the_console_suggests_five_days_to_pay_once_bank_transfer_instructions_a
     let product = runner(&site, 5, json!({})).await;
     let page = path(&site.sale_of(&product, json!({})).await, "/console/sales", "/cancellations");
     admin.open(&page).await;
-    admin.shows("Anybody can buy them there at once");
-    admin.submit(&path(&product, "/console/products", "/edit"), &[]).await;
-    assert_eq!(admin.path, page);
     admin.shows("Nobody can buy them until");
 }

@@ -72,7 +72,7 @@ async fn a_buyer_cannot_order_a_second_size_in_a_sale_limited_to_one_unit_per_cu
 async fn sizes_can_be_bought_from_general_stock_unless_the_product_is_sale_only() {
     let site = nordkick().await;
     let (parent, sizes) = runner_in_sizes(&site, json!({})).await;
-    site.sale_of(&sizes[0], json!({})).await;
+    site.sale_of(&sizes[0], json!({ "sale_only": false })).await;
     let mut browser = Browser::of_customer(&site, 1);
     browser.open(&path(&sizes[2], "/products", "")).await;
     assert_eq!(browser.path, format!("/products/{}?variant={}", id(&parent), id(&sizes[2])));

@@ -6,13 +6,14 @@ use super::row::{DrawReport, DrawTerms};
 use crate::draft::Draft;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
-use crate::sale::row::Sale;
+use crate::sale::row::{Sale, pay_within_ms};
 
 impl DrawTerms {
     /// Returns a sale's current terms: its opening time, price, limit per customer and time to pay.
     pub(super) fn of(draft: &mut Draft<'_>, sale: &Sale) -> Self {
-        let Sale { opens_at, price, per_customer_limit, pay_within_ms, .. } = *sale;
-        let pay_within_ms = pay_within_ms.unwrap_or_else(|| draft.settings().pay_within_ms);
+        let Sale { opens_at, price, per_customer_limit, .. } = *sale;
+        let shop_ms = draft.settings().pay_within_ms;
+        let pay_within_ms = pay_within_ms(Some(sale), shop_ms, draft.level());
         Self { opens_at, price, per_customer_limit, pay_within_ms }
     }
 }

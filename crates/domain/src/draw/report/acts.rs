@@ -201,11 +201,12 @@ fn mask_harmless_sale_fields(old: &Sale, new: &Sale) -> Sale {
         row,
         ..
     } = *old;
-    let SaleExtra { follows_product, called_off_at, ships_from, .. } = old.extra;
+    let SaleExtra { follows_product, called_off_at, ships_from, stock_day, .. } = old.extra;
     let mut extra = SaleExtra {
         follows_product,
         called_off_at,
         ships_from,
+        stock_day,
         earlier_openings: old.extra.earlier_openings.clone(),
         ..new.extra.clone()
     };
@@ -265,6 +266,8 @@ fn mask_harmless_product_fields(old: &Product, new: &Product) -> Product {
         is_discontinued_alone,
         cancel_until,
         has_own_images,
+        stock_ships_from,
+        is_stock_postponed,
         ..
     } = extra;
     let extra = ProductExtra {
@@ -280,6 +283,8 @@ fn mask_harmless_product_fields(old: &Product, new: &Product) -> Product {
         is_discontinued_alone,
         cancel_until,
         has_own_images,
+        stock_ships_from,
+        is_stock_postponed,
         ..new.extra.clone()
     };
     Product {

@@ -52,13 +52,21 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
         }
         Topic::Changed(OrderNotice::ReturnRejected) => return_rejected(w, order)?,
         Topic::Changed(OrderNotice::CancellationRequested) => {
-            w.say_exact_time("mail-cancellation-requested", order.extra.cancellation.as_ref()?.at);
+            let is_packed = order.extra.packed_at.is_some();
+            let key = if is_packed {
+                "mail-cancellation-requested"
+            } else {
+                "mail-cancellation-passed-on"
+            };
+            w.say_exact_time(key, order.extra.cancellation.as_ref()?.at);
             "mail-cancellation-requested-subject"
         }
         Topic::Changed(OrderNotice::CancellationRejected) => {
             let verdict = order.extra.cancellation.as_ref()?.verdict.as_ref()?;
             w.say("mail-cancellation-rejected");
-            w.say_with("mail-order-reason", "reason", verdict.reason.as_ref()?.readable()?);
+            if let Some(reason) = &verdict.reason {
+                w.say_with("mail-order-reason", "reason", reason.readable()?);
+            }
             w.say("mail-order-questions");
             "mail-cancellation-rejected-subject"
         }

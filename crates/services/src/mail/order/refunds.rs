@@ -84,7 +84,9 @@ pub(super) fn write_final(w: &mut Writer<'_>, order: &Order) {
     let back: i64 = amounts.iter().map(|(_, amount)| (*amount).max(0)).sum();
     let fee = order.extra.shipping.amount;
     if fee > 0 && back + before >= order.total {
-        w.say_amount("mail-order-refund-shipping", fee);
+        let id =
+            if before > 0 { "mail-order-refunds-shipping" } else { "mail-order-refund-shipping" };
+        w.say_amount(id, fee);
     }
 }
 

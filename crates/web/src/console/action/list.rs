@@ -196,6 +196,9 @@ pub(super) fn action(locale: Locale, path: &str) -> Option<Action> {
         ["orders", _, "deliveries", "handover"] => {
             labelled(op::deliver_order::OPERATION, text!(locale, "console-action-hand-over"))
         }
+        ["orders", _, "handovers"] => {
+            labelled(op::hand_over_order::OPERATION, text!(locale, "console-action-hand-over"))
+        }
         ["orders", _, "deliveries"] => Action {
             optional: &[Field("delivered_at", Time)],
             ..labelled(

@@ -13,10 +13,17 @@ use crate::console::field::{DISCLOSURE, Field, IMAGES, PRODUCT_DETAILS, ROLES};
 
 const STATUS: Field = Field("status", OneOf(&["available", "discontinued"]));
 pub(super) static PRODUCT: LazyLock<Vec<Field>> = LazyLock::new(|| {
-    [&[Field("name", Text), Field("price", Price), STATUS], &PRODUCT_DETAILS[..]].concat()
+    [&[Field("name", Text), Field("price", Price), PRICE_SCOPE, STATUS], &PRODUCT_DETAILS[..]]
+        .concat()
 });
-pub(super) const VARIANT: &[Field] =
-    &[Field("options", VariantOptions), Field("sku", Text), Field("price", Price), STATUS, IMAGES];
+pub(super) const VARIANT: &[Field] = &[
+    Field("options", VariantOptions),
+    Field("sku", Text),
+    Field("price", Price),
+    PRICE_SCOPE,
+    STATUS,
+    IMAGES,
+];
 pub(super) const SALE: &[Field] = &[
     Field("title", Text),
     Field("closes_at", Time),
@@ -28,6 +35,9 @@ pub(super) const SALE: &[Field] = &[
 ];
 pub(in crate::console) const PICKUP: Field = Field("pickup_instructions", Paragraphs);
 pub(super) const SHIPS_FROM: Field = Field("ships_from", Date);
+/// What a product's new price applies to. The blank choice leaves it to the API to ask if necessary.
+pub(in crate::console) const PRICE_SCOPE: Field =
+    Field("price_applies_to", Pick(&["", "product", "variants", "sales", "all"]));
 pub(super) const PRICE: Field = Field("price", Price);
 pub(super) const PAY_WITHIN: Field = Field("pay_within_seconds", Number);
 const BEFORE_OPENING: &[Field] = &[Field("opens_at", Time), PRICE, PAY_WITHIN];

@@ -102,14 +102,14 @@ fn of_sale(
     all: &[Field],
 ) -> (Vec<Field>, Option<String>) {
     if sale.state == SaleState::Closed && sale.parent_id.is_none() {
-        return (vec![SHIPS_FROM], Some(text!(v, "console-sale-closed-note")));
+        return (vec![SHIPS_FROM, list::PICKUP], Some(text!(v, "console-sale-closed-note")));
     }
-    let is_price_fixed = consequence::has_opened(sale) && !sale.paused;
+    let is_price_fixed = sale.opened && !sale.paused;
     let mut fields = all.to_vec();
     let mut note = is_price_fixed.then(|| text!(v, "console-price-pause-first"));
     if sale.parent_id.is_some() {
         fields = vec![PRICE];
-    } else if consequence::has_opened(sale) {
+    } else if sale.opened {
         fields = [SALE, &[PRICE, PAY_WITHIN], admission::TERMS].concat();
     } else if is_entered {
         fields.retain(|it| !it.0.starts_with("opening."));
@@ -144,6 +144,12 @@ impl Edit {
                 // Hide the `image_url` field if the product has pictures, because it is then derived
                 // from the first picture.
                 offered.retain(|field| field.0 != "image_url" || product.images.is_empty());
+                let has_sales = product.sales.as_ref().is_some_and(|sales| !sales.is_empty());
+                let has_own_prices = has_sales || !product.variants.is_empty();
+                offered.retain(|field| field.0 != list::PRICE_SCOPE.0 || has_own_prices);
+                if product.parent_id.is_some() && product.own_ships_from.is_some() {
+                    offered.push(SHIPS_FROM);
+                }
                 let name = full_name(&product.name, &product.options);
                 let current = json!(product);
                 subject = Subject::Product(Box::new(product));
@@ -268,9 +274,13 @@ impl Edit {
         v: &Visit,
         changes: &[(Field, Value)],
     ) -> Result<Map<String, Value>, PageError> {
-        let mut body =
+        let mut body: Map<String, Value> =
             changes.iter().map(|(field, new)| (field.0.to_owned(), new.clone())).collect();
         let mut errors = Errors::default();
+        if changes.iter().any(|it| it.0.0 == list::PRICE_SCOPE.0) {
+            // Staff may also apply the price that the product already has.
+            body.entry(PRICE.0).or_insert_with(|| self.current[PRICE.0].clone());
+        }
         admission::to_request(v, &mut body, &self.current, &mut errors);
         if let Subject::Sale { sale, is_entered: true } = &self.subject
             && let Some(opens_at) = body.get("opens_at").and_then(Value::as_str)

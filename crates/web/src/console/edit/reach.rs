@@ -6,6 +6,8 @@ use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::words::Availability;
+use firstcome_api_types::words::SaleState;
+use firstcome_domain::sale::default_pay_within_ms;
 use firstcome_i18n::text;
 use serde_json::{Map, Value};
 
@@ -39,7 +41,14 @@ impl Subject {
             Self::Product(product) => of_product(v, product, new).await,
             Self::Sale { sale, is_entered } => of_sale(v, sale, *is_entered, new).await,
             Self::Settings if new.contains_key("pay_within_seconds") => {
-                let count = audience::of_shop(v, |sale| sale.pay_within_seconds.is_none()).await?;
+                let shop_ms =
+                    new["pay_within_seconds"].as_i64().unwrap_or_default().saturating_mul(1_000);
+                let changes = |sale: &SaleBody| {
+                    let ms = default_pay_within_ms(sale.opening.is_draw(), shop_ms, v.shop.level);
+                    sale.pay_within_seconds.is_none()
+                        && ms / 1_000 != v.shop.time_to_pay(Some(sale))
+                };
+                let count = audience::of_shop(v, changes).await?;
                 Ok(consequence::line_mail(v, count).into_iter().collect())
             }
             Self::Settings | Self::Other => Ok(Vec::new()),
@@ -71,8 +80,10 @@ async fn of_sale(
     if has("ships_from") {
         let people = if_allowed(v, op::get_sale_audience(&sale.id)).await?.unwrap_or_default();
         notes.push(consequence::new_date(v, people.unshipped_orders));
+        let has_returned_units = sale.state == SaleState::Closed && sale.ships_from.is_some();
+        notes.push(has_returned_units.then(|| text!(v, "console-notice-leftovers")));
     }
-    let is_told = PLAN.into_iter().any(has) && !consequence::has_opened(sale);
+    let is_told = PLAN.into_iter().any(has) && !sale.opened;
     let holders = sale.reminders.filter(|count| is_told && *count > 0);
     notes
         .push(holders.map(|count| text!(v, "console-notice-reminders", number = number(v, count))));
@@ -95,7 +106,9 @@ async fn of_product(
     let mut line = 0;
     if has("price") {
         let sales = product.sales.iter().flatten();
-        notes.extend(sales.flat_map(|sale| consequence::of_price(v, sale, product)));
+        if new.get("price_applies_to").is_none_or(|it| it == "product") {
+            notes.extend(sales.flat_map(|sale| consequence::of_price(v, sale, product)));
+        }
         line = audience::of_price(product);
     }
     if has("sale_only") && is_offered {

@@ -93,7 +93,10 @@ impl Field {
             Kind::Question => select(with_blank(words(&["true", "false"]), "")),
             Kind::OneOf(names) => select(words(names)),
             Kind::Pick(values) => {
-                let labelled = |it: &&str| ((*it).to_owned(), word(v, format!("{name}.{it}")));
+                let labelled = |it: &&str| match *it {
+                    "" => (String::new(), "–".to_owned()),
+                    it => (it.to_owned(), word(v, format!("{name}.{it}"))),
+                };
                 select(values.iter().map(labelled).collect())
             }
             Kind::Choice(list) => select(with_blank(list(v), text)),

@@ -20,6 +20,7 @@ use tokio::sync::Semaphore;
 
 use self::mapping::Mapping;
 use self::upload::Upload;
+use super::edit::list::PRICE_SCOPE;
 use super::parts::{dialog, titled};
 use super::{refused, require_staff};
 use crate::error::PageError;
@@ -86,6 +87,7 @@ fn upload_form(v: &Visit, what: &str, same_name: &str) -> Html {
                         option value=(value) selected[value == same_name] { (label) }
                     } }
                 }
+                @if v.shop.offers_field(op::import_products::OPERATION, PRICE_SCOPE.0) { (PRICE_SCOPE.input(v, "", false)) }
                 label.check { input type="checkbox" name="publish" value="true"; (text!(v, "console-import-publish")) }
             }
             button { (text!(v, "console-import-check")) }
@@ -115,6 +117,7 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
         .into_iter()
         .find(|choice| what == "products" && upload.text("same_name") == Some(choice));
     let publish = upload.text("publish").filter(|_| what == "products");
+    let scope = upload.text(PRICE_SCOPE.0).filter(|it| what == "products" && !it.is_empty());
     let again = |content: &Html, outline: &ImportedFile, is_wrong: bool| {
         let settings = html! {
             @if what == "statements" { (statement::settings(v, &upload)) }
@@ -124,6 +127,7 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
             form method="post" action=(v.path()) enctype="multipart/form-data" {
                 @if let Some(choice) = same_name { (form::hidden("same_name", choice)) }
                 @if let Some(value) = publish { (form::hidden("publish", value)) }
+                @if let Some(value) = scope { (form::hidden(PRICE_SCOPE.0, value)) }
                 (upload.carried()) (content)
                 @if what != "statements" { (settings) }
                 // For a bank statement, collapse the column settings, because they rarely need
@@ -143,6 +147,7 @@ pub(super) async fn submit(v: &Visit, what: &str) -> Result<Page, PageError> {
         };
         let import =
             mapping.add_to(import).filter("publish", publish).filter("same_name", same_name);
+        let import = import.filter(PRICE_SCOPE.0, scope);
         v.send(import.query("dry_run", !is_confirmed)).await.map(|done| {
             let report = report::render(v, &done, upload.page());
             if done.dry_run { again(&report, &done.file, false) } else { report }

@@ -8,12 +8,12 @@ use http::Method;
 use maud::{Html, html};
 
 use super::pay_time::{PAY_SECONDS, PAY_UNIT, PAY_WITHIN};
-use super::plan::{IN_STOCK, SHIPS_FROM, defaults};
+use super::plan::{SHIPS_FROM, draw_seconds};
 use super::{grid, repeat, stocked};
 use crate::console::edit::list::PICKUP;
 use crate::console::field::Kind::{Number, Paragraphs, Price, Text, Time};
 use crate::console::field::{DISCLOSURE, Field, IMAGES};
-use crate::console::{admission, colours, consequence, pictures, stock};
+use crate::console::{admission, colours, consequence, pictures, sale_only, stock};
 use crate::form::{count_input, error, hidden, new_key};
 use crate::format::is_ahead;
 use crate::visit::Visit;
@@ -36,8 +36,7 @@ pub(super) fn empty(
         "per_customer_limit" => "1".to_owned(),
         // Enable the waitlist by default. Without one, a buyer could hold units indefinitely by
         // repeatedly canceling and reserving them again.
-        "waitlist" => "true".to_owned(),
-        "sale_only" => defaults(v, false).sale_only.to_string(),
+        "waitlist" | "sale_only" => "true".to_owned(),
         _ => grid::default_name(v, name).unwrap_or_default(),
     };
     let mut copied = last.map_or_default(repeat::copied);
@@ -164,8 +163,8 @@ impl Form<'_> {
         }
     }
 
-    /// Renders the chosen product's name and price. Adds the option to sell it only in sales, if
-    /// the form can set that flag and it is still off.
+    /// Renders the chosen product's name and price. Adds the option to sell it only in sales, if that
+    /// is still off.
     fn existing_product(&self, product: &ProductBody) -> Html {
         let v = self.v;
         html! {
@@ -174,7 +173,7 @@ impl Form<'_> {
                 a href={ "/console/products/" (product.id) } { (product.name) }
                 span { (crate::format::money(v, &product.price)) }
             }
-            @if self.has_flags() && !product.sale_only { (self.checkbox("sale_only", &word(v, "hint.sale_only"))) }
+            @if !product.sale_only { (sale_only::checkbox(v, self.is_set("sale_only"))) }
         }
     }
 
@@ -249,18 +248,15 @@ impl Form<'_> {
         }
     }
 
-    /// Renders notes on what happens if the shipping start date is left empty. If the product's last
-    /// sale is a pre-order that has not begun to ship, staff must either enter a date or confirm that
-    /// the new units are in stock, so this adds a checkbox for that.
+    /// Renders a note on what happens if the shipping start date is left empty.
     fn first_day_notes(&self) -> Html {
         let v = self.v;
         let Some(product) = self.product else { return html! {} };
         html! {
-            @if let Some(day) = repeat::awaited_day(v, product, self.last) {
-                p.waiting { (text!(v, "drop-last-is-pre-order", date = v.locale.calendar_date(day))) }
-                (self.checkbox(IN_STOCK, &text!(v, "drop-in-stock-hint")))
-            } @else if let Some(day) = product.ships_from.as_deref().filter(|day| is_ahead(v, day)) {
+            @if let Some(day) = product.ships_from_in(None).filter(|day| is_ahead(v, day)) {
                 p.hint { (text!(v, "drop-product-ships-from", date = v.locale.calendar_date(day))) }
+            } @else if let Some(day) = repeat::awaited_day(v, product, self.last) {
+                p.waiting { (text!(v, "drop-last-is-pre-order", date = v.locale.calendar_date(day))) }
             }
         }
     }
@@ -277,8 +273,7 @@ impl Form<'_> {
         };
         let folded =
             [PAY_WITHIN.0, PAY_SECONDS.0, DISCLOSURE.0, "admit_per_second", "limit_by", "access"];
-        let draw_seconds =
-            defaults(v, true).pay_within_seconds.unwrap_or(v.shop.pay_within_seconds);
+        let draw_seconds = draw_seconds(v);
         html! {
             div.fields { (admission::inputs(v, true, self.value)) }
             details open[v.method() == Method::POST || folded.iter().any(is_unusual)] {
@@ -292,7 +287,7 @@ impl Form<'_> {
                     (text!(v, "console-pay-within-default", time = v.locale.span(v.shop.pay_within_seconds)))
                     @if draw_seconds != v.shop.pay_within_seconds { " " (text!(v, "console-pay-within-draw", time = v.locale.span(draw_seconds))) }
                 }
-                @if self.product.is_none() { (self.checkbox("sale_only", &word(v, "hint.sale_only"))) }
+                @if self.product.is_none() { (sale_only::checkbox(v, self.is_set("sale_only"))) }
             }
             @if let Some(note) = consequence::transfer_time(v, None).filter(|_| (self.value)(PAY_WITHIN.0).is_empty()) { p.waiting { (note) } }
         }

@@ -8,8 +8,8 @@
 //! imagesC                 the pictures of a colour
 //! ```
 
+use firstcome_api_types::image::NewProductImage;
 use firstcome_api_types::money::MoneyBody;
-use firstcome_api_types::product::NewProductImage;
 use firstcome_api_types::variant::Options;
 use firstcome_domain::value::{OPTION_CHARS_MAX, STOCK_QUANTITY_MAX, VARIANTS_MAX};
 use firstcome_i18n::text;

@@ -18,6 +18,7 @@ use firstcome_api_types::product::{NewProduct, ProductBody, ProductChange};
 use firstcome_api_types::rfc3339;
 use firstcome_api_types::sale::{NewSaleVariant, SaleBody};
 use firstcome_api_types::time::TimeBody;
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_i18n::text;
 use http::StatusCode;
 use maud::{Html, html};
@@ -28,7 +29,7 @@ use self::pay_time::PAY_SECONDS;
 use self::plan::{Plan, Subject, Units};
 use super::field::{DISCLOSURE, Field, Kind};
 use super::parts::titled;
-use super::{admission, colours, paced, redisplay, require_staff};
+use super::{admission, colours, paced, redisplay, require_staff, sale_only};
 use crate::error::PageError;
 use crate::form::new_key;
 use crate::page::{HtmlPage, Page};
@@ -39,7 +40,7 @@ use crate::visit::Visit;
 /// Returns the fields of the "New drop" form that correspond to fields of the API request that creates a
 /// sale.
 pub(super) fn fields() -> Vec<Field> {
-    let names = "product_id title units price opens_at closes_at per_customer_limit waitlist ships_from pickup_instructions draft restock";
+    let names = "product_id title units price opens_at closes_at per_customer_limit waitlist ships_from pickup_instructions draft restock sale_only";
     let given = names.split(' ').map(|name| Field(name, Kind::Given));
     let others = [&[PAY_SECONDS, DISCLOSURE], admission::OPENING, admission::TERMS].concat();
     given.chain(others).collect()
@@ -98,7 +99,7 @@ pub(super) async fn submit(v: &Visit) -> Result<Page, PageError> {
             }
         })
     };
-    let plan = match Plan::entered(v, existing.as_ref(), last.as_ref(), &now) {
+    let plan = match Plan::entered(v, existing.as_ref(), &now) {
         Err(PageError::Refused(problem)) => return Ok(again(&problem, v.form_value("key"), None)),
         plan => plan?,
     };
@@ -150,12 +151,16 @@ fn refused_for(v: &Visit, draft: &SaleBody) -> Page {
 }
 
 /// Completes a new drop for a stored product: creates the planned variants, their pictures and the
-/// sale, then sets the product's flags. Returns the sale.
+/// sale, then publishes the product. Returns the sale.
 async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, PageError> {
-    let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
+    let product = v.send(op::get_product(product_id)).await?;
     let is_new = matches!(plan.subject, Subject::New(_));
+    // A new product hides its variants as long as it is a draft. Those of an existing one are left to the
+    // sale, so that they become public only with it.
+    let are_left_to_sale = !is_new && v.shop.level.has(Feature::Unpublished);
     let has_sale = product.sales.as_ref().is_some_and(|sales| !sales.is_empty());
     if let Units::New(cells) = &plan.units
+        && !are_left_to_sale
         && (has_sale || (is_new && !product.draft))
         && product.variants.len() < cells.len()
     {
@@ -167,30 +172,43 @@ async fn finish(v: &Visit, plan: &Plan, product_id: &str) -> Result<SaleBody, Pa
         problem.body.code = Code::IdempotencyKeyReused;
         return Err(PageError::Refused(Box::new(problem)));
     }
-    if !is_new && !has_sale && !plan.restocks && matches!(plan.units, Units::New(_)) {
-        // Set `sale_only` first: new variants are created with stock, which buyers could otherwise
-        // order at once.
-        set_flags(v, &product, version, None, plan.sale_only).await?;
-    }
-    let variants = match &plan.units {
-        Units::Plain(_) => Vec::new(),
-        Units::Stocked(variants, added) => {
-            [variants.clone(), create_variants(v, &product, added, (false, true)).await?].concat()
-        }
-        Units::New(cells) => create_variants(v, &product, cells, (is_new, plan.restocks)).await?,
+    let adds_stock = matches!(plan.units, Units::New(_)) && !plan.restocks;
+    let is_deferred = plan.is_sale_draft && !adds_stock && !are_left_to_sale;
+    let sale_only =
+        sale_only::prepare(v, product_id, plan.sale_only.filter(|_| !is_deferred)).await?;
+    let (mut variants, cells, restocks) = match &plan.units {
+        Units::Plain(_) => (Vec::new(), &[][..], false),
+        Units::Stocked(variants, added) => (variants.clone(), &added[..], true),
+        Units::New(cells) => (Vec::new(), &cells[..], plan.restocks),
     };
+    if are_left_to_sale {
+        variants.extend(cells.iter().map(|Cell { options, units, price, images }| {
+            NewSaleVariant {
+                product_id: None,
+                options: Some(options.clone()),
+                images: images.clone(),
+                units: *units,
+                price: price.clone(),
+            }
+        }));
+    } else {
+        variants.extend(create_variants(v, &product, cells, (is_new, restocks)).await?);
+    }
     colours::save(v, &plan.pictures).await?;
-    let sale = op::create_sale::OPERATION.with_fields(&[], plan.sale(product_id, variants));
+    let sale =
+        op::create_sale::OPERATION.with_fields(&[], plan.sale(product_id, variants, sale_only));
     let sale: SaleBody = post(v, sale, "").await?;
 
-    // Set the product's `draft` and `sale_only` flags only if the product is unchanged since the sale
-    // was created. If it has changed, either an earlier submission of this form already set them, or
-    // somebody made an edit that resubmitting must not undo.
+    // Publish the product only if it is unchanged since the sale was created. If it has changed, either
+    // an earlier submission of this form already published it, or somebody made an edit that resubmitting
+    // must not undo.
     let (product, version) = v.get_with_etag(op::get_product(product_id)).await?;
-    if product.revision <= sale.revision && !sale.draft {
-        match set_flags(v, &product, version, plan.draft, plan.sale_only).await {
+    if product.draft && plan.draft == Some(false) && product.revision <= sale.revision {
+        let change = ProductChange { draft: Some(false), ..ProductChange::default() };
+        let request = op::update_product(product_id, &change).if_match(version);
+        match paced::retry(|| v.send(request.clone())).await {
             Err(PageError::Refused(problem)) if problem.code == Code::VersionMismatch => {}
-            done => done?,
+            done => drop(done?),
         }
     }
     Ok(sale)
@@ -211,8 +229,12 @@ async fn create_variants(
 ) -> Result<Vec<NewSaleVariant>, PageError> {
     let mut variants = Vec::new();
     for (position, Cell { options, units, price, images }) in cells.iter().enumerate() {
-        let in_sale =
-            |product_id| NewSaleVariant { product_id, units: *units, price: price.clone() };
+        let in_sale = |id| NewSaleVariant {
+            product_id: Some(id),
+            units: *units,
+            price: price.clone(),
+            ..NewSaleVariant::default()
+        };
         // Reuse a variant that an earlier, failed submission created. The form got a new idempotency key
         // after that failure, so repeating the request would create a duplicate.
         if let Some(made) = product.variants.iter().find(|it| !is_new && it.options == *options) {
@@ -231,26 +253,6 @@ async fn create_variants(
         variants.push(in_sale(variant.id));
     }
     Ok(variants)
-}
-
-/// Updates the product, which must still have `version`: sets its draft flag if `draft` is given,
-/// and turns `sale_only` on if that is true, but never off. Sends no request if nothing would
-/// change. Retries while it is rate limited.
-async fn set_flags(
-    v: &Visit,
-    product: &ProductBody,
-    version: String,
-    draft: Option<bool>,
-    sale_only: bool,
-) -> Result<(), PageError> {
-    let draft = draft.filter(|draft| *draft != product.draft);
-    let sale_only = (sale_only && !product.sale_only).then_some(true);
-    if draft.is_none() && sale_only.is_none() {
-        return Ok(());
-    }
-    let change = ProductChange { draft, sale_only, ..ProductChange::default() };
-    let request = op::update_product(&product.id, &change).if_match(version);
-    paced::retry(|| v.send(request.clone())).await.map(drop)
 }
 
 /// Sends an API request with retries. Its idempotency key is the form's key plus `suffix`.

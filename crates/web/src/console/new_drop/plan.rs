@@ -4,10 +4,10 @@
 use firstcome_api_types::money::MoneyBody;
 use firstcome_api_types::product::{NewProduct, ProductBody};
 use firstcome_api_types::rfc3339;
-use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant, SaleBody};
+use firstcome_api_types::sale::{DisclosureBody, NewSale, NewSaleVariant};
 use firstcome_domain::Millis;
-use firstcome_domain::kernel::date::Date;
-use firstcome_domain::sale::advice::SafeDefaults;
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::sale::default_pay_within_ms;
 use firstcome_domain::settings::PAY_WITHIN_MS;
 use firstcome_domain::shop::row::TEXT_CHARS_MAX;
 use firstcome_domain::value::{
@@ -18,13 +18,12 @@ use serde_json::{Map, Value, json};
 
 use super::grid::{self, Cell};
 use super::pay_time::{PAY_SECONDS, PAY_UNIT, PAY_UNITS, PAY_WITHIN};
-use super::{repeat, stocked};
+use super::stocked;
 use crate::console::edit::list::PICKUP;
 use crate::console::field::{DISCLOSURE, Field, IMAGES, Kind};
-use crate::console::{admission, colours, decimal, local_time, pictures};
+use crate::console::{admission, colours, decimal, local_time, pictures, sale_only};
 use crate::error::PageError;
 use crate::form::{Errors, clean, count, flag};
-use crate::format::is_ahead;
 use crate::visit::Visit;
 
 /// How far in the past the sale of a new product may open: one minute.
@@ -35,9 +34,6 @@ const OPENED_AGO_MAX_MS: i64 = 86_400_000;
 const OPENS_AHEAD_MAX_MS: i64 = 5 * 366 * 86_400_000;
 
 pub(super) const SHIPS_FROM: Field = Field("ships_from", Kind::Date);
-/// The name of the checkbox with which staff confirm that the new sale's units are in stock and can ship
-/// immediately. It is shown if the product's last sale is a pre-order that has not begun to ship.
-pub(super) const IN_STOCK: &str = "in_stock";
 
 /// The units of stock that the new sale offers.
 pub(super) enum Units {
@@ -58,7 +54,6 @@ pub(super) enum Subject {
 }
 
 /// The validated "New drop" form: what to create and change for the new sale and its product.
-#[expect(clippy::struct_excessive_bools, reason = "independent choices in the form")]
 pub(super) struct Plan {
     pub(super) subject: Subject,
     pub(super) units: Units,
@@ -66,12 +61,12 @@ pub(super) struct Plan {
     pub(super) pictures: colours::Changes,
     /// Whether the product ends up as a draft; `None` leaves an existing one as it is.
     pub(super) draft: Option<bool>,
-    pub(super) sale_only: bool,
+    pub(super) sale_only: Option<bool>,
     /// Whether creating the sale also adds stock to an existing product that has too few units for it.
     pub(super) restocks: bool,
     /// Whether the sale itself is saved as a draft (unpublished). This is needed if its product is
     /// already public, because the sale then cannot be hidden by making the product a draft.
-    is_sale_draft: bool,
+    pub(super) is_sale_draft: bool,
     ships_from: Option<String>,
     pickup_instructions: Option<String>,
     title: String,
@@ -88,23 +83,22 @@ pub(super) struct Plan {
 }
 
 impl Plan {
-    /// Parses and validates the submitted drop form, for `product` or else for a new product. `last` is that
-    /// product's last sale, and `now` is the cluster's current time in RFC 3339.
+    /// Parses and validates the submitted drop form, for `product` or else for a new product. `now`
+    /// is the cluster's current time in RFC 3339.
     pub(super) fn entered(
         v: &Visit,
         product: Option<&ProductBody>,
-        last: Option<&SaleBody>,
         now: &str,
     ) -> Result<Self, PageError> {
         let mut errors = Errors::default();
-        let [sale_only, draft, waitlist] = ["sale_only", "draft", "waitlist"]
-            .map(|name| errors.check(name, flag(v, name)).flatten());
-        let sale_only = sale_only.unwrap_or(false);
+        let [draft, waitlist] =
+            ["draft", "waitlist"].map(|name| errors.check(name, flag(v, name)).flatten());
+        let sale_only = errors.check("sale_only", sale_only::entered(v)).flatten();
         let (subject, units, name) = if let Some(product) = product {
             let units = existing_units(v, product, &mut errors);
             (Subject::Existing(product.id.clone()), units, product.name.clone())
         } else {
-            let (new, units) = new_product(v, sale_only, &mut errors);
+            let (new, units) = new_product(v, &mut errors);
             let name = new.name.clone().unwrap_or_default();
             (Subject::New(Box::new(new)), units, name)
         };
@@ -125,7 +119,8 @@ impl Plan {
         });
         let admission = admission::entered(v, &mut errors);
         let pay_within_seconds = time_to_pay(v, admission.contains_key("opening"), &mut errors);
-        let ships_from = first_day(v, product, last, now, &mut errors);
+        let ships_from = errors.check(SHIPS_FROM.0, SHIPS_FROM.entered(v, None));
+        let ships_from = ships_from.and_then(|day| day.as_str().map(str::to_owned));
         let pickup_instructions = v.optional_form_value(PICKUP.0).and_then(|text| {
             errors.check(PICKUP.0, clean(v, &text.replace("\r\n", "\n"), TEXT_CHARS_MAX, true))
         });
@@ -155,7 +150,12 @@ impl Plan {
     /// Builds the JSON body that creates the sale. `variants` are
     /// ignored if the plan has a plain number of units. The body allows an opening time in the
     /// past.
-    pub(super) fn sale(&self, product_id: &str, variants: Vec<NewSaleVariant>) -> Value {
+    pub(super) fn sale(
+        &self,
+        product_id: &str,
+        variants: Vec<NewSaleVariant>,
+        sale_only: Option<bool>,
+    ) -> Value {
         let units = if let Units::Plain(units) = self.units { Some(units) } else { None };
         let mut sale = json!(NewSale {
             product_id: product_id.to_owned(),
@@ -172,6 +172,7 @@ impl Plan {
             ships_from: self.ships_from.clone(),
             pickup_instructions: self.pickup_instructions.clone(),
             draft: self.is_sale_draft,
+            sale_only,
             restock: self.restocks,
             // Allow an opening time in the past. The times were already validated, and a sale that opens
             // "now" uses the time when the form was rendered, which has passed.
@@ -188,7 +189,7 @@ impl Plan {
 /// Reads the new product and the sale's units from the submitted form. Invalid fields go to
 /// `errors`. The form must give either a grid or a single count, not both. The product is always a
 /// draft; without pictures of its own, it gets the first picture of its variants.
-fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, Units) {
+fn new_product(v: &Visit, errors: &mut Errors) -> (NewProduct, Units) {
     let name = errors.check("name", clean(v, v.form_value("name"), NAME_CHARS_MAX, false));
     let description = v.optional_form_value("description").and_then(|text| {
         let text = text.replace("\r\n", "\n");
@@ -219,7 +220,6 @@ fn new_product(v: &Visit, sale_only: bool, errors: &mut Errors) -> (NewProduct, 
         stock,
         images,
         draft: true,
-        sale_only,
         no_shipping: no_shipping.unwrap_or(false),
         ..NewProduct::default()
     };
@@ -262,32 +262,6 @@ fn own_price(v: &Visit, product: &ProductBody, errors: &mut Errors) -> Option<Mo
     (!is_implied).then_some(price)
 }
 
-/// Reads the sale's shipping start date from the form. If the product's last sale is a pre-order that
-/// has not begun to ship, the form must either give a date or confirm that the units are in stock.
-fn first_day(
-    v: &Visit,
-    product: Option<&ProductBody>,
-    last: Option<&SaleBody>,
-    now: Millis,
-    errors: &mut Errors,
-) -> Option<String> {
-    let entered = errors.check(SHIPS_FROM.0, SHIPS_FROM.entered(v, None))?;
-    let day = entered.as_str().map(str::to_owned);
-    let Some(product) = product else { return day };
-    let is_in_stock = errors.check(IN_STOCK, flag(v, IN_STOCK)).flatten() == Some(true);
-    let is_undecided =
-        day.is_none() && !is_in_stock && repeat::awaited_day(v, product, last).is_some();
-    if is_undecided || (day.is_some() && is_in_stock) {
-        errors.add(SHIPS_FROM.0, text!(v, "drop-date-or-stock"));
-    }
-    if is_in_stock && product.ships_from.as_deref().is_some_and(|day| is_ahead(v, day)) {
-        // Set the shipping date to today, or the sale would inherit its product's pre-order date.
-        let rendered_at = rfc3339::parse(v.form_value("now")).unwrap_or(now);
-        return Some(rfc3339::format_date(Date::of(rendered_at)));
-    }
-    day
-}
-
 /// Reads the sale's opening and optional closing time from the form, recording invalid ones in
 /// `errors`. An entered opening may be at most `ago_max_ms` in the past and `OPENS_AHEAD_MAX_MS`
 /// ahead. Without one, the opening is when the form was rendered, however long ago. The closing
@@ -317,17 +291,20 @@ fn window(
     (opens_at, closes_at)
 }
 
-/// Returns the recommended time to pay and `sale_only` flag for a new sale, with or without a draw.
-pub(super) fn defaults(v: &Visit, is_draw: bool) -> SafeDefaults {
-    SafeDefaults::of(is_draw, v.shop.pay_within_seconds)
+/// Returns the time to pay in a draw that has none of its own, in seconds.
+pub(super) fn draw_seconds(v: &Visit) -> i64 {
+    let shop_ms = v.shop.pay_within_seconds * 1_000;
+    default_pay_within_ms(true, shop_ms, Feature::DropDefaults.level()) / 1_000
 }
 
-/// Reads the time to pay from the form, in seconds. If it is blank, a draw gets its default and
-/// other sales get `None`, which means the shop's setting. Invalid input is recorded in `errors`.
+/// Reads the time to pay from the form, in seconds. Returns `None` if it is blank, except that a draw
+/// must be given its default until the upgrade to feature level 8 is finalized. Invalid input is recorded
+/// in `errors`.
 fn time_to_pay(v: &Visit, is_draw: bool, errors: &mut Errors) -> Option<i64> {
     let Some(typed) = v.optional_form_value(PAY_WITHIN.0) else {
         let seconds = errors.check(PAY_SECONDS.0, PAY_SECONDS.entered(v, None))?.as_i64();
-        return seconds.or_else(|| defaults(v, is_draw).pay_within_seconds);
+        let lacks_default = is_draw && !v.shop.level.has(Feature::DropDefaults);
+        return seconds.or_else(|| lacks_default.then(|| draw_seconds(v)));
     };
     let unit = errors.check(PAY_UNIT.0, PAY_UNIT.entered(v, None))?;
     let seconds = PAY_UNITS.into_iter().find(|it| unit == it.0).map_or(60, |it| it.1);

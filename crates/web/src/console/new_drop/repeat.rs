@@ -63,6 +63,8 @@ pub(super) fn copied(last: &SaleBody) -> BTreeMap<String, String> {
         parent_id: _,
         called_off_at: _,
         draft: _,
+        sale_only: _,
+        opened: _,
         paused: _,
         state: _,
         stock: _,

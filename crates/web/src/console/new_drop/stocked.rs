@@ -225,16 +225,18 @@ pub(super) fn entered(
                 form::count(v, &typed, 0..=STOCK_QUANTITY_MAX),
             );
             variants.push(NewSaleVariant {
-                product_id: variant.id.clone(),
+                product_id: Some(variant.id.clone()),
                 units: units.unwrap_or_default(),
                 price: entered_price(v, product, &price_field(&variant.id), errors),
+                ..NewSaleVariant::default()
             });
         }
     }
     let added = added(v, product, errors);
     let is_in_sale = |options: &Options| {
         product.variants.iter().any(|it| {
-            it.options == *options && variants.iter().any(|named| named.product_id == it.id)
+            it.options == *options
+                && variants.iter().any(|named| named.product_id.as_ref() == Some(&it.id))
         })
     };
     if added.iter().any(|cell| is_in_sale(&cell.options)) {

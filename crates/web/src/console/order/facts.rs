@@ -28,6 +28,7 @@ fn good(v: &Visit, order: &OrderBody, line: &LineBody) -> Html {
                 (money(v, &line.unit_price))
                 @if let Some(sku) = &line.sku { " · " code { (sku) } }
                 @if line.no_shipping { " · " (word(v, "no_shipping")) }
+                @if line.handed_over { " · " strong { (text!(v, "console-line-handed-over")) } }
                 @if !line.returnable { " · " (word(v, "not_returnable")) }
                 @if let Some(day) = &line.ships_from { " · " (text!(v, "console-ships-from", day = v.locale.calendar_date(day))) }
                 @if line.refunded_quantity > 0 { " · " (text!(v, "console-order-refunded-units", count = line.refunded_quantity, total = line.quantity)) }

@@ -18,9 +18,10 @@ use crate::visit::Visit;
 
 /// The actions in the order page's menu, in display order. All other actions have their buttons next to
 /// the details that they concern.
-const STEPS: [OrderAction; 16] = [
+const STEPS: [OrderAction; 17] = [
     OrderAction::Ship,
     OrderAction::Deliver,
+    OrderAction::HandOver,
     OrderAction::CorrectShipment,
     OrderAction::ReceiveReturn,
     OrderAction::RejectReturn,
@@ -69,6 +70,7 @@ const fn next_steps(order: &OrderBody) -> &'static [OrderAction] {
         OrderStatus::Paid => &[OrderAction::Deliver, OrderAction::Ship],
         OrderStatus::Shipping => &[OrderAction::Deliver],
         OrderStatus::ReturnRequested => &[OrderAction::ReceiveReturn],
+        OrderStatus::Delivered | OrderStatus::Confirmed => &[OrderAction::HandOver],
         OrderStatus::Expired => &[OrderAction::Reinstate],
         _ => &[],
     }
@@ -91,6 +93,7 @@ fn button(
         OrderAction::Settle => "settlements",
         OrderAction::Deliver if order.status == OrderStatus::Paid => "deliveries/handover",
         OrderAction::Deliver => "deliveries",
+        OrderAction::HandOver => "handovers",
         OrderAction::Ship if has_parcel(order) => "shipments",
         OrderAction::CorrectShipment if was_shipped => "shipments/correction",
         OrderAction::Extend => "extensions",

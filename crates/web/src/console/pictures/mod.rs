@@ -15,7 +15,7 @@ mod library;
 mod upload;
 
 use firstcome_api_types::image;
-use firstcome_api_types::product::NewProductImage;
+use firstcome_api_types::image::NewProductImage;
 use firstcome_domain::ImageId;
 use firstcome_domain::value::{ALT_CHARS_MAX, IMAGES_MAX};
 use firstcome_i18n::text;

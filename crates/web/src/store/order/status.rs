@@ -170,7 +170,8 @@ fn cancellation_request(v: &Visit, order: &OrderBody) -> Html {
         return html! {};
     };
     html! { @match &request.decision {
-        None => p.waiting { (text!(v, "order-cancellation-requested")) },
+        None if order.packed_at.is_some() => p.waiting { (text!(v, "order-cancellation-requested")) },
+        None => p.waiting { (text!(v, "order-cancellation-passed-on")) },
         Some(it) => p.refused { @match &it.reason {
             Some(reason) => { (text!(v, "order-cancellation-rejected")) " " q { (reason) } },
             None => (text!(v, "order-cancellation-too-late")),

@@ -56,9 +56,7 @@ impl Step {
 
     fn is_offered(self, order: &OrderBody) -> bool {
         order.allows(&match self {
-            // For an order that is being packed, the storefront only asks staff to cancel it, although
-            // the API would let a client cancel it directly.
-            Self::Cancel if order.packed_at.is_some() => OrderAction::RequestCancellation,
+            Self::Cancel if asks_staff(order) => OrderAction::RequestCancellation,
             Self::Cancel => OrderAction::Cancel,
             Self::Receive => OrderAction::Confirm,
             Self::Return => OrderAction::Return,
@@ -89,7 +87,7 @@ impl Step {
     fn label(self, v: &Visit, order: &OrderBody) -> String {
         match self {
             Self::Cancel if order.reservation => text!(v, "order-cancel-reservation"),
-            Self::Cancel if order.packed_at.is_some() => text!(v, "order-request-cancellation"),
+            Self::Cancel if asks_staff(order) => text!(v, "order-request-cancellation"),
             Self::Cancel => text!(v, "order-cancel-order"),
             Self::Receive if has_parcel(order) => text!(v, "order-i-have-received-it"),
             Self::Receive => text!(v, "order-complete"),
@@ -105,6 +103,11 @@ impl Step {
             }
         }
     }
+}
+
+/// Returns whether the buyer can only ask staff to cancel the order.
+fn asks_staff(order: &OrderBody) -> bool {
+    order.packed_at.is_some() || order.allows(&OrderAction::RequestCancellation)
 }
 
 /// Renders why the buyer cannot cancel a paid order, if its terms are the reason: a remaining item needs no
@@ -194,16 +197,16 @@ pub(in crate::store) async fn ask(v: &Visit, id: &str, step: Step) -> Result<Pag
     if !step.needs_confirmation(&order) {
         return Ok(Page::Redirect(url::order(id)));
     }
-    let is_request = step == Step::Cancel && order.packed_at.is_some();
+    let is_request = step == Step::Cancel && asks_staff(&order);
     Ok(if is_request { request_question(v, &order) } else { question(v, &order, step, None) })
 }
 
-/// Renders the page that asks a buyer whether to request the cancellation of an order that is being packed.
+/// Renders the page that asks a buyer whether to request the cancellation of an order.
 fn request_question(v: &Visit, order: &OrderBody) -> Page {
     let title = text!(v, "confirm-cancel-title", id = order.name());
     let content = html! {
         (hidden("confirmed", "true"))
-        p { (text!(v, "confirm-cancel-packed")) }
+        p { @if order.packed_at.is_some() { (text!(v, "confirm-cancel-packed")) } @else { (text!(v, "confirm-cancel-by-shop")) } }
         button.big { (Step::Cancel.label(v, order)) }
     };
     let body = html! {

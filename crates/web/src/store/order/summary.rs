@@ -73,10 +73,14 @@ pub(in crate::store) fn table(v: &Visit, order: &OrderBody) -> Html {
 
 /// Renders the pick-up instructions for an order's items, until the items have been handed over.
 pub(in crate::store) fn pick_up(v: &Visit, order: &OrderBody) -> Html {
-    let is_awaited =
-        is_unshipped(order) || order.status == OrderStatus::Shipping || order.status_assumed;
+    let has_parcel_left = matches!(
+        order.status,
+        OrderStatus::Shipping | OrderStatus::Delivered | OrderStatus::Confirmed
+    ) && !order.handed_over;
+    let is_awaited = is_unshipped(order) || has_parcel_left || order.status_assumed;
     let mut places = Vec::new();
-    for line in order.lines.iter().filter(|it| is_awaited && units_left(it) > 0) {
+    for line in order.lines.iter().filter(|it| is_awaited && !it.handed_over && units_left(it) > 0)
+    {
         if let Some(place) = &line.pickup_instructions
             && !places.contains(&place)
         {

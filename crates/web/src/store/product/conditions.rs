@@ -25,8 +25,7 @@ pub(super) fn section(
     offer: &Offer<'_>,
     buyer: Option<&Buyer>,
 ) -> Html {
-    let seconds = offer.sale.and_then(|sale| sale.pay_within_seconds);
-    let seconds = seconds.unwrap_or(v.shop.pay_within_seconds);
+    let seconds = v.shop.time_to_pay(offer.sale);
     let codes = v.shop.details.shipping.iter().flat_map(|rule| &rule.countries);
     let names: Vec<_> = codes.map(|code| v.locale.country(code)).collect();
     let is_limited = !v.shop.serves(REST_OF_WORLD);

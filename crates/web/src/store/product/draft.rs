@@ -6,13 +6,14 @@
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
-use firstcome_api_types::words::Availability;
+use firstcome_api_types::words::{Availability, SaleState};
 use firstcome_i18n::text;
 use maud::html;
 
 use super::{product_page, sale_page};
 use crate::error::PageError;
 use crate::form::{hidden, key};
+use crate::format::ms_until;
 use crate::page::{HtmlPage, Page};
 use crate::visit::Visit;
 use crate::{assets, url};
@@ -27,8 +28,24 @@ pub(in crate::store) async fn sale(v: &Visit, id: &str) -> Result<Page, PageErro
     if !product.draft && !sale.draft {
         return Ok(Page::Redirect(url::page_of(id)));
     }
+    if ms_until(v, &sale.opens_at) <= 0 {
+        open(&mut sale);
+    }
     disclose(&mut sale);
     Ok(as_preview(v, &product, id, sale_page(v, &sale, &product, None).await?))
+}
+
+/// Gives a sale the states that it will have when it opens. A draft stays `scheduled` after its opening time.
+fn open(sale: &mut SaleBody) {
+    let variants = sale.variants.iter_mut().map(|it| (&mut it.state, &it.stock, it.units_to_take));
+    for (state, stock, to_take) in
+        variants.chain([(&mut sale.state, &sale.stock, sale.units_to_take)])
+    {
+        if *state == SaleState::Scheduled {
+            let units = stock.numbers.unwrap_or_default().available + to_take.unwrap_or(0);
+            *state = if units > 0 { SaleState::Open } else { SaleState::SoldOut };
+        }
+    }
 }
 
 /// Renders the staff preview of a draft product.

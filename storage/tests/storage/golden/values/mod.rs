@@ -8,6 +8,7 @@ pub(super) mod level4;
 pub(super) mod level5;
 pub(super) mod level6;
 pub(super) mod level7;
+pub(super) mod level8;
 
 use std::sync::Arc;
 
