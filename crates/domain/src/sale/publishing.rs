@@ -123,7 +123,7 @@ pub(crate) fn stop_older_drafts(draft: &mut Draft<'_>) {
             let Some(sale) = draft.get::<Sale>(*id).filter(|it| !it.closed) else { continue };
             let mut sale = Sale { opened: false, due_at: None, ..Arc::unwrap_or_clone(sale) };
             sale.extra.is_unpublished = true;
-            draft.put(sale);
+            draft.put_unstamped(sale);
             if draft.get::<Draw>(*id).is_some_and(|it| it.root.is_some()) {
                 draft.put(Draw::new(*id));
                 draft.delete::<DrawReport>(*id);
