@@ -35,6 +35,7 @@ impl Source {
 impl Shop {
     /// Asserts that the responses have everything that the old release returned.
     pub(super) fn shows_what_it_did(&self, source: Source) {
+        let has_stopped_drafts = self.level() >= 8;
         for (who, token) in [("staff_saw", &self.admin), ("customer_saw", &self.customer)] {
             for (path, recorded) in self.facts[who].as_object().expect("responses by path") {
                 let mut old = recorded.clone();
@@ -42,6 +43,9 @@ impl Shop {
                     allow_for_exact_packing(&mut old);
                 }
                 allow_for_retired_warnings(&mut old);
+                if has_stopped_drafts {
+                    allow_for_stopped_drafts(&mut old);
+                }
                 if let Source::Backup(revision) = source {
                     if self.needs_last_order(path) {
                         continue;
@@ -192,6 +196,22 @@ fn allow_for_retired_warnings(response: &mut Value) {
         if let Some(warnings) = object.get_mut("warnings").and_then(Value::as_array_mut) {
             warnings.retain(|warning| retired.iter().all(|code| warning["code"] != *code));
         }
+    });
+}
+
+/// From level 8 on, a draft has not begun, even if its opening time has passed.
+fn allow_for_stopped_drafts(response: &mut Value) {
+    edit_objects(response, &|object| {
+        if object.get("draft") != Some(&json!(true)) {
+            return;
+        }
+        let stop = |part: &mut Map<String, Value>| {
+            if let Some(state) = part.get_mut("state").filter(|it| **it == "open") {
+                *state = json!("scheduled");
+            }
+        };
+        stop(object);
+        object.values_mut().for_each(|part| edit_objects(part, &stop));
     });
 }
 
