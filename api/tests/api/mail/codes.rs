@@ -71,7 +71,8 @@ async fn repeated_code_requests_queue_no_extra_mail_and_do_not_reveal_whether_an
     }
     relay.stalls.send_replace(false);
     let [code] = &codes(&site, &relay, ANN).await[..] else { panic!("one code") };
-    assert_eq!(relay.accepted.lock().len(), 4);
+    // In a slow run, the admin is also told that codes are late.
+    assert_eq!(relay.subjects.lock().iter().filter(|it| !it.1.starts_with("Alarm")).count(), 4);
     assert_eq!(enter(&site, ANN, code).await, 200);
     next_code(&site, &relay, ANN).await;
 }
