@@ -8,7 +8,6 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 use time::OffsetDateTime;
-use time::format_description::well_known::Rfc3339;
 
 use crate::install::{from_npm, from_pypi};
 use crate::support::http::{Request, Response};
@@ -117,9 +116,11 @@ impl Shop<'_> {
         let sale = id("/v1/admin/sales", sale);
         // This draw uses local randomness, so it needs no beacon and runs in a few seconds.
         let soon = OffsetDateTime::now_utc() + time::Duration::seconds(5);
+        let (hour, minute, second) = soon.to_hms();
+        let opens_at = format!("{}T{hour:02}:{minute:02}:{second:02}Z", soon.date());
         let draw = json!({
             "product_id": product, "title": "Draw", "units": 1, "opening": { "mode": "draw" },
-            "opens_at": soon.format(&Rfc3339).expect("a time"), "sale_only": false,
+            "opens_at": opens_at, "sale_only": false,
         });
         let draw = draw.to_string();
         let ask = Request::post("/v1/admin/sales", &draw).by(&self.token);
