@@ -150,10 +150,12 @@ fn money(amount: u64) -> Value {
     json!({"amount": amount, "currency": "KRW"})
 }
 
-/// Staff creates a product.
+/// Staff creates a product. It is sold only in sales already, so its first sale keeps its version.
 pub fn product(staff: &str, key: &str, new: NewProduct) -> Invocation {
     let NewProduct { units, price } = new;
-    let body = json!({"name": key, "price": money(price), "stock": units, "no_shipping": true});
+    let body = json!({
+        "name": key, "price": money(price), "stock": units, "no_shipping": true, "sale_only": true,
+    });
     Invocation {
         f: "product",
         pool: None,
