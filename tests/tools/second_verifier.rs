@@ -113,7 +113,7 @@ fn intervene(shop: &DrawShop, sale: &str, receipts: &[Value]) -> Value {
     };
     shop.json(&format!("order cancel {} --staff", order(0)));
     order(1);
-    shop.json("clock advance 1h");
+    shop.json("clock advance 13h");
     shop.json(&format!("sale update {sale} --pay-within 20m"));
     let last = order(2);
     shop.json(&format!("sale pause {sale}"));
