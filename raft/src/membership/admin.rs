@@ -187,8 +187,10 @@ async fn change(
                 let unchanged = core.membership().log_id() == seen.log_id();
                 Err(if unchanged { PeerError::NotLeader } else { PeerError::Unknown })
             }
+            // Another change came first. This answer makes the caller ask again, for the new membership.
+            ClientWriteError::PreconditionFailed(_) => Err(PeerError::NotLeader),
             ClientWriteError::LogEntryDiscarded(_) => Err(PeerError::Unknown),
-            other => Err(rejected(other.to_string())),
+            other @ ClientWriteError::ChangeMembershipError(_) => Err(rejected(other.to_string())),
         },
         Err(openraft::errors::RaftError::Fatal(_)) => Err(PeerError::Unknown),
     }
