@@ -30,6 +30,7 @@ use crate::person::limit::{Buyer, used_by_mailbox};
 use crate::restore::{RestorePoint, Restored, ShopMode, StaleData};
 use crate::rule::{Rule, Touch};
 use crate::sale::row::Sale;
+use crate::stock::day;
 use crate::stock::row::PoolId;
 use crate::user::row::{Account, User, UserExtra};
 use crate::user::rules as users;
@@ -85,8 +86,11 @@ impl Rule for OrderReenter {
         supply::require_available(draft, wanted.iter().map(supply_of), Waitlist::Ignored)?;
 
         let placement = create::prepare(draft, customer, command, &wanted, address, terms)?;
-        let placement = Placement { is_reentry: true, ..placement };
-        for line in &wanted {
+        let mut placement = Placement { is_reentry: true, ..placement };
+        for (line, placed) in wanted.iter().zip(&mut placement.lines) {
+            let is_general = matches!(supply_of(line).source(), PoolId::Product(_));
+            let sale = line.sale.as_deref();
+            day::promise(&mut placed.extra, &line.product, sale, is_general, draft.now());
             supply_of(line).allot(draft, command.id);
         }
         if let Some(LostAccount { data_key, account, mailbox }) = self.account.as_deref() {
