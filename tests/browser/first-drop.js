@@ -24,11 +24,11 @@ async function ownerStartsThreeNodes(world) {
   const { relay, stripe, steps } = world;
   const port = await freePorts(6);
   world.nodes = [0, 1, 2].map((n) => ({ url: `http://127.0.0.1:${port + n}` }));
-  fs.writeFileSync(`${place.cwd}/stripe.key`, "sk_test_1", { mode: 0o600 });
+  fs.writeFileSync(`${place.cwd}/stripe.key`, "sk_live_1", { mode: 0o600 });
   const flags = [
     `--dir shop --nodes 3 --name Nordkick --url ${world.nodes[0].url} --port ${port} --peer-port ${port + 3} --backup-dir backups`,
     `--smtp-host 127.0.0.1 --smtp-port ${relay.port} --smtp-tls none --mail-from shop@nordkick.example`,
-    `--provider stripe --provider-secret-file stripe.key --provider-client-key pk_test_1 --set payments.stripe.url=${stripe.url}`,
+    `--provider stripe --provider-secret-file stripe.key --provider-client-key pk_live_1 --set payments.stripe.url=${stripe.url}`,
     // A busy machine should not cause elections of its own.
     "--set raft.election_min=1500ms --set raft.election_max=2500ms",
   ];

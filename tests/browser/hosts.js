@@ -63,7 +63,7 @@ async function ownerConnects(world) {
   await submit(page, "/setup", { name: "Ida Berg", email: ADMIN, phone: PHONE, password: PASSWORD });
   await hosts[1].run(`firstcome connection set smtp --host ${OUTSIDE} --port ${await expose(relay.port)} --tls implicit --from shop@shop.example`);
   const url = `https://${OUTSIDE}:${await expose(new URL(stripe.url).port)}`;
-  await hosts[2].run(`firstcome connection set stripe --client-key pk_test_1 --secret-file - --api-url ${url}`, "sk_test_1\n");
+  await hosts[2].run(`firstcome connection set stripe --client-key pk_live_1 --secret-file - --api-url ${url}`, "sk_live_1\n");
   await until("the admin is told", () => relay.mails.some((mail) => mail.includes("The connection stripe")));
   for (const host of hosts) await host.run(`firstcome login --email ${ADMIN} --password-file -`, PASSWORD);
   for (const name of ["connections", "cluster", "checklist"]) {
@@ -74,6 +74,7 @@ async function ownerConnects(world) {
 }
 
 async function newSale([host]) {
+  await host.run("firstcome shop set --tax 0");
   const product = await host.read("firstcome product create -q --name Lamp --price 25EUR --stock 5 --no-shipping");
   return `/sales/${await host.read(`firstcome sale create -q --product ${product} --title Lamp --units 5 --opens-at now`)}`;
 }
@@ -191,7 +192,7 @@ async function firstHostIsWiped(world) {
   first.name = "n4";
   await serving(world);
   await until("the admin is told", () => world.relay.mails.some((mail) => mail.includes("A host has joined")));
-  for (const host of world.hosts) assert.doesNotMatch(await host.run("journalctl"), /fcj_|sk_test|PRIVATE KEY/);
+  for (const host of world.hosts) assert.doesNotMatch(await host.run("journalctl"), /fcj_|sk_live|PRIVATE KEY/);
 }
 
 async function damagedHostRepairsItself(world) {

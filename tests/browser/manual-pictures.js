@@ -55,9 +55,6 @@ async function setUpTheShop({ staff, pictures }) {
   await take(staff, "shipping", ".tabs", "#shipping");
   await follow(staff, "Payment");
   await take(staff, "profile", ".tabs", "#transfers");
-  await press(staff, "Give buyers 5 days to pay…");
-  await press(staff, "Save");
-  await staff.waitForURL("/console/settings");
   await staff.goto("/console/checklist");
   await take(staff, "checklist", "h1", ".checklist > :nth-child(5)");
   await staff.goto("/console/connections");

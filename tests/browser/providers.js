@@ -17,7 +17,7 @@ const SCRIPT = `
   window.Stripe = (key) => ({
     elements: ({ clientSecret }) => ({ clientSecret, create: () => ({ mount() {}, on: (event, handle) => (window[event] = handle) }) }),
     confirmPayment: ({ elements, confirmParams }) => new Promise(() =>
-      key === "pk_test_1" && elements.clientSecret === "pi_1_secret" && location.assign(confirmParams.return_url)),
+      ["pk_test_1", "pk_live_1"].includes(key) && elements.clientSecret === "pi_1_secret" && location.assign(confirmParams.return_url)),
   });`;
 
 const standIn = (page) =>

@@ -121,10 +121,7 @@ async function staffSetTheShopUp({ cluster, staff: page }) {
   await submit(page, "/delivery", { country: "DE", delivery_time: "2 to 4 days", countries0: "DE, US", fee0: "4.90 EUR" });
   await follow(page, "Payment");
   await submit(page, "/payment", { currency: "EUR", payment_instructions: `Nordfaden GmbH\nIBAN ${IBAN}` });
-  await until("the proposal is shown", async () => (await (await page.reload()).text()).includes("Give buyers 5 days"));
-  await press(page, "Give buyers 5 days to pay…");
-  await press(page, "Save");
-  await page.waitForURL("/console/settings");
+  await sees(page, "Saved");
 }
 
 async function staffPublishTheFirstDrop(world) {

@@ -150,7 +150,7 @@ async function ownerConnects(world) {
   await doctorNeedsNoLogin(world);
   await hosts[0].run(`firstcome connection set smtp --host ${OUTSIDE} --port ${await expose(relay.port)} --tls implicit --from shop@shop.example`);
   const stripeUrl = `https://${OUTSIDE}:${await expose(new URL(stripe.url).port)}`;
-  await hosts[1].run(`firstcome connection set stripe --client-key pk_test_1 --secret-file - --api-url ${stripeUrl}`, "sk_test_1\n");
+  await hosts[1].run(`firstcome connection set stripe --client-key pk_live_1 --secret-file - --api-url ${stripeUrl}`, "sk_live_1\n");
   await until("the bucket is created", () => bucket.request("", "-X PUT -w %{http_code}"));
   world.bucketUrl = `https://${OUTSIDE}:${await expose(bucket.port)}/shop/eu`;
   await hosts[2].run(`firstcome connection set backup --bucket-url ${world.bucketUrl} --key-id id --secret-file -`, "secret\n");
@@ -170,6 +170,7 @@ async function rollingRestartSendsNoMail(world) {
 }
 
 async function newSale(host, title) {
+  await host.run("firstcome shop set --tax 0");
   const product = await host.read(`firstcome product create -q --name ${title} --price 25EUR --stock 9 --no-shipping`);
   return { product, id: await host.read(`firstcome sale create -q --product ${product} --title ${title} --units 5 --opens-at now`) };
 }

@@ -108,7 +108,6 @@ async function theOtherPages({ buyer, staff, gig }) {
   await sees(buyer, "Kim Min-ji");
   await staff.goto(`/console/sales/${gig.id}`);
   await staff.click("main .menu summary");
-  await sees(staff, "have only");
   await record(staff, "sale-door-list");
   const [file] = await Promise.all([staff.waitForEvent("download"), staff.getByText("Door list").click()]);
   assert.match(require("node:fs").readFileSync(await file.path(), "utf8"), /Kim Min-ji,kim@example.com/);

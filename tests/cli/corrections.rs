@@ -173,6 +173,7 @@ fn recording_a_bank_transfer_for_a_replaced_order_prints_how_to_move_it_to_the_n
     let transfer = |order: &str| format!("order transfer {order} --amount 10.00");
     assert!(!shop.exits(0, &transfer(&old)).contains("reverse-transfer"));
     shop.exits(0, &format!("order reverse-transfer {old} --number 1"));
+    shop.exits(0, &format!("order cancel {old} --staff"));
     let new = shop.field(&format!("order reinstate {old}"), "id");
 
     let printed = shop.exits(0, &transfer(&old));
@@ -240,6 +241,4 @@ fn publishing_a_sale_stops_other_sales_of_its_product_unless_staff_choose_otherw
     assert_eq!(is_sale_only(), false);
     shop.exits(0, &format!("sale update {draft} --draft false --sale-only true"));
     assert_eq!(is_sale_only(), true);
-    let printed = shop.exits(0, "shop set payment_instructions=IBAN");
-    assert!(printed.contains("settings set pay_within_seconds=432000"), "{printed}");
 }

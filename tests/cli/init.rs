@@ -66,10 +66,7 @@ fn a_node_set_up_by_init_logs_a_setup_link_at_every_start_until_it_has_an_admin(
     let dump = eventually(here, &format!("debug dump {url}"));
     assert!(dump.contains("node.production = true") && !dump.contains(&second), "{dump}");
     let doctor = stdout(&run(here, &["doctor", "--url", &base]));
-    assert!(
-        doctor.contains("to do: payments, mail, backups, shop, tax, shipping, seller,"),
-        "{doctor}"
-    );
+    assert!(doctor.contains("to do: payments, mail, backups, shop, seller,"), "{doctor}");
     let test = run(here, &["mail", "test", "--to", "ann@example.com", "--url", &base]);
     assert!(code(&test) == 1 && stdout(&test).starts_with("not sent: "), "{test:?}");
 
@@ -210,7 +207,7 @@ fn init_overwrites_no_file_and_leaves_nothing_behind_when_it_fails() {
         ("--dir a/b --url shop.example --hosts a.test,b.test,c.test", 64, "--proxy-address"),
         ("--dir a/b --smtp-host 127.0.0.1", 64, "--mail-from"),
         ("--dir a/100%", 64, "choose a path without"),
-        ("--dir a/b --set payments.sandbox=true", 78, "not fit for production"),
+        ("--dir a/b --set tls.insecure=true", 78, "not fit for production"),
         ("--dir a/b --set mail.form=x", 78, "did you mean"),
         (&format!("--dir a/b {stripe} missing"), 64, "cannot read missing"),
         (&format!("--dir a/b {stripe} Caddyfile"), 78, "secret key alone"),

@@ -88,6 +88,7 @@ impl Shop {
         fs::write(here.join("password"), PASSWORD).expect("a file");
         ok(here, &host.line(&format!("admin create {ANN} --name Ann --phone 01012345678"), true));
         ok(here, &host.line(&format!("login {ANN}"), false));
+        ok(here, &host.line("shop set --tax 0", false));
         let create = "product create --quiet --name Lamp --price 25EUR --stock 5 --no-shipping";
         let product = ok(here, &host.line(create, false)).trim().to_owned();
         ok(here, &host.line("backup save shop.backup", false));

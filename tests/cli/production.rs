@@ -213,8 +213,12 @@ fn a_production_node_raises_an_alarm_if_its_data_was_written_with_the_test_clock
         eventually(here, &format!("health --url {url}"));
         node
     };
-    let write =
-        || ok(here, &format!("product create --name Lamp --price 1KRW --stock 1 --url {url}"));
+    let write = || {
+        ok(
+            here,
+            &format!("product create --name Lamp --price 0KRW --no-shipping --stock 1 --url {url}"),
+        )
+    };
     let now = || Request::get("/v1/time").send(&address).expect("the time").text("now").to_owned();
     let doctor = || stdout(&ask(here, &format!("doctor --url {url}")));
     let metrics = || Request::get("/metrics").text_from(&address).expect("metrics");

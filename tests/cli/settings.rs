@@ -383,13 +383,12 @@ fn production_refuses_each_dev_setting() {
     let others_read = std::os::unix::fs::PermissionsExt::from_mode(0o644);
     std::fs::set_permissions(here.path().join("open.key"), others_read).expect("its mode");
     let file_mail = ["--set=mail.smtp.host=", "--set=mail.transport=file"];
-    let each: [(&[&str], Option<&str>, &str); 9] = [
+    let each: [(&[&str], Option<&str>, &str); 8] = [
         (&[], None, "firstcome keys init FILE"),
         (&[], Some("open.key"), "chmod 600"),
         (&file_mail, key, "mail.transport"),
         (&["--listen=0.0.0.0:0"], key, "node.listen.api: 0.0.0.0:0"),
         (&["--set=tls.insecure=true"], key, "tls.insecure"),
-        (&["--set=payments.sandbox=true"], key, "payments.sandbox"),
         (&["--test-clock"], key, "--test-clock"),
         (&["--bench-routes"], key, "--bench-routes"),
         (&["--clock-offset-ms=5"], key, "--clock-offset-ms"),

@@ -136,6 +136,7 @@ found() {
   await prints '^usr_|an admin already' staff admin create "${admin[@]}" --name Ann \
     --phone 010-1234-5678 --key-file "$ROOT/h1/master.key" --quiet >/dev/null
   log_in
+  staff shop set --tax 0 >/dev/null
   PRODUCT=$(staff product create --name Lamp --price 15000KRW --stock 100 --no-shipping --quiet)
   SALE=$(staff sale create --product "$PRODUCT" --title Spring --units 50 --quiet)
   ORDER=$(buy amy)

@@ -42,7 +42,7 @@ drop = post("sales", product_id=shirt, title="Drop", opens_at="2020-01-01T00:00:
 
 orders, refunds, stock = followed = mirror()
 assert {(old, "canceled", 2490, 0), (new["id"], "shipping", 2490, 2500)} <= set(orders), orders
-assert sorted(it[2] for it in refunds) == [10, 500, 500], refunds
+assert sorted(it[2] for it in refunds) == [10, 490, 500], refunds
 assert (desk, 4, 0, 1, 0) in stock, stock
 assert (drop["variants"][0]["sale_id"], 3, 0, 0, 0) in stock and drop["id"] not in [it[0] for it in stock], stock
 # A position that the shop refuses makes it load the state, which must be the same.

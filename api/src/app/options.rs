@@ -124,6 +124,13 @@ impl ApiOptions {
     }
 }
 
+impl ApiOptions {
+    /// Returns whether the shop takes real money. Test orders then count for nothing.
+    pub(crate) fn is_live(&self) -> bool {
+        self.production || self.payments.has_live_keys()
+    }
+}
+
 impl Default for ApiOptions {
     fn default() -> Self {
         Self {

@@ -2,7 +2,6 @@
 //! tracking data.
 
 use std::collections::{BTreeMap, BTreeSet};
-use std::sync::Arc;
 
 use firstcome_api_types::import::ImportedLine;
 use firstcome_domain::command::OrderShip;
@@ -13,6 +12,8 @@ use firstcome_domain::order_archive::ArchivedOrder;
 use firstcome_domain::value::CARRIER_CHARS_MAX;
 use firstcome_domain::{Action, View as _};
 use firstcome_input::{blank, code, tracking};
+use firstcome_secrets::buyer_text::opened;
+use firstcome_secrets::keys::Keys;
 use firstcome_storage::query::ReadView;
 
 use super::references::{Reference, References};
@@ -90,6 +91,7 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
     let (table, file, fields) = sheet::read(&call, LAYOUTS).await?;
     let is_dry_run = step::is_dry_run(&call)?;
     let today = today(&call)?;
+    let keys = call.app.keys.clone();
     let checked = step::check(&call, move |rows| {
         let mut report = Report::new(file);
         // Report the values of columns that the import ignores. A dry run reports all of these columns.
@@ -99,7 +101,8 @@ pub(crate) async fn import(call: Call) -> Result<ApiResponse, Problem> {
         unread.filter(|it| is_dry_run || it.values.len() > 1).for_each(|it| report.note_values(it));
         let references =
             References::new(rows, table.lines.iter().map(|line| line.cell("order_id")));
-        let mut check = Check { rows, references, today, fields, report, seen: BTreeMap::new() };
+        let mut check =
+            Check { rows, keys: &keys, references, today, fields, report, seen: BTreeMap::new() };
         // A courier's file may include other senders' parcels. Skip them only if at least one line
         // refers to an order of this shop. If no line does, the wrong column may have been taken for the
         // order number.
@@ -135,6 +138,7 @@ fn label_of(line: &Line) -> (&str, &str) {
 
 struct Check<'r> {
     rows: &'r ReadView,
+    keys: &'r Keys,
     references: References<'r>,
     today: Date,
     fields: Fields,
@@ -159,7 +163,7 @@ impl Check<'_> {
         // Accept the order's stored tracking number without validating it, because our own export
         // contains it. Also accept it without leading zeros, which a spreadsheet drops when it saves
         // that export.
-        let stored = order.as_ref().and_then(|order| order.tracking_no.clone());
+        let stored = order.as_ref().and_then(|order| order.tracking_no.as_ref()?.to_plain());
         let tracking_no = stored
             .filter(|it| it == written || it.trim_start_matches('0') == written)
             .or_else(|| {
@@ -177,7 +181,7 @@ impl Check<'_> {
             self.fields.optional_text(format!("{at}/carrier"), carrier, CARRIER_CHARS_MAX, false);
         let order = order?;
         let tracking_no = tracking_no?;
-        let ship = OrderShip { id: order.id, tracking_no: Some(tracking_no), carrier };
+        let ship = OrderShip { id: order.id, tracking_no: Some(tracking_no.into()), carrier };
         // An order export has one row per item, so the same order may appear more than once.
         if let Some((first, sent)) = self.seen.get(&order.id) {
             let what =
@@ -215,7 +219,7 @@ impl Check<'_> {
 
     /// Returns the order that a cell refers to, or an error code and message if it does not identify
     /// exactly one.
-    fn order_named(&self, cell: &str) -> Result<Arc<Order>, (&'static str, String)> {
+    fn order_named(&self, cell: &str) -> Result<Order, (&'static str, String)> {
         let is_number = code::id(cell).parse::<OrderNumber>().is_ok();
         let (code, why) = if is_number {
             ("not_found", NO_SUCH_ORDER)
@@ -234,9 +238,12 @@ impl Check<'_> {
             }
             Reference::Foreign => return Err((code, why.to_owned())),
         };
-        self.rows.get::<Order>(id).ok_or_else(|| match self.rows.get::<ArchivedOrder>(id) {
-            Some(_) => ("archived", "the order is archived".to_owned()),
-            None => ("not_found", NO_SUCH_ORDER.to_owned()),
+        let order = self.rows.get::<Order>(id);
+        order.map(|it| opened(self.rows, self.keys, &it).into_owned()).ok_or_else(|| {
+            match self.rows.get::<ArchivedOrder>(id) {
+                Some(_) => ("archived", "the order is archived".to_owned()),
+                None => ("not_found", NO_SUCH_ORDER.to_owned()),
+            }
         })
     }
 }
@@ -260,7 +267,7 @@ fn shipment(line: usize, order: &Order, ship: OrderShip) -> Option<Shipment> {
     ];
     let changed: Vec<_> = replaced.into_iter().flatten().map(Into::into).collect();
     let action = if changed.is_empty() { SHIP } else { CORRECT }.into();
-    let name = ship.tracking_no.clone().unwrap_or_default();
+    let name = ship.tracking_no.as_ref()?.to_plain()?;
     // The idempotency key includes the order's version, so that changing back to an earlier tracking
     // number is not seen as a retry.
     let key = key_of(&[

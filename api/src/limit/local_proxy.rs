@@ -143,7 +143,7 @@ impl LocalProxies {
         if self.silent.iter().any(|seen| seen.load(Ordering::Relaxed)) {
             Some(format!(
                 "{BARE}, then restart the node. Until then, local programs that look like it share \
-                 those limits, and get no stock from /metrics."
+                 those limits, and are refused /metrics."
             ))
         } else if self.has_bare(now) {
             Some(format!("{BARE}. A local program that speaks HTTP/1.0 counts as such a proxy."))

@@ -514,8 +514,8 @@ mod tests {
                 named.filter(|name| json.get(name).is_none()).map(|name| format!("{code}: {name}")),
             );
         }
-        // These are fields of the request, not of the problem document.
-        assert_eq!(missing, ["price_changed: expected_total", "amount_differs: accept_difference"]);
+        // This is a field of the request, not of the problem document.
+        assert_eq!(missing, ["amount_differs: accept_difference"]);
     }
 
     #[test]
@@ -540,6 +540,8 @@ mod tests {
             "connection_failed",
             "other_account",
             "payments_open",
+            "tax_not_chosen",
+            "shipping_not_chosen",
             "cursor_expired",
             "body_too_large",
             "uri_too_long",

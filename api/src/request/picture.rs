@@ -1,7 +1,7 @@
 //! Recognises a picture by its bytes.
 //!
 //! Nothing is decoded. The structure of the file is followed to its end marker, so that a truncated
-//! file is refused. Data after the marker is kept, because phones store videos and depth maps there.
+//! file is refused.
 
 use firstcome_domain::ImageId;
 use firstcome_domain::command::ImageAdd;
@@ -15,6 +15,7 @@ use crate::problem::{Code, Problem};
 /// and a small file can declare billions of pixels.
 const PIXELS_MAX: u64 = 100_000_000;
 
+pub(crate) const DAMAGED: &str = "The picture is cut off or damaged.";
 const PNG_SIGNATURE: &[u8] = b"\x89PNG\r\n\x1a\n";
 
 /// Inspects an uploaded picture, and builds the command that registers it with its format, size and
@@ -36,7 +37,7 @@ pub(crate) fn recognise(file: &[u8]) -> Result<ImageAdd, Problem> {
     let size = is_whole.and_then(|()| imagesize::blob_size(file).ok());
     let Some((width, height)) = size.and_then(|size| count(size.width).zip(count(size.height)))
     else {
-        return Err(refused("The picture is cut off or damaged."));
+        return Err(refused(DAMAGED));
     };
     if u64::from(width) * u64::from(height) > PIXELS_MAX {
         let detail = "A picture may have at most 100 megapixels.";

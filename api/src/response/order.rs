@@ -6,6 +6,7 @@ use firstcome_api_types::rfc3339;
 use firstcome_domain::label;
 use firstcome_domain::order::Order;
 use firstcome_domain::order::actions::{self, Reader};
+use firstcome_domain::payment::transfer;
 use firstcome_domain::shop::pick_up;
 use firstcome_domain::{Actor, Millis, Revision, Stamp, View as _};
 use firstcome_storage::query::ReadView;
@@ -20,8 +21,14 @@ pub(crate) fn add_details(view: &ReadView, order: &Order, body: &mut OrderBody) 
         shown.pickup_instructions = pick_up::of_line(view, order, line);
     }
     body.packed_at = label::packed_at(view, order).map(rfc3339::format);
-    body.transfer_possible =
-        order.may_get_transfer(view.shop().profile.payment_instructions.is_some());
+    let takes_transfers = view.shop().profile.payment_instructions.is_some();
+    body.transfer_possible = order.may_get_transfer(takes_transfers);
+    let may_choose = order.awaits_commitment() && !order.extra.is_transfer_asked;
+    if takes_transfers && may_choose && !order.extra.excludes_transfer && !order.is_external() {
+        let deadline = transfer::deadline(view, &order.lines, order.ticket.now);
+        let is_later = deadline > order.pay_by.max(order.extra.full_pay_by);
+        body.transfer_pay_by = deadline.filter(|_| is_later).map(rfc3339::format);
+    }
 }
 
 /// Fills in what `actor` may do with the order at the time `now`.

@@ -36,9 +36,21 @@ struct Chunks {
     /// The cached keys, oldest first.
     order: VecDeque<Key>,
     bytes: usize,
+    /// The length without metadata of each uploaded picture that was served.
+    lengths: HashMap<ImageId, u32>,
 }
 
 impl PictureCache {
+    /// Returns a picture's length without metadata, and calls `measure` only the first time.
+    pub(crate) fn length(&self, id: ImageId, measure: impl FnOnce() -> u32) -> u32 {
+        let known = self.0.lock().lengths.get(&id).copied();
+        known.unwrap_or_else(|| {
+            let length = measure();
+            self.0.lock().lengths.insert(id, length);
+            length
+        })
+    }
+
     /// Returns the bytes of a chunk from `offset` on, and calls `read` if the chunk is not cached. If the cache
     /// is full and every chunk in it is being sent, returns a copy of at most 16 KiB instead, so that a slow
     /// client holds little memory. The caller then asks again for the rest.
@@ -65,7 +77,7 @@ impl PictureCache {
     /// instead. A full cache evicts its oldest chunks that are not being sent. If all are being sent,
     /// caches nothing and returns the chunk with `false`.
     fn keep(&self, key: Key, chunk: Arc<[u8]>) -> (Arc<[u8]>, bool) {
-        let Chunks { by_key, order, bytes } = &mut *self.0.lock();
+        let Chunks { by_key, order, bytes, .. } = &mut *self.0.lock();
         if let Some(known) = by_key.get(&key) {
             return (Arc::clone(known), true);
         }

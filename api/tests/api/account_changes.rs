@@ -139,7 +139,7 @@ impl Account {
                 let body = json!({ "email": MOVED, "code": code(site, MOVED, 1).await });
                 self.post_as_owner("/v1/me/email-changes/confirm", body).await
             }
-            "The owner changes the second factor" => {
+            "The owner adds a second factor" => {
                 set_up(site, access(&self.own_session)).await;
                 return;
             }
@@ -237,13 +237,16 @@ async fn an_api_key_owner_is_mailed_about_the_key_on_creation_and_after_a_passwo
     let id = signed_up(&site, ANN).await["id"].take();
     manage(&site, &site.admin(), &id, &json!({ "role": "admin" })).await.is(200);
     create_key(&site, &logged_in(&site, ANN).await).await;
+    let keys = site.get("/v1/admin/api-keys").token(&site.admin()).send().await.is(200);
     let names_key = |mail: &&String| mail.contains(&format!("To: {ANN}")) && mail.contains("till");
     crate::mail::none_waits(&site).await;
     assert_eq!(site.mails().iter().filter(names_key).count(), 1);
 
     let link = ask_by_mail(&site, "/v1/auth/password-resets", |it| it.starts_with("rst_")).await;
     let reset = async |password: &str| {
-        let body = json!({ "reset_token": link, "new_password": password });
+        let body = json!({
+            "reset_token": link, "new_password": password, "keep_api_keys": [keys["data"][0]["id"]],
+        });
         post(&site, "/v1/auth/password-resets/confirm", &body).send().await
     };
     let refused = reset("Ann@example.com").await.is_problem(422, "validation_failed");

@@ -90,11 +90,9 @@ async fn the_setup_checklist_lists_each_missing_setting_until_it_is_configured()
     let payments = Arc::new(Providers::new(&PaymentOptions::default()).unwrap());
     let site = Site::start_with(ApiOptions { payments, ..ApiOptions::default() }).await;
     accounts::admin(&site).await;
-    let on_nodes = ["payments: provider sandbox", "mail: relay", "backups: schedule"];
+    let on_nodes = ["payments: provider", "mail: relay", "backups: schedule"];
     let in_rows = [
         "shop: url time_zone",
-        "tax: tax_basis_points",
-        "shipping: shipping",
         "seller: legal_name address email phone registration",
         "legal_pages: terms privacy returns",
         "second_factor: second_factor",
@@ -111,11 +109,11 @@ async fn the_setup_checklist_lists_each_missing_setting_until_it_is_configured()
     change(&site, "/v1/shop", "/v1/admin/shop", profile).await;
     let settings = "/v1/admin/settings";
     change(&site, settings, settings, json!({ "ship_after_seconds": 60 })).await;
-    let left = ["seller: registration", "timers: ship_after_seconds", in_rows[5], in_rows[6]];
+    let left = ["seller: registration", "timers: ship_after_seconds", in_rows[3], in_rows[4]];
     assert_eq!(missing(&site).await, [&on_nodes[..], &left].concat());
     let transfer = json!({ "payment_instructions": "IBAN DE02 1203 0000 0000 2020 51" });
     change(&site, "/v1/shop", "/v1/admin/shop", transfer).await;
-    assert_eq!(missing(&site).await[0], "payments: sandbox transfer_time");
+    assert_eq!(missing(&site).await[0], "mail: relay");
     let by_customer = site.get("/v1/admin/checklist").token(&site.customer(1));
     by_customer.send().await.is_problem(403, "permission_denied");
 }

@@ -240,6 +240,7 @@ async fn sandbox_orders_are_left_out_of_exports_and_totals_in_production() {
         let site = Site::start_with(ApiOptions { production, ..ApiOptions::default() }).await;
         let root = admin(&site).await;
         let root = access(&root);
+        crate::production::choose_tax_and_shipping(&site, root).await;
         let create = async |list: &str, body: Value| {
             site.post(&format!("/v1/admin/{list}")).token(root).json(&body).send().await.is(201)
         };

@@ -31,8 +31,9 @@ async fn each_incoming_transfer_and_each_refund_is_reported_with_its_amount_in_t
     for amount in [10_000, 9_000] {
         shop.act(ORDERS, &order, "/transfers", json!({ "amount": amount })).await.is(201);
     }
-    for _ in 0..2 {
-        shop.act(ORDERS, &order, "/refunds", json!({ "amount": 500, "reason": "dent" }))
+    // The first refund is that of the surplus, which was already owed.
+    for amount in [1_000, 500, 500] {
+        shop.act(ORDERS, &order, "/refunds", json!({ "amount": amount, "reason": "dent" }))
             .await
             .is(201);
     }

@@ -304,13 +304,30 @@ async fn keys_of_the_same_account_do_not_count_as_a_new_account() {
 }
 
 #[tokio::test]
-async fn a_move_to_a_new_account_warns_about_open_payments_and_the_old_webhook_secret() {
+async fn a_move_to_a_new_account_stops_new_payments_and_waits_for_the_open_ones() {
     let shop = connected().await;
-    shop.paid("stripe").await;
-    shop.authorized("stripe").await;
+    let open = shop.authorized("stripe").await;
     let other = Provider::stripe().await;
     let change = json!({ "api_url": other.url, "new_account": true });
+    let refused = set(&shop.site, "stripe", &change).await.is_problem(409, "payments_open");
+    assert_eq!(refused["payments"], 1);
+    let mut next = shop.buyer().await;
+    assert_eq!(next.choose("stripe").await.status, 422);
+
+    assert_eq!(open.confirm().await.is(200)["status"], "paid");
+    shop.idle().await;
+    set(&shop.site, "stripe", &change).await.is(200);
+    shop.buyer().await.choose("stripe").await.is(201);
+}
+
+#[tokio::test]
+async fn a_forced_move_gives_the_open_payments_a_review_and_warns_of_the_old_webhook_secret() {
+    let shop = connected().await;
+    let open = shop.authorized("stripe").await;
+    let other = Provider::stripe().await;
+    let change = json!({ "api_url": other.url, "new_account": true, "force": true });
     let warnings = set(&shop.site, "stripe", &change).await.is(200)["warnings"].to_string();
-    assert!(warnings.contains("still open at the old account: 1."), "{warnings}");
+    let payment = shop.staff_get(&format!("/v1/admin/payments/{}", open.payment_id())).await;
+    assert_eq!(payment["review"], "account_moved");
     assert!(warnings.contains("secret is still that of the old account"), "{warnings}");
 }

@@ -23,7 +23,7 @@ const NOT_ABOUT_A_BUYER: &str = "create_api_key create_first_admin check_key_cop
     adjust_product_stock reconcile create_sale update_sale revoke_access_codes allot_units call_off_sale \
     send_sale_message retry_sale_refunds adjust_sale_stock reset_second_factor update_shop update_settings \
     create_webhook update_webhook prove_node set_up check_setup_token set_connection add_member move_member \
-    add_name reopen_shop";
+    add_name reopen_shop finalize_upgrade";
 
 /// The fields that get no marker, as `field` or `operation/field`, and why.
 const EXCLUDED: &[(&str, &str)] = &[
@@ -34,18 +34,17 @@ const EXCLUDED: &[(&str, &str)] = &[
     ),
     (
         "order_ids run_order_batch/id search_orders/before exchange_units/from exchange_units/to create_payment/provider \
-         withdraw_with_code/order create_order_for/number language country issuer",
+         keep_api_keys withdraw_with_code/order create_order_for/number language country issuer",
         "These name something of the shop, and other text is refused.",
     ),
     (
-        "ship_order/tracking_no ship_order/carrier resolve_payment/provider_ref confirm_payment/payment_key \
+        "ship_order/carrier resolve_payment/provider_ref confirm_payment/payment_key \
          confirm_payment/provider_order_id receive_webhook/payment_id",
-        "The books keep the references of carriers and providers, as the manual says.",
+        "The books keep the names of carriers and the references of providers, as the manual says.",
     ),
     (
-        "reveal_order/reason reveal_orders/reason reveal_user/reason look_up_payment/reason \
-         retry_refund/reason resolve_payment/reason review_payment/reason",
-        "The audit log keeps why staff acted, under the shop's key. Its hash chain cannot be changed.",
+        "retry_refund/reason review_payment/reason",
+        "These need a payment that is in trouble, and are sealed like the reason of a lookup.",
     ),
     ("create_order_for/email", "Only a restored shop takes it, and seals it as a sign-up does."),
     ("external_subject", "`issuers.rs` checks that an erasure deletes the id at another issuer."),
@@ -125,6 +124,7 @@ impl<'s> Writer<'s> {
                 *field = match pointer.rsplit('/').next().unwrap() {
                     "email" => EMAIL.into(),
                     "phone" => format!("010{PHONE_MARKER}").into(),
+                    "tracking_no" => format!("JJD{PHONE_MARKER}").into(),
                     _ => MARKER.into(),
                 };
             }
@@ -264,6 +264,10 @@ async fn write_orders(writer: &Writer<'_>, own: &str) {
     writer.send("request_cancellation", own, &order, json!({})).await;
     staff("reject_cancellation", &order, json!({})).await;
     staff("ship_order", &order, json!({})).await;
+    staff("reveal_order", &order, json!({})).await;
+    staff("reveal_orders", none, json!({ "order_ids": [order["id"]] })).await;
+    staff("reveal_user", &json!({ "id": order["customer_id"] }), json!({})).await;
+    staff("look_up_payment", &order["payment"], json!({})).await;
     staff("redirect_order", &order, json!({})).await;
     staff("deliver_order", &order, json!({})).await;
     staff("refund_order", &order, json!({ "amount": 100 })).await;
@@ -300,18 +304,20 @@ async fn erasing_a_buyer_removes_all_free_text_about_them_from_every_api_respons
     let own = shop.site.customer(id.get());
     write_places(&writer, &own).await;
     write_orders(&writer, &own).await;
-    assert_eq!(writer.not_sent(), [""; 0], "send these here, or list them with a reason");
 
     // An erasure waits until the orders have ended, and the money is back.
     advance(&shop.site, 20 * DAY).await;
     for payment in shop.get("/v1/admin/payments").await["data"].as_array().unwrap() {
         if payment["owed"]["amount"].as_i64().is_some_and(|owed| owed > 0) {
-            let body = json!({ "outcome": "refunded", "reason": "Sent back by transfer." });
+            let body = json!({ "outcome": "refunded" });
             writer.send("resolve_payment", &shop.site.admin(), payment, body).await;
         }
     }
+    assert_eq!(writer.not_sent(), [""; 0], "send these here, or list them with a reason");
     let readable = writer.routes_with_marker().await;
-    for route in ["/v1/admin/orders", "/v1/admin/exports/orders"] {
+    for route in
+        ["/v1/admin/orders", "/v1/admin/exports/orders", "/v1/admin/events", "/v1/admin/audit-log"]
+    {
         assert!(readable.contains(route), "{route} is not among {readable:?}");
     }
     shop.idle().await;

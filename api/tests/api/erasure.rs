@@ -98,7 +98,7 @@ async fn erasure_waits_for_a_partial_refund_and_keeps_the_accounting_records() {
     assert_eq!(erase(&shop, &buyer).await.status, 204);
     // Erasure removes only the texts that staff wrote, because they may contain the buyer's name.
     let after = (shop.staff_get(&at("")).await, buyer.details().await);
-    for field in ["status", "lines", "total", "tracking_no"] {
+    for field in ["status", "lines", "total"] {
         assert_eq!(after.0[field], books.0[field], "{field}");
     }
     for field in ["status", "amount", "received", "refunded"] {

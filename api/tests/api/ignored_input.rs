@@ -55,7 +55,7 @@ async fn null_in_a_patch_either_clears_the_field_or_is_refused_but_is_never_igno
     let sale = site.sale_of(&product, more).await;
     let home = json!({ "recipient": "Kim", "phone": "01012345678", "line1": "1 Sejong-daero", "label": "home", "postcode": "04524", "region": "Seoul", "city": "Seoul", "line2": "B1" });
     let address = create("/v1/me/addresses", &customer, home).await;
-    let timers = json!({ "refund_limit": 1, "external_transfer_seconds": 60, "ship_after_seconds": 60, "return_after_seconds": 60, "order_retention_seconds": 86_400, "ledger_retention_seconds": 86_400 });
+    let timers = json!({ "refund_limit": 1, "transfer_within_seconds": 60, "ship_after_seconds": 60, "return_after_seconds": 60, "order_retention_seconds": 86_400, "ledger_retention_seconds": 86_400 });
     let patch = async |read: &str, write: &str, token: &str, body: Value| {
         let seen = site.get(read).token(token).send().await;
         let ask =

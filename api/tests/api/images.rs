@@ -24,7 +24,7 @@ pub(crate) fn png(seed: u8, bytes: usize) -> Vec<u8> {
 }
 
 /// A 3 by 2 JPEG whose first segment contains a thumbnail's end-of-image marker.
-const JPEG: &[u8] = b"\xff\xd8\xff\xe1\0\x04\xff\xd9\xff\xc0\0\x0b\x08\0\x02\0\x03\x01\x01\x11\0\
+const JPEG: &[u8] = b"\xff\xd8\xff\xdb\0\x04\xff\xd9\xff\xc0\0\x0b\x08\0\x02\0\x03\x01\x01\x11\0\
                       \xff\xda\0\x08\x01\x01\0\0\x3f\0\x7f\xff\xd9";
 const WEBP: &[u8] = b"RIFF\x12\0\0\0WEBPVP8L\x05\0\0\0\x2f\x02\x40\0\0\0";
 
@@ -196,9 +196,9 @@ async fn a_pictures_thumbnail_is_served_on_request_until_the_picture_is_deleted(
 }
 
 #[tokio::test]
-async fn location_metadata_is_stripped_from_uploads_and_flagged_on_older_pictures() {
+async fn no_picture_is_served_with_its_metadata_even_if_it_was_stored_with_it() {
     let site = Site::start().await;
-    let photo = include_bytes!("../../../jepsen/fuzz/corpus/picture_location/exif-big-endian.jpg");
+    let photo = include_bytes!("../../../jepsen/fuzz/corpus/picture_metadata/exif-big-endian.jpg");
     let id = ImageId::new(7);
     let bytes = u32::try_from(photo.len()).unwrap();
     let chunk = ImageChunk { image: id, number: 0, bytes: ChunkBytes(photo.into()) };
@@ -209,11 +209,9 @@ async fn location_metadata_is_stripped_from_uploads_and_flagged_on_older_picture
     }
     let image = upload(&site, photo).send().await.is(201);
     let served = site.get(image["url"].as_str().unwrap()).send().await.body;
-    assert!(served != photo && site.get(&format!("/v1/images/{id}")).send().await.body == photo);
+    assert!(served != photo && site.get(&format!("/v1/images/{id}")).send().await.body == served);
     assert_eq!(upload(&site, &served).send().await.is(201), image);
-    let marks: Vec<_> =
-        listed(&site, IMAGES).await.iter().map(|it| it["has_location"].clone()).collect();
-    assert_eq!(marks, [false, true]);
+    assert!(served.len() < photo.len());
 }
 
 #[tokio::test]

@@ -43,6 +43,7 @@ mod other_shop;
 mod pages;
 mod pasted_input;
 mod payments;
+mod production;
 mod protocol;
 mod quorum;
 mod reconciliation;

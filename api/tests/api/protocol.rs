@@ -130,7 +130,9 @@ async fn metrics_show_the_stock_of_sales_to_operators_only() {
         String::from_utf8(metrics.body).unwrap().contains(&series)
     };
     assert!(shows(site.get("/metrics")).await);
-    assert!(!shows(site.get("/metrics").header("x-forwarded-for", "192.0.2.1")).await);
+    for (name, value) in [("x-forwarded-for", "192.0.2.1"), ("forwarded", "for=192.0.2.1")] {
+        site.get("/metrics").header(name, value).send().await.is_problem(404, "not_found");
+    }
 }
 
 #[tokio::test]

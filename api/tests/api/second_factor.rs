@@ -89,17 +89,18 @@ async fn a_login_with_a_second_factor_requires_the_password_and_an_unused_one_ti
 }
 
 #[tokio::test]
-async fn a_mandatory_second_factor_blocks_new_staff_sessions_until_it_is_set_up() {
+async fn a_mandatory_second_factor_blocks_all_staff_sessions_until_it_is_set_up() {
     let site = Site::start().await;
     let earlier = admin(&site).await;
     let settings = patch(&site, "settings", &json!({ "require_second_factor": true })).await;
     assert_eq!(settings["require_second_factor"], true);
     let later = logged_in(&site, ROOT).await;
     let orders = |tokens: &Value| site.get("/v1/admin/orders").token(access(tokens)).send();
-    orders(&earlier).await.is(200);
+    orders(&earlier).await.is_problem(403, "second_factor_missing");
     orders(&later).await.is_problem(403, "second_factor_missing");
     set_up(&site, access(&later)).await;
     orders(&later).await.is(200);
+    assert_eq!(orders(&earlier).await.status, 401);
 
     signed_up(&site, "kim@example.com").await;
     let kim = logged_in(&site, "kim@example.com").await;

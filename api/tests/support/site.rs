@@ -234,6 +234,7 @@ impl Site {
             issuers: Arc::clone(&options.issuers),
             mailer: Arc::clone(&mailer),
             payments: Arc::clone(&options.payments),
+            is_production: options.production,
             sale_feed: Arc::clone(&options.sale_feed),
             shedder: Arc::clone(&options.shedder),
             site: Arc::clone(&options.site),

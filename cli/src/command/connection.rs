@@ -23,6 +23,9 @@ use crate::password;
 const RESPONSE_TIME: Duration = Duration::from_secs(95);
 const NAMES: [&str; 5] = ["stripe", "toss", "smtp", "external", "backup"];
 
+/// The time between two attempts to move to a new account. Each tests the new keys at the provider.
+const OPEN_PAYMENTS_PAUSE: Duration = Duration::from_secs(10);
+
 #[derive(clap::Args)]
 #[command(after_help = "\
 Examples:
@@ -93,10 +96,13 @@ struct Options {
     /// For the connection named external: the kind of service at --api-url.
     #[arg(long, value_parser = ["woocommerce", "bridge"], help_heading = "Provider")]
     kind: Option<String>,
-    /// Accept a key that belongs to a different account at the provider. Earlier payments can then no
-    /// longer be refunded through this shop.
+    /// Move to a different account at the provider. This stops new payments at the old account, and waits
+    /// for the open ones. Earlier payments can then no longer be refunded through this shop.
     #[arg(long, help_heading = "Provider")]
     new_account: bool,
+    /// Do not wait for the open payments at the old account, and give each a review instead.
+    #[arg(long, requires = "new_account", help_heading = "Provider")]
+    force: bool,
     /// Host name of the mail relay. Changing it resets all relay settings except the sender.
     #[arg(long, help_heading = "Relay")]
     host: Option<String>,
@@ -203,7 +209,16 @@ async fn set(
         let why = "there is no terminal to ask on: pass options, as `firstcome connection set --help` shows";
         return Err(ExitError::new(Exit::Usage, why).into());
     }
-    let response = client.send(op::set_connection(name, &change)).await?;
+    let mut response = client.send(op::set_connection(name, &change)).await?;
+    if response.has_code(Code::PaymentsOpen) {
+        let waiting = "new payments have stopped; waiting for those that are open at the old account \
+                       (--force does not wait, and Ctrl-C gives up)";
+        output::remark(format, waiting);
+    }
+    while response.has_code(Code::PaymentsOpen) {
+        tokio::time::sleep(OPEN_PAYMENTS_PAUSE).await;
+        response = client.send(op::set_connection(name, &change)).await?;
+    }
     if !format.is_json() && response.has_code(Code::OtherAccount) {
         let message =
             format!("{}\n  for a new account, add --new-account", response.refusal().message);
@@ -241,6 +256,7 @@ impl Options {
             api_url: self.api_url,
             kind: self.kind,
             new_account: self.new_account.then_some(true),
+            force: self.force.then_some(true),
             host: self.host,
             port: self.port,
             tls: self.tls,

@@ -41,7 +41,7 @@ pub(crate) struct Args {
 
 #[derive(Subcommand)]
 enum Verb {
-    /// Upload pictures, one after the other. Their GPS coordinates are removed.
+    /// Upload pictures, one after the other. Their metadata is removed.
     Upload {
         /// JPEG, PNG or WebP files.
         #[arg(required = true, value_name = "FILE")]
@@ -108,16 +108,8 @@ fn failed(file: &Path) -> String {
 }
 
 fn list(page: &List<ListedImageBody>) -> String {
-    page_table(page, &["ID", "TYPE", "PIXELS", "BYTES", "IN USE", "UPLOADED", "NOTE"], |it| {
+    page_table(page, &["ID", "TYPE", "PIXELS", "BYTES", "IN USE", "UPLOADED"], |it| {
         let ImageBody { id, content_type, width, height, bytes, created_at, .. } = &it.image;
-        cells![
-            id,
-            content_type,
-            format!("{width}x{height}"),
-            bytes,
-            it.in_use,
-            created_at,
-            it.has_location.then(|| "has a location".to_owned())
-        ]
+        cells![id, content_type, format!("{width}x{height}"), bytes, it.in_use, created_at]
     })
 }

@@ -46,11 +46,6 @@ fn development_settings(config: &Config, launch: Launch) -> Vec<String> {
             settings.mail().transport == MailTransport::File,
             "mail.transport = \"file\" writes codes into files: use \"smtp\", or \"none\" for now",
         ),
-        (
-            settings.has_sandbox(),
-            "payments.sandbox = true sells without money: set it to false, and try purchases in a \
-             trial shop (`firstcome manual operate/going-live`)",
-        ),
         (settings.is_insecure(), "tls.insecure = true: remove it"),
         (launch.bench_routes, "--bench-routes adds routes without rules: remove it"),
         (launch.test_clock, "--test-clock lets admins move the time: remove it"),

@@ -46,6 +46,7 @@ pub(super) fn services(settings: &Settings) -> Result<Services, ExitError> {
         issuers: Arc::new(issuers),
         mailer: Arc::new(mailer),
         payments: Arc::new(payments),
+        is_production: settings.is_production(),
         webhooks: Arc::new(WebhookSender::new(settings.webhook_networks().to_vec())),
         certificates: Arc::new(certificates.map_err(ExitError::config)?.serving_at(own_api)),
         backups: Arc::new(Backups::new(settings.backups()).map_err(ExitError::config)?),

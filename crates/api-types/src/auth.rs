@@ -142,6 +142,41 @@ pub struct ResetRequest {
     /// 8 to 128 characters.
     #[schema(value_type = String, min_length = 8, max_length = 128)]
     pub new_password: Password,
+    /// The ids of the account's API keys that stay valid. All others are revoked.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub keep_api_keys: Vec<String>,
+}
+
+/// A request to see what a password reset would revoke.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+pub struct ResetToken {
+    /// The token from the password reset mail.
+    pub reset_token: String,
+}
+
+/// What a password reset would revoke.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = PasswordResetPreview)]
+pub struct ResetPreviewBody {
+    /// Always `password_reset`.
+    #[schema(example = "password_reset")]
+    pub object: std::borrow::Cow<'static, str>,
+    /// The account's API keys that have not expired, oldest first.
+    pub api_keys: Vec<ResetKeyBody>,
+}
+
+/// An API key of an account whose password is being reset.
+#[derive(Serialize, Deserialize, ToSchema)]
+#[schema(as = PasswordResetKey)]
+pub struct ResetKeyBody {
+    /// `key_...`
+    #[schema(example = "key_01JBRC28T5FAY8VVR14D2PF2DD")]
+    pub id: String,
+    /// What the key is for.
+    #[schema(example = "Warehouse")]
+    pub name: String,
+    pub created_at: String,
 }
 
 /// The response to a request for a mailed code.

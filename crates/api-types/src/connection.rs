@@ -78,8 +78,11 @@ patch! {
         pub kind: String,
         /// For a payment provider: confirms that the new API keys belong to a different account at that
         /// provider. The keys are then accepted even if they give no access to the shop's most recent
-        /// payment.
+        /// payment. New payments at the old account stop for five minutes, and the request is refused with
+        /// `payments_open` until the open ones have ended, so repeat it.
         pub new_account: bool,
+        /// With `new_account`: does not wait for the open payments, and gives each a review instead.
+        pub force: bool,
         /// For `smtp`: the relay's host name. Changing it clears all other settings except `from`.
         #[schema(example = "smtp.example.com")]
         pub host: String,

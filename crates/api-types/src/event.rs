@@ -47,13 +47,8 @@ impl EventBody {
         self.data["order_id"] == order
     }
 
-    /// Converts the events of one log entry to their API representation, each with its offset.
-    pub fn all(entry: &Journal, rows: &dyn RowSource) -> impl Iterator<Item = (u32, Self)> {
-        let offsets = (0_u16..).zip(&entry.events);
-        offsets.map(move |(offset, fact)| (offset.into(), Self::of(entry, offset, fact, rows)))
-    }
-
-    /// Converts the event at `offset` in a log entry to its API representation.
+    /// Converts the event at `offset` in a log entry to its API representation. `fact` is that event,
+    /// with its tracking number decrypted.
     pub fn of(entry: &Journal, offset: u16, fact: &Event, rows: &dyn RowSource) -> Self {
         let order = order_of(fact).and_then(|id| rows.get::<Order>(id));
         let data = event_data::of(fact, entry.stamp, order.as_deref());

@@ -45,9 +45,6 @@ pub struct ListedImageBody {
     /// Whether the image is used by a product or as the shop's logo. An image that is in use cannot be
     /// removed.
     pub in_use: bool,
-    /// Whether the picture's metadata has the coordinates of where it was taken. Upload it again to get
-    /// a copy without them.
-    pub has_location: bool,
 }
 
 impl ImageBody {

@@ -110,6 +110,8 @@ operations! {
     log_out(): Post "/v1/auth/logout";
     request_password_reset(): Post "/v1/auth/password-resets", auth::EmailRequest
         => empty::EmptyBody;
+    preview_password_reset(): Post "/v1/auth/password-resets/preview", auth::ResetToken
+        => auth::ResetPreviewBody;
     confirm_password_reset(): Post "/v1/auth/password-resets/confirm", auth::ResetRequest;
     create_bench_account(): Post "/v1/bench/accounts", empty::EmptyBody => empty::EmptyBody;
     request_email_change(): Post "/v1/me/email-changes", me::EmailChangeRequest => empty::EmptyBody;
@@ -364,7 +366,7 @@ operations! {
     check_setup_token(): Post "/v1/auth/setup/checks", setup::SetupCheckRequest;
     clear_test_clock_alarm(): Delete "/v1/cluster/alarms/test_clock";
     get_upgrade(): Get "/v1/cluster/upgrade" => upgrade::UpgradeBody;
-    finalize_upgrade(): Post "/v1/cluster/upgrade/finalizations" => upgrade::UpgradeBody;
+    finalize_upgrade(): Post "/v1/cluster/upgrade/finalizations", upgrade::Finalization => upgrade::UpgradeBody;
 
     // Health, documents and benchmarks.
     noop(): Post "/v1/bench/noop", empty::EmptyBody => stock::StockBody;

@@ -162,6 +162,14 @@ pub struct OrderBody {
     /// is read or listed.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub transfer_possible: bool,
+    /// Present if the buyer is not offered a bank transfer, because the sale gives under a day to pay.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub transfer_excluded: bool,
+    /// For a reservation: the deadline that choosing a bank transfer would give it, if that is later.
+    /// Present only when the order is read or listed.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    #[schema(format = DateTime)]
+    pub transfer_pay_by: Option<String>,
     /// Present if the order's shipment was changed or canceled after a shipping label may already have
     /// been made for it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -418,6 +426,8 @@ impl OrderBody {
             committed_at: order.extra.committed_at.map(rfc3339::format),
             transfer_asked: order.extra.is_transfer_asked,
             transfer_possible: false,
+            transfer_excluded: order.extra.excludes_transfer,
+            transfer_pay_by: None,
             changed_after_label: order.extra.had_label,
             withdrawal_offered: order.extra.offers_withdrawal,
             withdrawals: order
@@ -439,7 +449,7 @@ impl OrderBody {
             reinstated_as: order.extra.reinstated_as.map(|id| id.to_string()),
             payment: PaymentBody::of(order),
             source: source_word(order.source),
-            tracking_no: order.tracking_no.clone(),
+            tracking_no: order.tracking_no.as_ref().and_then(BuyerText::to_plain),
             carrier: order.extra.carrier.clone(),
             reason: order.reason.map(end_reason_word),
             address: None,

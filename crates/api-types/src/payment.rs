@@ -335,8 +335,9 @@ impl PaymentBody {
             received: Some(order.payment.captured())
                 .filter(|it| *it > 0)
                 .map(|it| MoneyBody::of(it, order.currency)),
-            missing: (payment.deposit() > 0).then(|| money(order.amount_missing())),
-            waived: (payment.waived() > 0).then(|| money(payment.waived())),
+            missing: (payment.deposit() > 0 || payment.underpaid() > 0)
+                .then(|| money(order.amount_missing() + payment.underpaid())),
+            waived: Some(payment.waived_by_staff()).filter(|it| *it > 0).map(money),
             checkout: None,
             external: payment.extra.external.as_ref().and_then(|all| {
                 let main = all.main()?;

@@ -2,6 +2,8 @@
 
 use std::borrow::Cow;
 
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::kernel::version::Level;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::settings::row::COMMIT_WITHIN_DEFAULT_MS;
@@ -55,10 +57,10 @@ pub struct SettingsBody {
     /// Whether the seller's other shop must charge exactly the order's total (`exact`) or may add
     /// tax to it (`plus_tax`).
     pub external_total: words::ExternalTotal,
-    /// How long an order may stay unpaid once its buyer has chosen a bank transfer in the seller's
-    /// other shop; `null`: the usual deadline applies.
+    /// How long an order may stay unpaid in all, once its buyer has chosen a bank transfer, here or in
+    /// the seller's other shop; `null`: the usual deadline applies.
     #[schema(required = true)]
-    pub external_transfer_seconds: Option<i64>,
+    pub transfer_within_seconds: Option<i64>,
     /// How long a non-binding reservation from the storefront (a short hold) lasts. It expires after
     /// this time, unless its buyer has committed to the order.
     pub commit_within_seconds: i64,
@@ -101,7 +103,7 @@ pub struct SettingsBody {
 
 impl SettingsBody {
     /// Converts the stored settings to their API representation, with durations in seconds.
-    pub fn of(settings: &Settings, extra: &SettingsExtra) -> Self {
+    pub fn of(settings: &Settings, extra: &SettingsExtra, level: Level) -> Self {
         Self {
             object: "settings".into(),
             pay_within_seconds: settings.pay_within_ms / 1000,
@@ -127,7 +129,7 @@ impl SettingsBody {
             } else {
                 words::ExternalTotal::Exact
             },
-            external_transfer_seconds: extra.external_transfer_ms.map(|ms| ms / 1000),
+            transfer_within_seconds: extra.transfer_ms(level).map(|ms| ms / 1000),
             outage_grace_min_seconds: settings.outage_grace_min_ms / 1000,
             outage_grace_max_seconds: settings.outage_grace_max_ms / 1000,
             ship_after_seconds: settings.ship_after_ms.map(|ms| ms / 1000),
@@ -169,9 +171,9 @@ patch! {
         pub show_customers: bool,
         pub checkout: words::CheckoutPlace,
         pub external_total: words::ExternalTotal,
-        /// The time to pay by bank transfer in the seller's external shop. With `null`, a transfer gets
+        /// The time to pay by bank transfer, counted from the order. With `null`, a transfer gets
         /// no more time than any other payment.
-        pub external_transfer_seconds: Option<i64>,
+        pub transfer_within_seconds: Option<i64>,
         pub commit_within_seconds: i64,
         pub outage_grace_min_seconds: i64,
         pub outage_grace_max_seconds: i64,
@@ -201,13 +203,13 @@ patch! {
 impl SettingsChange {
     /// Returns the settings that later feature levels added (`SettingsExtra`), with this change applied
     /// to their `old` values. Returns `None` if the change sets none of them.
-    pub fn extra(&self, old: &SettingsExtra) -> Option<SettingsExtra> {
+    pub fn extra(&self, old: &SettingsExtra, level: Level) -> Option<SettingsExtra> {
         let Self { line_mails, code_login, show_customers, .. } = *self;
         let is_external = self.checkout.as_ref().map(|it| *it == words::CheckoutPlace::External);
         let adds_tax = self.external_total.as_ref().map(|it| *it == words::ExternalTotal::PlusTax);
         let flags = line_mails.or(code_login).or(show_customers).or(is_external).or(adds_tax);
         let transfer_ms =
-            self.external_transfer_seconds.map(|it| it.map(|seconds| seconds.saturating_mul(1000)));
+            self.transfer_within_seconds.map(|it| it.map(|seconds| seconds.saturating_mul(1000)));
         let is_named = flags.or(self.daily_mail).is_some()
             || self.buyer_mails_per_day.is_some()
             || self.commit_within_seconds.is_some()
@@ -218,7 +220,10 @@ impl SettingsChange {
             commit_within_ms: commit_within_ms
                 .or(old.commit_within_ms)
                 .filter(|it| *it != COMMIT_WITHIN_DEFAULT_MS),
-            external_transfer_ms: transfer_ms.unwrap_or(old.external_transfer_ms),
+            transfer_within_ms: transfer_ms.unwrap_or(old.transfer_within_ms),
+            is_transfer_time_off: transfer_ms.map_or(old.is_transfer_time_off, |it| {
+                it.is_none() && level.has(Feature::TransferTime)
+            }),
             is_checkout_external: is_external.unwrap_or(old.is_checkout_external),
             adds_external_tax: adds_tax.unwrap_or(old.adds_external_tax),
             line_mails: line_mails.unwrap_or(old.line_mails),

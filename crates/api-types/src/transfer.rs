@@ -82,8 +82,7 @@ pub struct TransferReversal {
     /// The `number` of the transfer to reverse, from the order's `payment.transfers`.
     #[schema(minimum = 1, example = 1)]
     pub number: u32,
-    /// The correct amount, in minor units. If that leaves a paid order underpaid, the difference is
-    /// waived.
+    /// The correct amount, in minor units.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     #[schema(minimum = 1)]
     pub amount: Option<i64>,

@@ -21,4 +21,19 @@ pub struct UpgradeBody {
     /// Why the upgrade cannot be finalized yet, one sentence for each member.
     pub blockers: Vec<String>,
     pub members: Vec<MemberBody>,
+    /// The settings that equal an unsafe default of an earlier release: `ship_after_seconds`,
+    /// `return_after_seconds`, `limit_by` and `withdrawal`. Finalizing replaces them, and its response
+    /// lists those that it has replaced.
+    #[serde(default)]
+    pub unsafe_defaults: Vec<String>,
+}
+
+/// How to finalize an upgrade.
+#[derive(Default, Serialize, Deserialize, ToSchema)]
+#[serde(deny_unknown_fields)]
+#[schema(example = json!({ "keep": ["limit_by"] }))]
+pub struct Finalization {
+    /// Those of `unsafe_defaults` that stay as they are.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub keep: Vec<String>,
 }

@@ -4,8 +4,10 @@
 //! it unencrypted.
 
 use crate::command::{Action, PaymentSettle, Settlement};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::{OrderId, UserId, WaitlistEntryId};
 use crate::kernel::text::BuyerText;
+use crate::kernel::value::{NOTE_CHARS_MAX, TRACKING_CHARS_MAX, is_text};
 use crate::order::row::Order;
 use crate::view::{RowSource, View as _};
 use crate::waitlist::row::WaitlistEntry;
@@ -40,6 +42,7 @@ macro_rules! text_of {
             Action::TransferRecord(it) => Some(Subject::Order(it.order)).zip(($($borrow)+ it.reference).into()),
             Action::TransferAdd(it) => Some(Subject::Order(it.order)).zip(($($borrow)+ it.reference).into()),
             Action::StatementRecord(it) => Some(Subject::Order(it.order)).zip(($($borrow)+ it.reference).into()),
+            Action::OrderShip(it) => Some(Subject::Order(it.id)).zip(($($borrow)+ it.tracking_no).into()),
             Action::StaffNoteSet(it) => Some(Subject::Order(it.id)).zip(($($borrow)+ it.note).into()),
             Action::OrderRefund(it) => Some(Subject::Order(it.id)).zip(($($borrow)+ it.reason).into()),
             Action::WithdrawalDecide(it) => Some(Subject::Order(it.id)).zip(($($borrow)+ it.reason).into()),
@@ -52,6 +55,30 @@ macro_rules! text_of {
 }
 
 impl Action {
+    /// Returns the feature from which on the command's free text is encrypted.
+    pub(crate) const fn text_feature(&self) -> Feature {
+        if matches!(self, Self::OrderShip(_)) {
+            Feature::SealedTracking
+        } else {
+            Feature::SealedTexts
+        }
+    }
+
+    /// Returns whether `text` is valid as the command's free text.
+    pub fn is_valid_text(&self, text: &str) -> bool {
+        let is_tracking = matches!(self, Self::OrderShip(_));
+        is_text(text, if is_tracking { TRACKING_CHARS_MAX } else { NOTE_CHARS_MAX }, false)
+    }
+
+    /// Returns the command's free text if it must still be encrypted. A tracking number that the order
+    /// already has unencrypted need not be, because it would then look like a new one.
+    pub fn text_to_seal(&self, rows: &dyn RowSource) -> Option<&str> {
+        let (_, text) = self.buyer_text().filter(|_| rows.level().has(self.text_feature()))?;
+        let is_stored = matches!(self, Self::OrderShip(ship)
+            if rows.get::<Order>(ship.id).is_some_and(|it| it.tracking_no.as_ref() == Some(text)));
+        text.readable().filter(|_| !is_stored)
+    }
+
     /// Returns the command's free text about a buyer, if it has one, and the order or waitlist entry
     /// that the text belongs to.
     pub fn buyer_text(&self) -> Option<(Subject, &BuyerText)> {

@@ -115,7 +115,7 @@ pub(crate) fn ledger_explains_accounts(draft: &Draft<'_>) {
 }
 
 /// Checks that the orders written by this log entry only move forward (invariant S9), and panics
-/// otherwise. An order must not return to `PaymentPending`. An order in a terminal status has no timer,
+/// otherwise. Only a `Paid` order returns to `PaymentPending`, after a correction. An order in a terminal status has no timer,
 /// and leaves that status only through an accepted withdrawal or a late delivery.
 pub(crate) fn orders_move_forward(draft: &Draft<'_>) {
     for (before, now) in draft.written::<Order>() {
@@ -131,7 +131,8 @@ pub(crate) fn orders_move_forward(draft: &Draft<'_>) {
             assert!(stays, "S9: terminal order {id} changed status");
             let revived =
                 before.status != Status::PaymentPending && now.status == Status::PaymentPending;
-            assert!(!revived, "S9: order {id} holds its units a second time");
+            let is_corrected = before.status == Status::Paid && now.extra.is_unpaid_again;
+            assert!(!revived || is_corrected, "S9: order {id} holds its units a second time");
         }
         let waits =
             !now.status.is_terminal() || now.due_at.is_none() || seeded::expires_when_canceled();

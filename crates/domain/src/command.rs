@@ -21,7 +21,7 @@ pub use crate::audit::command::{
     UserReveal,
 };
 pub use crate::audit::command::{OrdersReveal, OrdersSearch};
-pub use crate::cluster::command::FeatureLevelRaise;
+pub use crate::cluster::command::{FeatureLevelRaise, RaiseExtra};
 pub use crate::connection::command::{ConnectionRemove, ConnectionSet};
 pub use crate::digest::command::DigestSend;
 use crate::draft::Draft;
@@ -62,11 +62,13 @@ pub use crate::order_archive::command::ArchiveCommit;
 use crate::outcome::{Done, Refusal};
 pub use crate::payment::command::{
     LinkAttemptReport, LinkReport, PaymentBegin, PaymentLook, PaymentReport, PaymentResolve,
-    PaymentReview, PaymentSelect, PaymentSettle, ProviderReport, RefundRetry, Resolution,
-    SaleRefundRetry, Settlement, TransferAdd, TransferRecord, TransferReverse, TransferWaive,
+    PaymentReview, PaymentSelect, PaymentSelectExtra, PaymentSettle, ProviderReport, RefundRetry,
+    Resolution, SaleRefundRetry, Settlement, TransferAdd, TransferRecord, TransferReverse,
+    TransferWaive,
 };
 pub use crate::payment::incident::IncidentReport;
 pub use crate::payment::statement::StatementRecord;
+pub use crate::payment::ways::{ProviderPause, ProvidersReport};
 use crate::permission::Needs;
 pub use crate::person::command::MailboxesFill;
 pub use crate::product::command::{
@@ -103,8 +105,9 @@ pub use crate::sweep::Tick;
 pub use crate::test_clock::command::ClockAdvance;
 pub use crate::throttle::command::LoginFail;
 pub use crate::user::command::{
-    AdminBootstrap, EmailChangeConfirm, EmailChangeRequest, NewCustomer, PasswordChange,
-    PasswordReset, UserErase, UserManage, UserSignUp, UserUpdate, UserUpdateExtra,
+    AdminBootstrap, EmailChangeConfirm, EmailChangeExtra, EmailChangeRequest, NewCustomer,
+    PasswordChange, PasswordReset, PasswordResetExtra, UserErase, UserManage, UserSignUp,
+    UserUpdate, UserUpdateExtra,
 };
 pub use crate::waitlist::command::{WaitlistJoin, WaitlistLeave, WaitlistLower, WaitlistRemove};
 pub use crate::webhook::command::{
@@ -292,7 +295,7 @@ macro_rules! list_commands {
     18 PaymentSettle,
     19 SettingsUpdate,
     20 Tick,
-    21 FeatureLevelRaise,
+    21 FeatureLevelRaise + RaiseExtra,
     22 OrderExtend,
     23 OutageEnd,
     30 WishlistSet,
@@ -316,7 +319,7 @@ macro_rules! list_commands {
     53 AdminBootstrap,
     54 UserUpdate + UserUpdateExtra,
     55 PasswordChange,
-    56 PasswordReset,
+    56 PasswordReset + PasswordResetExtra,
     57 UserManage,
     58 UserErase,
     60 SessionOpen,
@@ -333,7 +336,7 @@ macro_rules! list_commands {
     73 MailResend,
     80 OrderReveal,
     81 UserReveal,
-    90 PaymentSelect,
+    90 PaymentSelect + PaymentSelectExtra,
     91 PaymentBegin,
     92 PaymentLook,
     93 PaymentResolve,
@@ -361,7 +364,7 @@ macro_rules! list_commands {
     156 OrderReinstate + SupplyExtra,
     160 ShopUpdate,
     170 EmailChangeRequest,
-    171 EmailChangeConfirm,
+    171 EmailChangeConfirm + EmailChangeExtra,
     180 VariantCreate + VariantCreateExtra,
     181 CountriesFill,
     185 ImageChunkPut,
@@ -452,6 +455,8 @@ macro_rules! list_commands {
     291 NextDropCancel,
     292 NextDropStep,
     293 OrderHandOver,
+    294 ProvidersReport,
+    295 ProviderPause,
     $($more)*
     } };
 }

@@ -21,7 +21,7 @@ use crate::kernel::feature::Feature;
 use crate::kernel::key::Key;
 use crate::kernel::row::Row as _;
 use crate::kernel::text::BuyerText;
-use crate::kernel::value::{LINE_QUANTITY_MAX, Millis, NOTE_CHARS_MAX, Revision, Stamp, is_text};
+use crate::kernel::value::{LINE_QUANTITY_MAX, Millis, Revision, Stamp};
 use crate::kernel::version::Level;
 use crate::keyring::rules as keyring;
 use crate::mailing::notices;
@@ -188,10 +188,7 @@ pub fn decide(view: &dyn RowSource, command: &Command, stamp: Stamp) -> Decision
     }
     // Refuse unencrypted text about a buyer. The proposing node may have seen an older feature level,
     // and encrypts the text when it retries. Invalid text is left for the command's own rule to refuse.
-    if let Some((_, BuyerText::Plain(text))) = action.buyer_text()
-        && is_text(text, NOTE_CHARS_MAX, false)
-        && draft.has(Feature::SealedTexts)
-    {
+    if action.text_to_seal(view).is_some_and(|text| action.is_valid_text(text)) {
         return refuse(draft, Refusal::DataKeyDiffers);
     }
     if !is_current {
@@ -388,7 +385,7 @@ pub fn unavailable(action: &Action, level: Level) -> Option<Refusal> {
 /// Returns the lowest feature level that accepts an action.
 fn level_of(action: &Action) -> Level {
     let has_sealed_text = matches!(action.buyer_text(), Some((_, BuyerText::Sealed(_))));
-    action.since().max(Feature::SealedTexts.level_if(has_sealed_text))
+    action.since().max(action.text_feature().level_if(has_sealed_text))
 }
 
 /// Returns the newest outcome stored for the idempotency key that `scope` identifies, expired or

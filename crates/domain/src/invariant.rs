@@ -14,7 +14,7 @@
 //! | S5 | a customer's usage of a sale counts exactly their held and sold units, and refers to their unpaid order |
 //! | S6 | held + sold never exceed stocked |
 //! | S8 | no waitlist entry waits while enough units are available for it, unless promotion from the waitlist is due or rate-limited, a draw is pending or holds the units back, or the shop is closed after a restore |
-//! | S9 | an order's units moved as its status says: held once, released at most once |
+//! | S9 | an order's units moved as its status says: taken once, released at most once |
 //! | S10 | an order's units are sold exactly when its payment is paid, unless all of the money is going back, or the order ended with a partial refund |
 //! | S11 | per currency, the captured payments that the shop keeps, ignoring partial refunds, add up to the totals of the paid orders, or to the amounts that staff accepted instead |
 //! | S12 | a closed sale has nothing available, and nobody waits for it unless closing its waitlist is due |
@@ -283,6 +283,11 @@ impl Check {
             *sum = sum.saturating_add(change);
             if let Some(order) = row.order {
                 self.order_units((order, row.pool), state, change);
+                if (state, row.movement.from) == (UnitState::Held, UnitState::Sold) {
+                    // The order has had these units all along.
+                    let units = self.units.entry((order, row.pool)).or_default();
+                    units.ever_held = units.ever_held.saturating_sub(change);
+                }
             }
         }
     }
@@ -344,7 +349,8 @@ impl Check {
             if let Some(sale) = line.whole_sale() {
                 let counted = self.uses.entry((sale, order.customer)).or_default();
                 counted.used = counted.used.saturating_add(want.held.saturating_add(want.sold));
-                if unpaid && counted.holding != Some(id) {
+                // An order that is unpaid again does not block its buyer's next one.
+                if unpaid && !order.extra.is_unpaid_again && counted.holding != Some(id) {
                     counted.holding = Some(id);
                     counted.holds = counted.holds.saturating_add(1);
                 }
@@ -382,8 +388,11 @@ impl Check {
             (order.status.is_sold() || order.payment.extra.granted > 0) && !is_given_up;
         for (position, capture) in (0u32..).zip(&order.payment.captures) {
             let is_back = order.payment.succeeded(position) == capture.amount;
+            // A reversal can leave nothing of the money that a shipped order was paid with.
+            let is_reversed = capture.amount == 0 && order.payment.waived() > 0;
             let adds_up = order.payment.refunded_or_pending(position) <= capture.amount
                 && (order.payment.is_unlisted(position)
+                    || is_reversed
                     || is_back == (capture.refund == RefundState::Done));
             self.require(adds_up, Rule::S13, || {
                 format!("the refunds of capture {position} of {} do not add up", order.id)

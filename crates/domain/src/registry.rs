@@ -55,6 +55,7 @@ use crate::order_archive::row::{
 use crate::payment::incident::Incidents;
 use crate::payment::reminder::Reminder;
 use crate::payment::statement_line::StatementLine;
+use crate::payment::ways_row::PaymentWays;
 use crate::person::row::{PersonCharge, PersonUsage};
 use crate::product::row::{
     Product, ProductsByName, ProductsBySku, ProductsByTicket, ProductsOffered,
@@ -331,7 +332,7 @@ rows! {
     BuyerMails, ShopNames, ClosedPlaces, ZoneOffsets, TaxSums, Digest, SaleReminder, ReminderList,
     ReservingEntry, RestorePoint, StaleData, KeyCopy, MailedOrder, ShortHoldEntry, FormerPromises,
     ExtensionWalk, KeptNumber, Reopening, LostPayment, UnpaidTurns, ServedEntry, StatementLine,
-    NextDropRequest, NextDropList, FormerPickUp,
+    NextDropRequest, NextDropList, FormerPickUp, PaymentWays,
     #[cfg(feature = "next")]
     OrderNote
 }

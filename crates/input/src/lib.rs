@@ -10,7 +10,6 @@ pub mod duration;
 pub mod flag;
 pub mod format;
 pub mod iban;
-pub mod location;
 pub mod number;
 mod numeral;
 pub mod phone;

@@ -9,7 +9,7 @@ use png::{ColorType, Compression};
 use crate::Error;
 
 /// The JPEG qualities that are tried, in this order.
-const QUALITIES: [u8; 4] = [82, 65, 48, 36];
+const QUALITIES: [u8; 4] = [82, 65, 48, 32];
 /// The colour quantizer builds its palette from every tenth pixel, as the algorithm's author recommends.
 const PALETTE_SAMPLING: i32 = 10;
 /// The lowest alpha value that counts as opaque. It is below 255 because image editors leave nearly
@@ -51,7 +51,7 @@ fn jpeg(pixels: &DynamicImage, quality: u8) -> Result<Vec<u8>, Error> {
     let mut file = Vec::new();
     let mut encoder = jpeg_encoder::Encoder::new(&mut file, quality);
     encoder.set_sampling_factor(SamplingFactor::R_4_2_0);
-    encoder.set_optimized_huffman_tables(true);
+    // With optimised Huffman tables, this encoder writes one scan per colour, which some decoders garble.
     let color = jpeg_encoder::ColorType::Rgb;
     encoder.encode(pixels.as_bytes(), width, height, color).map_err(Error::library)?;
     Ok(file)

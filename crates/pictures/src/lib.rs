@@ -1,11 +1,12 @@
 //! Creates resized copies of a picture: upright, in sRGB, with its transparency and without its
-//! metadata.
+//! metadata. Also removes the metadata from the picture itself.
 //!
 //! [`make_sizes`] can take seconds of CPU time, so call it on a dedicated thread.
 
 mod colour;
 mod encode;
 mod memory;
+mod metadata;
 mod source;
 #[cfg(test)]
 mod tests;
@@ -18,6 +19,8 @@ use firstcome_domain::image::sizes::Size;
 
 use crate::memory::{DECODING_MIB_MAX, SIDE_MAX};
 use crate::source::Source;
+
+pub use self::metadata::without_metadata;
 
 /// The maximum dimensions and file size of one resized copy.
 struct Target {

@@ -277,3 +277,31 @@ fn a_panic_during_picture_processing_is_returned_as_an_error() {
     assert!(matches!(result, Err(Error::Panicked)) && !panic_is_caught());
     assert!(catching_panics(|| Ok(panic_is_caught())).unwrap());
 }
+
+#[test]
+fn a_resized_jpeg_has_all_colours_in_one_baseline_scan() {
+    for made in make_sizes(&jpeg(&halves(900, 600, RED, BLUE), |_| ())).unwrap() {
+        let count = |marker| made.file.windows(2).filter(|it| *it == [0xff, marker]).count();
+        assert_eq!((count(0xc0), count(0xda)), (1, 1), "{:?}", made.size);
+    }
+}
+
+#[test]
+fn a_jpeg_keeps_only_its_orientation_and_colours() {
+    let segment = |marker: u8, data: &[u8]| {
+        [&[0xff, marker], &u16::try_from(data.len() + 2).unwrap().to_be_bytes(), data].concat()
+    };
+    let plain = jpeg(&halves(24, 16, RED, BLUE), |encoder| {
+        encoder.set_exif_metadata([QUARTER_TURN, b"Baker Street"].concat()).unwrap();
+        encoder.set_icc_profile(b"a profile".to_vec()).unwrap();
+    });
+    let (body, end) = plain[2..].split_at(plain.len() - 4);
+    let texts = [0xe1, 0xe2, 0xed, 0xfe].map(|marker| segment(marker, b"Baker Street")).concat();
+    let file = [&plain[..2], &texts, body, &texts, end, b"Baker Street"].concat();
+
+    let clean = without_metadata(&file.into()).unwrap();
+    let has = |text: &[u8]| clean.windows(text.len()).any(|it| it == text);
+    assert!(!has(b"Baker") && has(QUARTER_TURN) && has(b"a profile"));
+    assert_eq!(image::load_from_memory(&clean).unwrap(), image::load_from_memory(&plain).unwrap());
+    assert_eq!(without_metadata(&clean), Some(clean));
+}

@@ -3,7 +3,7 @@
 
 use firstcome_domain::audit::{self, AuditEntry};
 use firstcome_domain::command::{
-    AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, OutageEnd, Tick,
+    AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, OutageEnd, RaiseExtra, Tick,
 };
 use firstcome_domain::extension::lazy;
 use firstcome_domain::journal::retention;
@@ -82,7 +82,11 @@ impl Application for Shop {
     /// command. With a node as the actor, such a release would just refuse the command and keep running
     /// at the old level.
     fn raise_new_cluster(&self, rows: &ReadView, to: Level) -> Option<Command> {
-        let raise = FeatureLevelRaise { to: to.0, release: RELEASE.to_owned() };
+        let raise = FeatureLevelRaise {
+            to: to.0,
+            release: RELEASE.to_owned(),
+            extra: RaiseExtra::default(),
+        };
         let actor = Actor::User { id: AuditEntry::CLUSTER, role: Role::Admin };
         let action = Action::FeatureLevelRaise(raise);
         let is_new = rows.get::<Keyring>(()).is_none();

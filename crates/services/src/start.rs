@@ -25,6 +25,7 @@ use crate::mailboxes::FillMailboxes;
 use crate::names::{Site, watch_names};
 use crate::order_archive::ArchiveOrders;
 use crate::original::look_for_original;
+use crate::payment::ways::ReportProviders;
 use crate::payment::{PaymentWorker, Providers, Reconciler};
 use crate::picture_sizes::make_picture_sizes;
 use crate::reopening::finish_reopenings;
@@ -52,6 +53,8 @@ pub struct Services {
     pub mailer: Arc<Mailer>,
     /// The payment providers.
     pub payments: Arc<Providers>,
+    /// Whether the node runs in production mode.
+    pub is_production: bool,
     /// Publishes changes of sales to those who watch them.
     pub sale_feed: Arc<SaleFeed>,
     /// Refuses anonymous reads under load.
@@ -84,11 +87,22 @@ impl Services {
         keys: &Keys,
         data_dir: &Path,
     ) -> Arc<Connections> {
-        let Self { backups, issuers, mailer, payments, sale_feed, shedder, webhooks, .. } = self;
+        let Self {
+            backups,
+            issuers,
+            is_production,
+            mailer,
+            payments,
+            sale_feed,
+            shedder,
+            webhooks,
+            ..
+        } = self;
         backups.hold_refunds(node);
 
         let lone = node.clone();
         let site = Arc::clone(&self.site);
+        let report_providers = ReportProviders { providers: Arc::clone(&payments), is_production };
         let keyring = KeyLoader::new(node.clone(), keys);
         workers.spawn("clone check", async move {
             look_for_original(&lone, &keyring, &site).await;
@@ -117,6 +131,7 @@ impl Services {
         workers.spawn("repair mail", report_repair(node.clone(), Arc::clone(&mailer)));
         workers.spawn_job(node, DailyMail::new(Arc::clone(&mailer)));
         workers.spawn_job(node, StoreZoneOffsets);
+        workers.spawn_job(node, report_providers);
         let keyring = KeyLoader::new(node.clone(), keys);
         let outage = OutageMail::new(node.clone(), keyring, Arc::clone(&mailer), data_dir);
         workers.spawn("outage mail", outage.run());

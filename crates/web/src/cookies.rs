@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::net::IpAddr;
 
+use cookie::Cookie;
 use firstcome_api_types::session::TokensBody;
 use firstcome_domain::OrderId;
 use firstcome_http::BrowserTokens;
@@ -97,18 +98,19 @@ impl Cookies {
             NAMES.map(|name| cookies.name(name));
         let own = cookies.name("fc_");
         let unfinished = cookies.name(UNFINISHED);
-        for (name, value) in pairs(headers) {
-            let kept = Some(value.trim().to_owned()).filter(|value| !value.is_empty());
-            cookies.were_sent |= name.trim().starts_with(&own);
-            match name.trim() {
+        for cookie in pairs(headers) {
+            let (name, value) = cookie.name_value();
+            let kept = Some(value.to_owned()).filter(|value| !value.is_empty());
+            cookies.were_sent |= name.starts_with(&own);
+            match name {
                 name if name == access => cookies.access = kept,
                 name if name == refresh => cookies.refresh = kept,
                 name if name == device => cookies.device = kept,
                 name if name == intent => cookies.intent = kept,
                 name if name == language => cookies.language = kept,
                 name if name == checkout => cookies.checkout = kept,
-                name if name == count => cookies.count = value.trim().parse().unwrap_or(0),
-                name if name == seen => cookies.seen = value.trim().parse().unwrap_or(0),
+                name if name == count => cookies.count = value.parse().unwrap_or(0),
+                name if name == seen => cookies.seen = value.parse().unwrap_or(0),
                 name if cookies.unfinished.len() < UNFINISHED_MAX => {
                     let id =
                         name.strip_prefix(&unfinished).filter(|id| id.parse::<OrderId>().is_ok());
@@ -231,9 +233,10 @@ impl Cookies {
     }
 }
 
-fn pairs(headers: &HeaderMap) -> impl Iterator<Item = (&str, &str)> {
-    let lines = headers.get_all(header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-    lines.flat_map(|line| line.split(';')).filter_map(|cookie| cookie.split_once('='))
+/// Parses a request's cookies. Other sites of the domain may have set some with any bytes.
+fn pairs(headers: &HeaderMap) -> impl Iterator<Item = Cookie<'_>> {
+    let lines = headers.get_all(header::COOKIE).iter();
+    lines.flat_map(|line| Cookie::split_parse(String::from_utf8_lossy(line.as_bytes()))).flatten()
 }
 
 /// Infers whether the browser uses TLS, even if a proxy has rewritten `Host`. The signs are HTTPS
@@ -245,7 +248,7 @@ fn uses_tls(headers: &HeaderMap) -> bool {
     starts_with(headers, "origin", "https://")
         || starts_with(headers, "x-forwarded-proto", "https")
         || (is_from_here && starts_with(headers, "referer", "https://"))
-        || pairs(headers).any(|(name, _)| name.trim().strip_prefix(PREFIX).is_some_and(is_own))
+        || pairs(headers).any(|it| it.name().strip_prefix(PREFIX).is_some_and(is_own))
 }
 
 fn starts_with(headers: &HeaderMap, name: &str, start: &str) -> bool {
@@ -305,6 +308,16 @@ mod tests {
         assert_eq!(sent("shop.example", "fc_at=planted").access, None);
         for host in ["localhost:7400", "127.0.0.1:7400", "[::1]:7400", "192.0.2.1"] {
             assert_eq!(sent(host, "fc_at=a; fc_rt=r").access.as_deref(), Some("a"), "{host}");
+        }
+    }
+
+    #[test]
+    fn the_cookies_of_other_sites_hide_none_of_ours() {
+        for other in [&b"town=K\xc3\xb6ln"[..], b"town=K\xf6ln", b"bare", b"=", b"a=\"b"] {
+            let line = [other, b"; __Host-fc_at=own; ", other].concat();
+            let line = HeaderValue::from_bytes(&line).unwrap();
+            let headers = HeaderMap::from_iter([(header::COOKIE, line)]);
+            assert_eq!(Cookies::sent(&headers, false).access.as_deref(), Some("own"), "{other:?}");
         }
     }
 

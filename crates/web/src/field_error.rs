@@ -176,6 +176,7 @@ fn by_code(locale: Locale, code: &str) -> String {
         "not_in_sale" => text!(locale, "field-not-in-sale"),
         "too_many_lines" => text!(locale, "field-too-many-lines"),
         "not_of_this_sale" => text!(locale, "field-not-of-this-sale"),
+        "other_tax" => text!(locale, "field-other-tax"),
         "sold_outside_sales" => text!(locale, "field-sold-outside-sales"),
         "draw_without_entries" => text!(locale, "console-admission-draw-needs-time"),
         "sale_time_passed" => text!(locale, "field-sale-time-passed"),

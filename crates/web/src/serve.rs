@@ -206,7 +206,7 @@ async fn route(v: &Visit) -> Result<Page, PageError> {
         (true, ["sign-up"]) => auth::sign_up(v).await,
         (false, ["password"]) => Ok(auth::forgot_password_page(v, None)),
         (true, ["password"]) => auth::request_reset(v).await,
-        (false, ["password", token]) => Ok(auth::reset_page(v, token, None)),
+        (false, ["password", token]) => auth::reset_page(v, token).await,
         (true, ["password", token]) => auth::reset(v, token).await,
         (false, ["legal", name]) => store::legal::page(v, name),
         (_, ["console", rest @ ..]) => Box::pin(console::page(v, rest, is_form)).await,

@@ -12,7 +12,7 @@ use firstcome_domain::command::{
     Action, Actor, AddressAdd, AdminBootstrap, ApiKeyCreate, ArchiveCommit, ClockAdvance, Command,
     CountriesFill, EffectsHold, EmailCodeRequest, ExtensionTarget, FeatureLevelRaise, ImageAdd,
     ImageChunkPut, ImageRemove, KeyringCreate, LoginFail, MailboxesFill, MasterCheck, OrderExtend,
-    Permission, ReconciliationRequest, RestoreSource, SaleCreate, Scopes, SessionOpen,
+    Permission, RaiseExtra, ReconciliationRequest, RestoreSource, SaleCreate, Scopes, SessionOpen,
     SettingsUpdate, ShopUpdate, Tick, VariantCreate, VariantCreateExtra, WaitlistJoin,
     WebhookCreate, WishlistSet,
 };
@@ -529,7 +529,11 @@ fn snapshots() -> std::io::Result<()> {
         entries.push(at(days, revision, Some(shop::by(actor, action))));
     }
     write("snapshot_bytes", "shop_with_an_archived_order", checked_chunks(&entries))?;
-    let raise = Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2.0".into() });
+    let raise = Action::FeatureLevelRaise(FeatureLevelRaise {
+        to: 2,
+        release: "0.2.0".into(),
+        extra: RaiseExtra::default(),
+    });
     let raised = [raise, shop::order(1, &[(shop::POOLS[0], 1)])];
     entries.truncate(2);
     for (revision, action) in (2..).zip(raised) {
@@ -654,6 +658,9 @@ fn resealed(shop: &[u8]) -> std::io::Result<()> {
         let (mailed, entry, promises) = samples::level_6_order_rows(order);
         records.rows.extend([record(&mailed), record(&entry), record(&promises)]);
         records.rows.extend([record(&samples::extension_walk()), record(&samples::kept_number())]);
+    })?;
+    write("resealed_with_rows_of_level_8", &|records| {
+        records.rows.push(record(&firstcome_domain::payment::ways::PaymentWays::default()));
     })?;
     write("resealed_with_rows_of_level_7", &|records| {
         let (reopening, lost_payment) = samples::level_7_rows();

@@ -2,7 +2,7 @@
 
 use std::sync::LazyLock;
 
-use firstcome_domain::command::FeatureLevelRaise;
+use firstcome_domain::command::{FeatureLevelRaise, RaiseExtra};
 use firstcome_domain::invariant::check;
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Command, Millis, View as _};
@@ -16,7 +16,8 @@ static SHOPS: LazyLock<Vec<Memory>> = LazyLock::new(|| {
     let mut memory = shop::memory();
     let mut shops = vec![memory.clone()];
     for to in Level::SECOND.0..=Level::KNOWN.0 {
-        let raise = FeatureLevelRaise { to, release: "0.2.0".to_owned() };
+        let raise =
+            FeatureLevelRaise { to, release: "0.2.0".to_owned(), extra: RaiseExtra::default() };
         memory.step(&shop::by(shop::STAFF, Action::FeatureLevelRaise(raise)), Millis::new(0));
         assert_eq!(memory.level(), Level(to));
         shops.push(memory.clone());

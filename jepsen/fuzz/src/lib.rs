@@ -37,7 +37,7 @@ pub use idempotency::idempotency_header;
 pub use issuer::{issuer_token, jwks};
 pub use log_entry::log_entry_bytes;
 pub use peer::peer_frame;
-pub use picture::picture_location;
+pub use picture::picture_metadata;
 pub use refresh::refresh_token;
 pub use sheet::sheet_file;
 pub use snapshot::{Records, checked_chunks, snapshot_bytes, snapshot_of};
@@ -75,5 +75,5 @@ pub const TARGETS: &[(&str, Target)] = &[
     ("api_key", api_key),
     ("sheet_file", sheet_file),
     ("typed_value", typed_value),
-    ("picture_location", picture_location),
+    ("picture_metadata", picture_metadata),
 ];

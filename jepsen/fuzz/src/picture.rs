@@ -1,13 +1,13 @@
-//! Fuzz target for stripping location metadata from a picture.
+//! Fuzz target for removing the metadata from a picture.
 
-use firstcome_input::location;
+use firstcome_pictures::without_metadata;
 
 use crate::Reached;
 
-/// Checks that a stripped file keeps its format and length, except that a PNG may lose chunks.
-pub fn picture_location(data: &[u8]) -> Reached {
-    let Some(clean) = location::removed(data) else { return Reached::Refused };
-    assert!(clean != data && clean[..4] == data[..4]);
-    assert!(clean.len() == data.len() || (data[0] == 0x89 && clean.len() + 12 <= data.len()));
+/// Checks that a file keeps its format, and that a second pass finds nothing more to remove.
+pub fn picture_metadata(data: &[u8]) -> Reached {
+    let Some(clean) = without_metadata(&data.to_vec().into()) else { return Reached::Refused };
+    assert_eq!(clean[..2], data[..2]);
+    assert!(without_metadata(&clean).is_none_or(|again| again.len() == clean.len()));
     Reached::Accepted
 }

@@ -3,7 +3,7 @@
 
 use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::{
-    ClockAdvance, FeatureLevelRaise, OrderCancel, SettingsUpdate, Tick,
+    ClockAdvance, FeatureLevelRaise, OrderCancel, RaiseExtra, SettingsUpdate, Tick,
 };
 use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::order::Order;
@@ -112,7 +112,11 @@ async fn an_order_archive_file_created_just_before_a_feature_level_upgrade_is_th
     .await;
     let file = eventually("a file", || node.store_archive_file(1, contents.clone())).await;
 
-    let raise = FeatureLevelRaise { to: Level::SECOND.0, release: RELEASE.to_owned() };
+    let raise = FeatureLevelRaise {
+        to: Level::SECOND.0,
+        release: RELEASE.to_owned(),
+        extra: RaiseExtra::default(),
+    };
     by_admin(&node, 4, Action::FeatureLevelRaise(raise)).await;
     let commit = command(Actor::Node, Action::ArchiveCommit(contents.commit(file)));
     eventually("the order has left the state", || async {
@@ -136,7 +140,11 @@ async fn an_upgrade_to_an_unknown_feature_level_is_refused_without_a_log_entry()
     open_sale(&cluster.node(0), 10).await;
     let to = Level::KNOWN.0 + 1;
     let admin = Actor::User { id: UserId::new(1), role: Role::Admin };
-    let raise = Action::FeatureLevelRaise(FeatureLevelRaise { to, release: RELEASE.to_owned() });
+    let raise = Action::FeatureLevelRaise(FeatureLevelRaise {
+        to,
+        release: RELEASE.to_owned(),
+        extra: RaiseExtra::default(),
+    });
     let mut raise = command(admin, raise);
     raise.receipt = Some(key(1));
     for (n, node) in (0..).zip(cluster.running()) {

@@ -2,7 +2,7 @@
 //! does no housekeeping.
 
 use firstcome_domain::command::{
-    AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, Tick,
+    AutomaticChange, ClusterChange, ClusterRequest, FeatureLevelRaise, RaiseExtra, Tick,
 };
 use firstcome_domain::kernel::version::{Level, RELEASE};
 use firstcome_domain::product::Product;
@@ -42,7 +42,11 @@ impl Application for Shop {
     }
 
     fn raise_new_cluster(&self, rows: &ReadView, to: Level) -> Option<Command> {
-        let raise = FeatureLevelRaise { to: to.0, release: RELEASE.to_owned() };
+        let raise = FeatureLevelRaise {
+            to: to.0,
+            release: RELEASE.to_owned(),
+            extra: RaiseExtra::default(),
+        };
         let admin = Actor::User { id: UserId::new(0), role: Role::Admin };
         let is_new = rows.get::<Product>(PRODUCT).is_none();
         is_new.then(|| command(admin, Action::FeatureLevelRaise(raise)))

@@ -8,12 +8,12 @@ use bytes::Bytes;
 use firstcome_domain::command::{
     Action, AddressAdd, AddressRemove, AddressUpdate, Adjustment, AdminBootstrap, ApiKeyCreate,
     Attempt, Command, EffectReport, EmailCodeConfirm, EmailCodeRequest, FeatureLevelRaise,
-    LoginFail, OrderCancel, OrderCreate, OrderShip, PasswordChange, PasswordReset, PaymentSettle,
-    Permission, ProductCreate, ProductSetStatus, ReconciliationReport, ReconciliationRequest,
-    RequestedLine, SaleClose, SaleCreate, SaleUpdate, SaleUpdateExtra, Scopes, SessionClose,
-    SessionIssue, SessionOpen, SessionRotate, Settlement, ShipTo, StockAdjust, Tick, UserManage,
-    UserSignUp, UserUpdate, UserUpdateExtra, WaitlistJoin, WaitlistLeave, WishlistClear,
-    WishlistOrder, WishlistRemove, WishlistSet,
+    LoginFail, OrderCancel, OrderCreate, OrderShip, PasswordChange, PasswordReset,
+    PasswordResetExtra, PaymentSettle, Permission, ProductCreate, ProductSetStatus, RaiseExtra,
+    ReconciliationReport, ReconciliationRequest, RequestedLine, SaleClose, SaleCreate, SaleUpdate,
+    SaleUpdateExtra, Scopes, SessionClose, SessionIssue, SessionOpen, SessionRotate, Settlement,
+    ShipTo, StockAdjust, Tick, UserManage, UserSignUp, UserUpdate, UserUpdateExtra, WaitlistJoin,
+    WaitlistLeave, WishlistClear, WishlistOrder, WishlistRemove, WishlistSet,
 };
 use firstcome_domain::email_code::CodePurpose;
 use firstcome_domain::id::{
@@ -115,7 +115,11 @@ pub(crate) fn by_staff(action: Action) -> Command {
 /// Raises the feature level by one. The release is a constant, so that all builds store the same.
 pub(crate) fn raise(to: Level) -> Command {
     let release = format!("0.{}.0-next", to.0 - 1);
-    by_staff(Action::FeatureLevelRaise(FeatureLevelRaise { to: to.0, release }))
+    by_staff(Action::FeatureLevelRaise(FeatureLevelRaise {
+        to: to.0,
+        release,
+        extra: RaiseExtra::default(),
+    }))
 }
 
 pub(crate) fn by_customer(n: u128, key: Option<u64>, action: Action) -> Command {
@@ -487,7 +491,12 @@ impl Stream {
                 let profile = Sealed(vec![n; 60]);
                 match self.below(3) {
                     0 => {
-                        let ask = PasswordReset { user, secret: [n; 32], password };
+                        let ask = PasswordReset {
+                            user,
+                            secret: [n; 32],
+                            password,
+                            extra: PasswordResetExtra::default(),
+                        };
                         by_anyone(Action::PasswordReset(ask))
                     }
                     1 => {

@@ -2,7 +2,7 @@
 
 use serde_json::{Value, json};
 
-use super::shop::{FLOOR, NEWEST, PRICE, Shop, text};
+use super::shop::{FLOOR, NEWEST, PRICE, Shop, rows, text};
 use crate::accounts::PASSWORD;
 use crate::support::cluster::until;
 use crate::support::http::Request;
@@ -132,5 +132,25 @@ fn keeps_the_old_defaults(shop: &Shop) {
     assert_eq!(settings["limit_by"], json!(["account"]));
     for name in ["line_mails", "code_login", "show_customers"] {
         assert_eq!(settings[name], false, "{name}");
+    }
+}
+
+#[test]
+fn a_finalized_shop_of_the_first_release_reports_no_shipment_that_nobody_entered() {
+    let mut shop = Shop::unpack(1);
+    shop.start();
+    let listed = shop.json("upgrade status")["unsafe_defaults"].clone();
+    assert_eq!(listed, json!(["ship_after_seconds", "return_after_seconds", "limit_by"]));
+    shop.run("upgrade finalize");
+    shop.sells();
+    let count = |status| rows(&shop.get(&format!("/v1/admin/orders?status={status}"))).len();
+    let before = ["paid", "return_requested"].map(count);
+    shop.advance_hours(48);
+    assert!(before[0] > 0 && ["paid", "return_requested"].map(count) == before, "{before:?}");
+
+    assert_eq!(shop.get("/v1/admin/settings")["limit_by"], json!(["account", "mailbox"]));
+    let sales = shop.get("/v1/sales");
+    for sale in rows(&sales).iter().filter(|it| it["state"] != "closed") {
+        assert_eq!(sale["limit_by"], json!(["account"]), "{sale}");
     }
 }

@@ -43,6 +43,8 @@ impl Shop {
                     allow_for_exact_packing(&mut old);
                 }
                 allow_for_retired_warnings(&mut old);
+                allow_for_retired_fields(&mut old);
+                edit_objects(&mut old, &|object| self.allow_for_erased_tracking(object));
                 if has_stopped_drafts {
                     allow_for_stopped_drafts(&mut old);
                 }
@@ -115,8 +117,33 @@ impl Shop {
         let log = self.audit_log();
         for old in recorded {
             let new = log.iter().find(|entry| entry["seq"] == old["seq"]);
-            contains(new.unwrap_or(&Value::Null), old, &format!("audit entry {}", old["seq"]));
+            let new = new.unwrap_or(&Value::Null);
+            let mut old = old.clone();
+            if new["reason"] != old["reason"] && self.is_about_erased_buyer(text(&old["target"])) {
+                old["reason"] = Value::Null;
+            }
+            contains(new, &old, &format!("audit entry {}", old["seq"]));
         }
+    }
+
+    /// From 0.8.0 on, the tracking numbers of an erased buyer are hidden.
+    fn allow_for_erased_tracking(&self, object: &mut Map<String, Value>) {
+        let order = object.get("order_id").or_else(|| object.get("id")).and_then(Value::as_str);
+        let erased = self.facts["orders"]["erased_after_delivery"].as_str();
+        if erased.is_some() && order == erased {
+            object.remove("tracking_no");
+        }
+    }
+
+    /// From 0.8.0 on, the reasons for actions on an erased buyer are hidden.
+    fn is_about_erased_buyer(&self, target: &str) -> bool {
+        let buyer = match target.split_once('_') {
+            Some(("ord" | "pay", id)) => {
+                self.get(&format!("/v1/admin/orders/ord_{id}"))["customer_id"].take()
+            }
+            _ => target.into(),
+        };
+        self.get(&format!("/v1/admin/users/{}", text(&buyer)))["status"] == "erased"
     }
 
     fn audit_log(&self) -> Vec<Value> {
@@ -191,10 +218,21 @@ fn allow_for_exact_packing(order: &mut Value) {
 
 /// From level 8 on, defaults prevent what these warnings were about.
 fn allow_for_retired_warnings(response: &mut Value) {
-    let retired = ["draw_pay_time", "general_stock", "draw_without_entries"];
+    let retired = ["draw_pay_time", "general_stock", "draw_without_entries", "transfer_time"];
     edit_objects(response, &|object| {
         if let Some(warnings) = object.get_mut("warnings").and_then(Value::as_array_mut) {
             warnings.retain(|warning| retired.iter().all(|code| warning["code"] != *code));
+        }
+    });
+}
+
+/// 0.8.0 has renamed a setting, and serves no picture with a location.
+fn allow_for_retired_fields(response: &mut Value) {
+    edit_objects(response, &|object| {
+        object.remove("has_location");
+        if let Some(seconds) = object.remove("external_transfer_seconds").filter(|it| !it.is_null())
+        {
+            object.insert("transfer_within_seconds".into(), seconds);
         }
     });
 }

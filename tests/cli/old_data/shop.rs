@@ -162,9 +162,12 @@ impl Shop {
         assert!(printed.contains("The shop is open"), "{printed}");
     }
 
+    /// Finalizes the upgrade, and keeps all settings.
     #[track_caller]
     pub(super) fn finalize(&self) {
-        self.run("upgrade finalize");
+        self.run(
+            "upgrade finalize --keep ship_after_seconds,return_after_seconds,limit_by,withdrawal",
+        );
         assert_eq!(self.level(), NEWEST);
     }
 

@@ -1,7 +1,7 @@
 //! The product and the sale that tests begin with. A test overrides the fields that it is about.
 
 use firstcome_domain::command::{AccessCodesAdd, DrawThrow, SaleCreateExtra};
-use firstcome_domain::command::{Action, FeatureLevelRaise};
+use firstcome_domain::command::{Action, FeatureLevelRaise, RaiseExtra};
 use firstcome_domain::command::{
     ImageAdd, ImageChunkPut, ProductChanges, ProductUpdate, SaleUpdate, SaleUpdateExtra,
 };
@@ -119,6 +119,11 @@ pub fn access_code(sale: SaleId, byte: u8) -> AccessCodesAdd {
 
 /// Returns the commands that raise a cluster from feature level 1 to the level `to`.
 pub fn raises(to: Level) -> impl Iterator<Item = Action> {
-    (2..=to.0)
-        .map(|to| Action::FeatureLevelRaise(FeatureLevelRaise { to, release: format!("0.{to}.0") }))
+    (2..=to.0).map(|to| {
+        Action::FeatureLevelRaise(FeatureLevelRaise {
+            to,
+            release: format!("0.{to}.0"),
+            extra: RaiseExtra::default(),
+        })
+    })
 }

@@ -8,6 +8,7 @@ use std::convert::Infallible;
 use std::ops::RangeInclusive;
 use std::sync::Arc;
 
+use firstcome_domain::BuyerText;
 use firstcome_domain::change::Change;
 use firstcome_domain::command::Command;
 use firstcome_domain::decide::decide;
@@ -26,9 +27,7 @@ use firstcome_domain::sale::Sale;
 use firstcome_domain::settings::Settings;
 use firstcome_domain::stock::{Pool, PoolId, Usage};
 use firstcome_domain::value::{Millis, Revision, Stamp};
-use firstcome_domain::value::{NOTE_CHARS_MAX, is_text};
 use firstcome_domain::view::{KeySink, RowSource, View};
-use firstcome_domain::{BuyerText, Feature};
 
 /// All rows of the state.
 #[derive(Clone, PartialEq, Debug, Default)]
@@ -240,9 +239,8 @@ impl Rows for Memory {
 /// marked as sealed. The rules never decrypt, so the plain text serves as the ciphertext.
 pub fn as_sent(rows: &dyn RowSource, command: &Command) -> Command {
     let mut command = command.clone();
-    if let Some((_, text)) = command.action.buyer_text_mut()
-        && is_text(&typed(text), NOTE_CHARS_MAX, false)
-        && rows.level().has(Feature::SealedTexts)
+    if command.action.text_to_seal(rows).is_some_and(|text| command.action.is_valid_text(text))
+        && let Some((_, text)) = command.action.buyer_text_mut()
     {
         *text = BuyerText::Sealed(typed(text));
     }

@@ -279,6 +279,7 @@ pub fn actions() -> Vec<Action> {
             provider: Provider::Toss,
             two_phase: false,
             reference: Some("key-1".into()),
+            extra: PaymentSelectExtra::default(),
         }),
         Action::PaymentBegin(PaymentBegin { order: ORDER, amount: 36, reference: None }),
         Action::PaymentLook(PaymentLook { order: ORDER, reason: Some(Sealed(vec![4; 40])) }),
@@ -288,7 +289,11 @@ pub fn actions() -> Vec<Action> {
         Action::OrderRefund(OrderRefund::whole(ORDER)),
         Action::SettingsUpdate(SettingsUpdate { if_version: 0, settings: Settings::default() }),
         Action::Tick(Tick),
-        Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2.0".into() }),
+        Action::FeatureLevelRaise(FeatureLevelRaise {
+            to: 2,
+            release: "0.2.0".into(),
+            extra: RaiseExtra::default(),
+        }),
         Action::WishlistSet(WishlistSet { target: PoolId::Product(PRODUCT), quantity: 99 }),
         Action::WishlistRemove(WishlistRemove { target: PoolId::Sale(SALE) }),
         Action::WishlistClear(WishlistClear),
@@ -379,6 +384,7 @@ fn people() -> Vec<Action> {
             user: USER,
             secret: [25; 32],
             password: Sealed(vec![26; 100]),
+            extra: PasswordResetExtra::default(),
         }),
         Action::UserManage(UserManage {
             id: USER,
@@ -683,6 +689,7 @@ fn account_actions() -> Vec<Action> {
             effect: EFFECT,
             letter: Sealed(vec![74; 8]),
             mailbox: [9; 16],
+            extra: EmailChangeExtra::default(),
         }),
     ]
 }
@@ -1504,6 +1511,21 @@ pub fn level_8_actions() -> Vec<Action> {
         Action::ProductUpdate(ProductUpdate {
             extra: changes,
             ..fixture::no_product_update(PRODUCT, 604)
+        }),
+        Action::ProvidersReport(ProvidersReport { has_provider: true }),
+        Action::ProviderPause(ProviderPause { provider: Provider::Stripe, stranded: vec![ORDER] }),
+        Action::PaymentSelect(PaymentSelect {
+            order: ORDER,
+            provider: Provider::Stripe,
+            two_phase: true,
+            reference: None,
+            extra: PaymentSelectExtra { is_test: true },
+        }),
+        Action::PasswordReset(PasswordReset {
+            user: USER,
+            secret: [6; 32],
+            password: Sealed(vec![6; 5]),
+            extra: PasswordResetExtra { kept_keys: vec![ApiKeyId::new(610)] },
         }),
     ]
 }

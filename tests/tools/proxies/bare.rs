@@ -37,7 +37,6 @@ fn browser(address: &str, site: &str) -> Client {
 
 fn shows_stock(client: &Client) -> bool {
     let metrics = client.get("/metrics");
-    assert_eq!(metrics.status, 200);
     metrics.body.contains("firstcome_sale_units{")
 }
 
@@ -76,7 +75,7 @@ fn strangers_are_limited_and_local_programs_are_not(proxy: &Proxy, node: &str, n
     let stranger = Client::of(&proxy.address);
     let local = Client::of(node);
     let forger = |n| Client::of(&proxy.address).with(&format!("x-forwarded-for: 203.0.113.{n}"));
-    assert!(!shows_stock(&stranger));
+    assert_eq!(stranger.get("/metrics").status, 404);
     until("a local program sees the stock", || shows_stock(&local).then_some(()));
     assert_eq!(ask_for_mail(&stranger, &format!("{name}-a")), 202);
     assert_eq!(ask_for_mail(&forger(0), &format!("{name}-b")), 429);

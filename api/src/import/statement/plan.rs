@@ -254,8 +254,32 @@ impl<'r> Planner<'r> {
         if assignment.is_none() && is_early {
             return Err("before_order");
         }
+        if assignment.is_none() {
+            self.require_unmistakable(body)?;
+        }
         self.claim(&command)?;
         Ok(command)
+    }
+
+    /// Fails if the line names its order by a number that may be a misspelling of another unpaid order of
+    /// the same amount. Lists those orders in `body` as suggestions.
+    fn require_unmistakable(&self, body: &mut StatementLineBody) -> Result<(), &'static str> {
+        let text = format!("{} {}", body.payer, body.text);
+        let named = numbers::named(self.rows, &text);
+        let by_number = named.iter().filter(|id| !text.contains(&id.to_string()));
+        let numbers = by_number.filter_map(|id| self.rows.get::<Order>(*id)?.number());
+        let others = numbers.flat_map(|it| numbers::confusable(self.rows, it));
+        let others = others.filter_map(|id| latest_order(self.rows, id));
+        let is_other =
+            |it: &Arc<Order>| body.order.as_ref().is_none_or(|own| own.id != it.id.to_string());
+        let rivals: Vec<_> =
+            others.filter(|it| it.amount_missing() == body.amount.amount && is_other(it)).collect();
+        if rivals.is_empty() {
+            return Ok(());
+        }
+        body.suggestions = body.order.take().into_iter().collect();
+        body.suggestions.extend(rivals.iter().take(SUGGESTIONS_MAX - 1).map(|it| summary_of(it)));
+        Err("similar_number")
     }
 
     fn assigned_order(&self, name: &str) -> Result<Arc<Order>, &'static str> {
@@ -387,7 +411,8 @@ fn owed_back(order: &Order) -> i64 {
 
 pub(super) fn summary_of(order: &Order) -> StatementOrder {
     let is_unpaid = order.status == Status::PaymentPending;
-    let amount = if is_unpaid { order.amount_missing() } else { order.total };
+    let missing = order.amount_missing().max(order.payment.underpaid());
+    let amount = if is_unpaid || missing > 0 { missing } else { order.total };
     StatementOrder {
         id: order.id.to_string(),
         number: order.number().map(|number| number.to_string()),

@@ -10,6 +10,7 @@ mod pass;
 mod propose;
 mod read;
 mod respond;
+mod setup;
 mod texts;
 
 use std::str::FromStr;

@@ -8,6 +8,7 @@ use std::time::Duration;
 use firstcome_api_types::operation::INTERVENTIONS;
 use firstcome_domain::draw::report::preview::interventions;
 use firstcome_domain::receipt::ReceiptKey;
+use firstcome_domain::shop::choices;
 use firstcome_domain::user::User;
 use firstcome_domain::{
     Action, Actor, Command, Done, Outcome, Permission, Refusal, Role, View as _,
@@ -157,6 +158,9 @@ impl Call {
     /// Proposes the command and waits for its result, after encrypting any free text about a buyer in
     /// it. A refusal is returned as an error.
     async fn decide(&self, command: Box<Command>) -> Result<Reply, Problem> {
+        if self.app.options.production && choices::may_publish(&command.action) {
+            Box::pin(self.require_choices(&command.action)).await?;
+        }
         let reply = if command.action.buyer_text().is_some() {
             Box::pin(self.decide_with_text(&command)).await?
         } else {

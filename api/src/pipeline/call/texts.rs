@@ -36,12 +36,10 @@ impl Call {
         let read = self.read_current(|rows| {
             let buyer = subject.buyer(rows);
             let user = buyer.and_then(|buyer| rows.get::<User>(buyer));
-            (buyer, user, require_no_repeat(rows, command))
+            (buyer, user, require_no_repeat(rows, command), command.action.text_to_seal(rows))
         });
-        let (buyer, user, is_new) = read.await?.value;
-        let Some(plain) = text.readable() else {
-            return Ok(sealed);
-        };
+        let (buyer, user, is_new, plain) = read.await?.value;
+        let Some(plain) = plain else { return Ok(sealed) };
         is_new.map_err(|refusal| Problem::refused(&refusal, self.app.node.applied(), true))?;
 
         let is_erased = user.is_some_and(|user| user.status == UserStatus::Erased);

@@ -4,18 +4,24 @@
 //! and compared, codes and tokens are generated, and personal data is encrypted. The Raft log holds no
 //! secret and no personal data in plain text.
 
+use std::sync::Arc;
+
 use firstcome_api_types::address::DeliveryAddress;
 use firstcome_api_types::auth::{
     CodeRequest, EmailRequest, RefreshRequest, ResetRequest, SignUpRequest,
 };
+use firstcome_api_types::auth::{ResetKeyBody, ResetPreviewBody, ResetToken};
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
+use firstcome_api_types::rfc3339;
 use firstcome_api_types::session::VerificationBody;
+use firstcome_domain::api_key::keys_of;
 use firstcome_domain::command::{
-    AddressAdd, EmailCodeConfirm, EmailCodeRequest, PasswordReset, SessionClose, SessionRotate,
-    UserSignUp,
+    AddressAdd, EmailCodeConfirm, EmailCodeRequest, PasswordReset, PasswordResetExtra,
+    SessionClose, SessionRotate, UserSignUp,
 };
 use firstcome_domain::email_code::{CodePurpose, EmailCode, TypedCode};
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::throttle::Device;
 use firstcome_domain::user::User;
 use firstcome_domain::value::EmailIndex;
@@ -93,7 +99,11 @@ routes! {
     /// either way.
     request_password_reset { key: KeyRule::Lenient, status: 202 } => reset;
 
-    /// Sets a new password with the token from the mail, and ends every session.
+    /// Lists the API keys that a password reset would revoke. The token stays valid.
+    preview_password_reset { key: KeyRule::Unused, status: 200, codes: &[EmailCodeInvalid] } => keys_of_reset;
+
+    /// Sets a new password with the token from the mail. Ends all sessions, and revokes the account's API
+    /// keys, except those in `keep_api_keys`.
     confirm_password_reset { key: KeyRule::Stored, status: 204, codes: &[EmailCodeInvalid, AuthBusy] } => confirm_reset;
 }
 
@@ -283,10 +293,10 @@ fn reset_parts(token: &str) -> Option<(UserId, &str)> {
     Some((format!("{}{user}", UserId::PREFIX).parse().ok()?, secret))
 }
 
-async fn confirm_reset(call: Call) -> Result<ApiResponse, Problem> {
-    let ResetRequest { reset_token, new_password } = call.json()?;
+/// Returns the user of a valid password reset token, and the hash of its secret.
+async fn user_of_reset(call: &Call, token: &str) -> Result<(Arc<User>, [u8; 32]), Problem> {
     let invalid = || Problem::new(Code::EmailCodeInvalid);
-    let (id, secret) = reset_parts(&reset_token).ok_or_else(invalid)?;
+    let (id, secret) = reset_parts(token).ok_or_else(invalid)?;
     let secret = hash_of(secret);
     let read = call.read_current(|rows| {
         let user = rows.get::<User>(id)?;
@@ -294,11 +304,36 @@ async fn confirm_reset(call: Call) -> Result<ApiResponse, Problem> {
         let link = TypedCode::of(CodePurpose::PasswordReset, email, secret);
         if link.is_right(rows, call.now()) { Some(user) } else { None }
     });
-    let user = read.await?.value.ok_or_else(invalid)?;
+    Ok((read.await?.value.ok_or_else(invalid)?, secret))
+}
+
+async fn keys_of_reset(call: Call) -> Result<ApiResponse, Problem> {
+    let ResetToken { reset_token } = call.json()?;
+    let (user, _) = user_of_reset(&call, &reset_token).await?;
+    let keys = call.read_applied(|rows| keys_of(rows, user.id, call.now()))?.value;
+    let api_keys = keys.iter().map(|key| ResetKeyBody {
+        id: key.id.to_string(),
+        name: key.name.clone(),
+        created_at: rfc3339::format(key.row.created.now),
+    });
+    let body = ResetPreviewBody { object: "password_reset".into(), api_keys: api_keys.collect() };
+    ApiResponse::json(call.route, &body)
+}
+
+async fn confirm_reset(call: Call) -> Result<ApiResponse, Problem> {
+    let ResetRequest { reset_token, new_password, keep_api_keys } = call.json()?;
+    let invalid = || Problem::new(Code::EmailCodeInvalid);
+    let kept_keys: Result<Vec<_>, _> = keep_api_keys.iter().map(|id| id.parse()).collect();
+    let mut kept_keys = kept_keys
+        .map_err(|_| Problem::field("/keep_api_keys", "invalid", "must be ids of API keys"))?;
+    let (user, secret) = user_of_reset(&call, &reset_token).await?;
+    let id = user.id;
+    // Below this level, all keys stay.
+    kept_keys.retain(|_| call.app.node.level().has(Feature::EndedLogins));
     let opened = UnlockedAccount::of(&call.app.keys, &user)?.ok_or_else(invalid)?;
     let hash = new_password_hash(&call, new_password, "/new_password", &opened).await?;
     let password = seal_password(&opened.key, &hash)?;
-    let ask = PasswordReset { user: id, secret, password };
+    let ask = PasswordReset { user: id, secret, password, extra: PasswordResetExtra { kept_keys } };
     let principal = id.to_string();
     let action = Action::PasswordReset(ask);
     let reply = call.propose_as(Actor::Anyone, principal.as_bytes(), action).await?;

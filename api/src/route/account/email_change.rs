@@ -5,7 +5,9 @@ use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::me;
 use firstcome_api_types::op;
 use firstcome_domain::Action;
+use firstcome_domain::command::EmailChangeExtra;
 use firstcome_domain::command::{EmailChangeConfirm, EmailChangeRequest};
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::value::EmailIndex;
 use firstcome_secrets::account::{mailbox, seal_email};
 use firstcome_secrets::email::EmailAddress;
@@ -87,6 +89,8 @@ async fn change(
         sealed_letter(call, &opened.email()?, opened.account.language, Template::EmailChanged)?;
     let if_version = user.row.version;
     let mailbox = mailbox(&call.ring()?.own, address);
+    let session =
+        call.caller()?.session.filter(|_| call.app.node.level().has(Feature::EndedLogins));
     let ask = EmailChangeConfirm {
         if_version,
         mac,
@@ -96,6 +100,7 @@ async fn change(
         mailbox,
         effect,
         letter,
+        extra: EmailChangeExtra { session },
     };
     Ok(Action::EmailChangeConfirm(ask))
 }

@@ -12,16 +12,19 @@ use firstcome_domain::audit::AuditEntry;
 use firstcome_domain::command::OrdersReveal;
 use firstcome_domain::command::{OrderReveal, UserReveal};
 use firstcome_domain::field;
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::order::Order;
 use firstcome_domain::user::{User, UserStatus};
 use firstcome_domain::value::Sealed;
 use firstcome_domain::{Action, Done, Outcome, UserId, View as _};
 use firstcome_raft::Executed;
-use firstcome_secrets::seal::{DataKey, open_reason, seal_reason};
+use firstcome_secrets::buyer_text::{only_buyer_in, open_reason_about, seal_reason_about};
+use firstcome_secrets::seal::{DataKey, seal_reason};
 use firstcome_services::order_archive;
+use firstcome_storage::query::ReadView;
 
 use crate::openapi::spec::KeyRule;
-use crate::pipeline::call::{Call, PageRequest, Read, unexpected};
+use crate::pipeline::call::{Call, Customer, PageRequest, Read, unexpected};
 use crate::problem::Problem;
 use crate::request::address::open_address;
 use crate::request::fields;
@@ -56,7 +59,7 @@ routes! {
     list_audit_log { tag: "staff: audit", permission: AuditRead, sortable: true } => list;
 }
 
-fn entry_body(call: &Call, entry: &AuditEntry) -> AuditEntryBody {
+fn entry_body(call: &Call, rows: &ReadView, entry: &AuditEntry) -> AuditEntryBody {
     let reason = entry.reason.as_ref();
     AuditEntryBody {
         object: "audit_entry".into(),
@@ -67,7 +70,7 @@ fn entry_body(call: &Call, entry: &AuditEntry) -> AuditEntryBody {
         api_key_id: entry.api_key.map(|key| key.to_string()),
         action: entry.action.clone(),
         target: entry.target.clone(),
-        reason: reason.and_then(|it| open_reason(&call.app.keys, &entry.target, it)),
+        reason: reason.and_then(|it| open_reason_about(rows, &call.app.keys, &entry.target, it)),
         reason_sealed: reason.map(|reason| hex::encode(&reason.0)),
         previous: hex::encode(entry.previous),
         hash: hex::encode(entry.hash),
@@ -81,8 +84,9 @@ fn reason(call: &Call, target: &str) -> Result<Sealed, Problem> {
     sealed_reason(call, target, &reason, Fields::default())
 }
 
-/// Validates a reason and encrypts it for the audit entry about `target`. Also fails if `fields`
-/// already has errors.
+/// Validates a reason and encrypts it for the audit entry about `target`. If that is one buyer, or their
+/// orders, it uses their key, so that an erasure removes the reason. Also fails if `fields` already has
+/// errors.
 pub(crate) fn sealed_reason(
     call: &Call,
     target: &str,
@@ -91,7 +95,18 @@ pub(crate) fn sealed_reason(
 ) -> Result<Sealed, Problem> {
     let reason = fields.text("/reason", reason, REASON_CHARS_MAX, false);
     fields.finish()?;
-    Ok(seal_reason(&call.app.keys, target, &reason)?)
+    let buyer = call.app.node.read(|rows| {
+        let id =
+            only_buyer_in(rows, target).filter(|_| rows.level().has(Feature::SealedTracking))?;
+        Some((id, rows.get::<User>(id).is_some_and(|user| user.status == UserStatus::Erased)))
+    })?;
+    let key = match buyer {
+        None => return Ok(seal_reason(&call.app.keys, target, &reason)?),
+        // This key is stored nowhere, so that nothing readable is written about an erased buyer.
+        Some((id, true)) => DataKey::draw(&call.app.keys, id)?,
+        Some((id, false)) => call.data_key_or_create(Customer { id, name: None })?,
+    };
+    Ok(seal_reason_about(&key, &reason)?)
 }
 
 async fn reveal_order(call: Call) -> Result<ApiResponse, Problem> {
@@ -186,8 +201,10 @@ async fn reveal_user(call: Call) -> Result<ApiResponse, Problem> {
 async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let PageRequest { list, direction, after, limit } =
         call.page_of(ListName::new("audit_log"), &[])?;
-    let Read { value: page, revision } =
-        call.read(|rows| rows.audit(direction, after, limit)).await?;
-    let items: Vec<_> = page.items.iter().map(|entry| entry_body(&call, entry)).collect();
-    call.page(&list, &items, page.next.as_ref(), revision)
+    let read = call.read(|rows| {
+        let page = rows.audit(direction, after, limit);
+        (Vec::from_iter(page.items.iter().map(|entry| entry_body(&call, rows, entry))), page.next)
+    });
+    let Read { value: (items, next), revision } = read.await?;
+    call.page(&list, &items, next.as_ref(), revision)
 }

@@ -9,6 +9,8 @@ use firstcome_domain::event::EventPosition;
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::OrderNumber;
 use firstcome_domain::value::Revision;
+use firstcome_secrets::buyer_text::opened_event;
+use firstcome_secrets::keys::Keys;
 use firstcome_storage::query::{Page, ReadView};
 use tokio::time::Instant;
 
@@ -60,7 +62,7 @@ struct EventPage {
     removed_until: Revision,
 }
 
-fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventPage {
+fn unread(view: &ReadView, keys: &Keys, after: Option<EventPosition>, limit: usize) -> EventPage {
     // Each stored row holds the events of one log entry and is never empty, so `limit` rows are enough
     // for a page. Read two extra rows: one in case the client has already seen every event of the first
     // row, and one to tell whether there is a next page.
@@ -68,8 +70,10 @@ fn unread(view: &ReadView, after: Option<EventPosition>, limit: usize) -> EventP
     let Page { items: rows, next: unread_from } = view.events(from, limit + 2);
     let all = rows.iter().flat_map(|row| {
         let revision = row.stamp.revision;
-        EventBody::all(row, view)
-            .map(move |(offset, body)| (EventPosition { revision, offset }, body))
+        (0_u16..).zip(&row.events).map(move |(offset, fact)| {
+            let body = EventBody::of(row, offset, &opened_event(view, keys, fact), view);
+            (EventPosition { revision, offset: offset.into() }, body)
+        })
     });
     let unread = all.filter(|(place, _)| {
         after.is_none_or(|after| (place.revision, place.offset) > (after.revision, after.offset))
@@ -93,10 +97,11 @@ const SEARCHED_MAX: usize = 2000;
 fn unread_of(
     order: OrderId,
     view: &ReadView,
+    keys: &Keys,
     after: Option<EventPosition>,
     limit: usize,
 ) -> EventPage {
-    let mut found = unread(view, after, SEARCHED_MAX);
+    let mut found = unread(view, keys, after, SEARCHED_MAX);
     let order = order.to_string();
     found.items.retain(|(_, event)| event.is_about(&order));
     if found.items.len() > limit {
@@ -150,9 +155,9 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     };
     let read = call
         .read(|view| match order {
-            Some(Some(order)) => unread_of(order, view, after, limit),
+            Some(Some(order)) => unread_of(order, view, &call.app.keys, after, limit),
             Some(None) => EventPage::default(),
-            None => unread(view, after, limit),
+            None => unread(view, &call.app.keys, after, limit),
         })
         .await?;
     require_kept(after, &read.value).map_err(|problem| problem.at(read.revision))?;
@@ -182,7 +187,7 @@ async fn follow(call: &Call, after: Option<EventPosition>) -> Result<ApiResponse
     if let Some(after) = after {
         call.require_in_history(after.revision).await?;
     }
-    let read = call.read(|view| unread(view, after, 0)).await?;
+    let read = call.read(|view| unread(view, &call.app.keys, after, 0)).await?;
     require_kept(after, &read.value).map_err(|problem| problem.at(read.revision))?;
     let now = EventPosition::end_of(read.revision);
     let caller = call.caller()?;
@@ -223,7 +228,10 @@ impl Follower {
             // The stream ends when the session ends or the caller loses the permission.
             identity::permitted(self.route, identity::again(&self.app, self.caller).ok()?).ok()?;
             let read = |view: &ReadView| {
-                (unread(view, Some(self.after), BATCH), view.applied().revision.unwrap_or_default())
+                (
+                    unread(view, &self.app.keys, Some(self.after), BATCH),
+                    view.applied().revision.unwrap_or_default(),
+                )
             };
             let (page, applied) = self.app.node.read(read).ok()?;
             require_kept(Some(self.after), &page).ok()?;

@@ -296,9 +296,9 @@ async fn order_file(
         // filter, which could now exclude those orders from the file.
         search.filter.is_packed = None;
     }
-    let is_production = call.app.options.production;
+    let is_live = call.app.options.is_live();
     let is_left_out = move |order: &Order| {
-        (is_production && order.is_test()) || marks.as_ref().is_some_and(|it| !it.lists(order))
+        (is_live && order.is_test()) || marks.as_ref().is_some_and(|it| !it.lists(order))
     };
     Ok(stream_file(
         call,

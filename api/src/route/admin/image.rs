@@ -6,13 +6,13 @@ use firstcome_api_types::image::{self, ImageBody, ListedImageBody};
 use firstcome_api_types::op;
 use firstcome_domain::command::ImageShrink;
 use firstcome_domain::command::{ImageChunkPut, ImageRemove};
+use firstcome_domain::image::full_sizes;
 use firstcome_domain::image::{
     CHUNK_BYTES, ChunkBytes, IMAGE_BYTES_MAX, Image, ImageChunk, is_in_use,
 };
-use firstcome_domain::image::{file_of, full_sizes};
 use firstcome_domain::kernel::key::Key;
 use firstcome_domain::{Action, Done, ImageId, Outcome, View};
-use firstcome_input::location;
+use firstcome_pictures::without_metadata;
 use firstcome_storage::query::ReadView;
 use futures_util::{StreamExt as _, TryStreamExt as _, stream};
 use sha2::{Digest as _, Sha256};
@@ -59,10 +59,9 @@ routes! {
 }
 
 async fn upload(mut call: Call) -> Result<ApiResponse, Problem> {
-    let file = call.body.clone();
-    let clean =
-        tokio::task::spawn_blocking(move || location::removed(&file).map_or(file, Into::into));
-    call.body = clean.await.map_err(|_| Problem::new(Code::Internal))?;
+    picture::recognise(&call.body)?;
+    let damaged = || Problem::new(Code::UnsupportedMediaType).detail(picture::DAMAGED);
+    call.body = without_metadata(&call.body).ok_or_else(damaged)?;
     let add = picture::recognise(&call.body)?;
     let full: Option<ImageId> = call.query.typed("small_of", "the id of a picture")?;
     // The picture is stored by one command per chunk and a final one that registers it. Only the final
@@ -120,27 +119,15 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let page = |rows: &ReadView| {
         let page = rows.images(direction, after, limit);
         let listed = page.items.iter().filter(|it| full_sizes(rows, it.id) == 0);
-        let listed = listed.map(|image| (**image, is_in_use(rows, image.id)));
+        let listed = listed.map(|image| ListedImageBody {
+            image: ImageBody::of(image),
+            in_use: is_in_use(rows, image.id),
+        });
         (listed.collect::<Vec<_>>(), page.next)
     };
     let read = call.read(page).await?;
     let (items, next) = read.value;
-    let node = call.app.node.clone();
-    let body = move |(image, in_use)| {
-        let has_location = node.read(|rows| has_location(rows, &image))?;
-        Ok(ListedImageBody { image: ImageBody::of(&image), in_use, has_location })
-    };
-    let items = tokio::task::spawn_blocking(|| {
-        items.into_iter().map(body).collect::<Result<Vec<_>, Problem>>()
-    });
-    let items = items.await.map_err(|_| Problem::new(Code::Internal))??;
     call.page(&list, &items, next.as_ref(), read.revision)
-}
-
-/// Returns whether a picture's metadata contains GPS coordinates. Release 0.2.0 stored uploads
-/// unchanged, so the bytes have to be checked.
-fn has_location(rows: &ReadView, image: &Image) -> bool {
-    location::removed(&file_of(rows, image)).is_some()
 }
 
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {

@@ -48,7 +48,7 @@ async fn mark_each(
     until: Revision,
 ) -> Result<BTreeSet<OrderId>, Problem> {
     let is_listed = |order: &Order| {
-        let is_left_out = call.app.options.production && order.is_test();
+        let is_left_out = call.app.options.is_live() && order.is_test();
         order.has_parcel_here() && order.ticket.revision <= until && !is_left_out
     };
     let mut marked = BTreeSet::new();

@@ -121,7 +121,7 @@ async fn summary(call: &Call) -> Result<Read<MonthBody>, Problem> {
     for line in rows.iter().filter(|it| it.from < period.end).flat_map(|it| &it.lines) {
         line.add_to(&mut sums);
     }
-    let includes_test_orders = !call.app.options.production;
+    let includes_test_orders = !call.app.options.is_live();
     sums.retain(|it| includes_test_orders || !it.group.is_test);
     let body = MonthBody {
         object: "month_summary".into(),

@@ -279,7 +279,7 @@ async fn ship(call: Call) -> Result<ApiResponse, Problem> {
     let mut fields = Fields::default();
     let tracking_no = body.tracking_no.and_then(|it| fields.tracking_no("/tracking_no", &it));
     let carrier = fields.tidy_if_any("/carrier", body.carrier, false);
-    let command = OrderShip { id, tracking_no, carrier };
+    let command = OrderShip { id, tracking_no: tracking_no.map(Into::into), carrier };
     fields.finish_with(command.check(), "tracking_no carrier")?;
     act(&call, Action::OrderShip(command)).await
 }

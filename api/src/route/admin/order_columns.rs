@@ -72,9 +72,9 @@ const BOOKKEEPING: [ExportColumn; 24] = [
     ("tax_basis_points", "The line's tax rate: `1900` is 19 %."),
     ("subtotal", "The price of the order's items, before refunds."),
     ("shipping", "The order's shipping fee, before refunds."),
-    ("tax", "The tax included in the items and the fee, before refunds."),
+    ("tax", "The tax that was booked for the items and the fee, before refunds."),
     ("refunded_tax", "The tax of confirmed refunds."),
-    ("net_tax", "The tax that remains, or 0 if the order was never paid."),
+    ("net_tax", "The tax that remains in the books, where a refund counts as soon as it is owed."),
 ];
 const CUSTOMER: [ExportColumn; 2] = [
     ("customer_name", "The buyer's name, even if the order needs no shipping."),
@@ -247,7 +247,7 @@ fn order_cells(order: &Order, line: &Line, quantity: u32) -> [Cell; ORDER.len()]
         price(line.unit_price.amount),
         price(order.total),
         text(&order.payment_id()),
-        optional(order.tracking_no.as_ref()),
+        optional(order.tracking_no.as_ref().and_then(|it| it.readable())),
         text(&rfc3339::format(order.entered_at)),
     ]
 }
@@ -299,8 +299,8 @@ fn bookkeeping_cells(
         text(&line.extra.tax_basis_points),
         once(order.subtotal()),
         once(order.extra.shipping.amount),
-        once(order.tax()),
+        once(if order.paid_at().is_some() { order.paid_tax() } else { order.tax() }),
         once(order.refunded_tax()),
-        once(order.net_tax()),
+        once(order.booked_tax()),
     ]
 }

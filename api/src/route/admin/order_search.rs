@@ -174,7 +174,10 @@ fn references(order: &Order) -> impl Iterator<Item = &str> {
         .map(|it| it.provider_ref.as_str())
         .filter(|it| !it.starts_with("outside"));
     let elsewhere = payment.extra.external.as_ref().and_then(|it| it.main()?.number.as_deref());
-    transfers.chain(captures).chain(elsewhere).chain(order.tracking_no.as_deref())
+    transfers
+        .chain(captures)
+        .chain(elsewhere)
+        .chain(order.tracking_no.as_ref().and_then(|it| it.readable()))
 }
 
 /// Returns whether the text matches the order's recipient, their street, or the customer's account.

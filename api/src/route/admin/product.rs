@@ -31,11 +31,13 @@ routes! {
     with { tag: "staff: products", permission: ProductsWrite, budget: Admin }
 
     /// Creates a product, or a variant of one, with its initial stock.
-    create_product { codes: &[NotFound, SkuTaken, IdInUse] } => create;
+    create_product { codes: &[NotFound, SkuTaken, IdInUse, TaxNotChosen, ShippingNotChosen] } => create;
 
     /// Changes a product, including the fields that its variants inherit. A request that changes the
     /// status must change nothing else.
-    update_product { codes: &[CurrencyFixed, SkuTaken, ProductDiscontinued] } => update;
+    update_product {
+        codes: &[CurrencyFixed, SkuTaken, ProductDiscontinued, TaxNotChosen, ShippingNotChosen],
+    } => update;
 
     /// Discontinues a product: it and its sales accept no new orders; existing orders continue.
     discontinue_product => discontinue;

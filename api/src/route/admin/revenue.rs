@@ -31,7 +31,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let days: u16 = call.query.typed("days", "a number from 1 to 366")?.unwrap_or(30);
     fields::require(field::check().range("/query/days", days, 1..=366))?;
     let read = call.read(|view| {
-        revenue(view, call.now(), days, !call.app.options.production)
+        revenue(view, call.now(), days, !call.app.options.is_live())
             .ok_or_else(|| Problem::new(Code::Internal))
     });
     let read = read.await?;

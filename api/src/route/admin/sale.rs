@@ -38,12 +38,18 @@ routes! {
     /// Creates a sale. Its units come out of the available stock of the product, or of each variant.
     /// Publishing it makes the product `sale_only`. The response has `warnings` about settings that are
     /// probably unintended.
-    create_sale { codes: &[NotFound, ProductDiscontinued, NotEnoughUnits, UnitsNotDue, IdInUse] } => create;
+    create_sale {
+        codes: &[
+            NotFound, ProductDiscontinued, NotEnoughUnits, UnitsNotDue, IdInUse, TaxNotChosen, ShippingNotChosen,
+        ],
+    } => create;
 
     /// Changes a sale. Once the sale is open, its opening time and draw settings cannot be changed, and
     /// its price can be changed only while it is paused. People on the waitlist are notified of new
     /// terms.
-    update_sale { codes: &[SaleOpen, SaleClosed, PartOfSale, UnitsNotDue] } => update;
+    update_sale {
+        codes: &[SaleOpen, SaleClosed, PartOfSale, UnitsNotDue, TaxNotChosen, ShippingNotChosen],
+    } => update;
 
     /// Pauses new orders for a sale. Payments and timers continue.
     pause_sale {

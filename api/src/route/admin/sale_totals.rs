@@ -43,7 +43,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let pool = PoolId::Sale(id);
     let Read { value: sale, revision } = call.read(|rows| rows.get::<Sale>(id)).await?;
     let sale = sale.ok_or_else(|| Problem::new(Code::NotFound).at(revision))?;
-    let includes_test_orders = !call.app.options.production;
+    let includes_test_orders = !call.app.options.is_live();
     let filter = OrderFilter { pool: Some(pool), ..OrderFilter::default() };
     let mut sums = [0_i64; 6];
     let mut orders = 0;

@@ -32,7 +32,7 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
         .await?;
     let (settings, extra) = read.value;
     Ok(call
-        .shown(&SettingsBody::of(&settings, &extra), read.revision)?
+        .shown(&SettingsBody::of(&settings, &extra, call.app.node.level()), read.revision)?
         .tagged(settings.row.version))
 }
 
@@ -59,7 +59,7 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     call.app.linearize().await?;
     let mut settings = call.app.node.read(View::settings)?;
     let extra = call.app.node.read(|rows| rows.get::<SettingsExtra>(()))?;
-    let extra = change.extra(&extra.unwrap_or_default());
+    let extra = change.extra(&extra.unwrap_or_default(), call.app.node.level());
     change.apply(&mut settings);
     let of_extra = extra.iter().flat_map(|it| it.check().0);
     if let Some(first) = settings.check().0.into_iter().chain(of_extra).next() {
@@ -76,6 +76,6 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
         Outcome::Done(Done::SettingsWithExtra(settings, extra)) => (settings, Arc::clone(extra)),
         _ => return Err(unexpected(&reply)),
     };
-    let answer = call.wrote(&SettingsBody::of(settings, &extra), &reply)?;
+    let answer = call.wrote(&SettingsBody::of(settings, &extra, call.app.node.level()), &reply)?;
     Ok(answer.tagged(settings.row.version))
 }

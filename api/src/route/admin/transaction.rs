@@ -90,11 +90,11 @@ async fn export(call: Call) -> Result<ApiResponse, Problem> {
             }
         };
     let stored_from = stored_from(&call).await?;
-    let is_production = call.app.options.production;
+    let is_live = call.app.options.is_live();
     let is_wanted = move |it: &&Transaction| {
         after.is_none_or(|at| at <= it.at)
             && before.is_none_or(|at| it.at < at)
-            && !(is_production && it.is_test)
+            && !(is_live && it.is_test)
     };
     file(call, COLUMNS.to_vec(), move |call, until, place, sheet| {
         let place = place.unwrap_or(first);

@@ -41,10 +41,9 @@ routes! {
         ],
     } => record;
 
-    /// Reverses a bank transfer that was entered by mistake. If that transfer had paid the order, the
-    /// order is canceled, and the request is refused if anything was already shipped or refunded. With
-    /// `amount` or `received_at`, a corrected transfer replaces the wrong one, and a paid order stays
-    /// paid.
+    /// Reverses a bank transfer that was entered by mistake. With `amount` or `received_at`, a corrected
+    /// transfer replaces it. If that leaves a paid order short, it awaits payment again, or gets the review
+    /// `underpaid` if it has shipped. Money that was already paid back cannot be taken out.
     reverse_transfer {
         codes: &[NotReversible, RefundLimitExceeded, TooManyTransfers, TooManyRefunds],
     } => reverse;

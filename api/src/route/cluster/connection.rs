@@ -7,7 +7,10 @@ use firstcome_api_types::connection::{ConnectionBody, ConnectionChange, Connecti
 use firstcome_api_types::empty::EmptyBody;
 use firstcome_api_types::op;
 use firstcome_domain::Action;
+use firstcome_domain::OrderId;
 use firstcome_domain::connection::Service;
+use firstcome_domain::kernel::feature::Feature;
+use firstcome_domain::payment::ways::{ProviderPause, STRANDED_MAX};
 use firstcome_raft::Reply;
 use firstcome_services::connection::{ChangeError, Connections, Invalid, Prepared, TestFailure};
 
@@ -17,6 +20,7 @@ use crate::pipeline::call::Call;
 use crate::problem::{Code, Problem};
 use crate::response::success::ApiResponse;
 use crate::route::table::routes;
+use crate::series;
 
 const NAME: &[Parameter] = &[parameter(
     "name",
@@ -46,7 +50,7 @@ routes! {
     set_connection {
         master_key: MasterKey::Required,
         body_optional: false,
-        codes: &[ConnectionFailed, OtherAccount, VersionMismatch],
+        codes: &[ConnectionFailed, OtherAccount, PaymentsOpen, VersionMismatch],
     } => set;
 
     /// Removes the stored settings for an external service. Needs a token signed with the master key.
@@ -106,12 +110,35 @@ async fn set(call: Call) -> Result<ApiResponse, Problem> {
     let all = current(&call).await?;
     let Prepared { command, left_behind, warnings, change_warnings } =
         Box::pin(all.prepare(service, &change)).await.map_err(refused)?;
+    if command.is_new_account && service != Service::External {
+        Box::pin(leave_account(&call, service, change.force == Some(true))).await?;
+    }
     let reply = decide(&call, Action::ConnectionSet(command)).await?;
     let mut warnings = Box::pin(all.test_stored(service)).await.unwrap_or(warnings);
     warnings.extend(change_warnings);
     let body = call.read_applied(|rows| all.status(rows, service, call.now()))?.value;
     let unrefundable_payments = left_behind.map(|count| count as u64);
     call.wrote(&ConnectionBody { unrefundable_payments, warnings, ..body }, &reply)
+}
+
+/// Stops new payments at a provider's current account. Refuses while any are open there, unless `force` is
+/// set, which gives each of them a review.
+async fn leave_account(call: &Call, service: Service, force: bool) -> Result<(), Problem> {
+    let provider = service.provider().filter(|_| call.app.node.level().has(Feature::AccountMoves));
+    let pause = async |stranded: &[OrderId]| {
+        let Some(provider) = provider else { return Ok(()) };
+        let pause = Action::ProviderPause(ProviderPause { provider, stranded: stranded.to_vec() });
+        call.await_applied(&call.propose_part(series::fresh_key(), pause).await?).await.map(drop)
+    };
+    pause(&[]).await?;
+    let open = connections(call)?.open_payments(service).await.map_err(refused)?;
+    if let Some(newest) = open.first().filter(|_| !force) {
+        return Err(refused(ChangeError::PaymentsOpen(open.len(), newest.payment())));
+    }
+    for stranded in open.chunks(STRANDED_MAX) {
+        pause(stranded).await?;
+    }
+    Ok(())
 }
 
 async fn remove(call: Call) -> Result<ApiResponse, Problem> {
@@ -133,6 +160,7 @@ async fn decide(call: &Call, action: Action) -> Result<Reply, Problem> {
     let reply = call.propose(action).await?;
     call.await_applied(&reply).await?;
     connections(call)?.follow();
+    call.report_providers().await;
     Ok(reply)
 }
 

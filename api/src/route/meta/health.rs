@@ -17,6 +17,10 @@ use crate::response::success::ApiResponse;
 use crate::route::table::routes;
 use crate::telemetry::metrics::{process, sales};
 
+/// The headers that proxies add to a request that they forward.
+const PROXY_HEADERS: [&str; 6] =
+    ["forwarded", "via", "x-forwarded-for", "x-forwarded-host", "x-forwarded-proto", "x-real-ip"];
+
 routes! {
     with { tag: "health", permission: Open, budget: Unbounded, reads: Reads::None }
 
@@ -30,7 +34,7 @@ routes! {
     /// about the alarm.
     alarm_free { codes: &[NotReady] } => alarm_free;
 
-    /// Returns metrics as Prometheus text.
+    /// Returns metrics as Prometheus text. Refuses a request that a proxy has forwarded.
     metrics { codes: &[NotFound] } => metrics;
 }
 
@@ -56,17 +60,19 @@ async fn alarm_free(call: Call) -> Result<ApiResponse, Problem> {
 }
 
 async fn metrics(call: Call) -> Result<ApiResponse, Problem> {
-    // Hide the metrics from the public, as the reverse proxy configurations shipped with the project do.
-    // Other nodes of the cluster may still fetch them, to show them in the staff console.
-    if let Some(client) = call.address
-        && call.app.options.serves_browsers
-    {
+    let mut is_public = PROXY_HEADERS.iter().any(|name| call.headers.contains_key(*name))
+        || call.address.is_some_and(|it| it.is_shared);
+    // A node that serves browsers itself has no proxy. It answers its members, whose consoles show the
+    // traffic of all nodes.
+    if let Some(client) = call.address.filter(|_| !is_public && call.app.options.serves_browsers) {
         let members = call.app.node.cluster(true).await?.members;
         let mut addresses = members.iter().filter_map(|it| it.api.parse::<SocketAddr>().ok());
-        if !addresses.any(|it| it.ip() == client.ip.to_canonical()) {
-            let detail = "Metrics are not public here: read them at node.listen.ops.";
-            return Err(Problem::new(Code::NotFound).detail(detail));
-        }
+        is_public = !addresses.any(|it| it.ip() == client.ip.to_canonical());
+    }
+    if is_public {
+        let detail =
+            "Metrics are not public: read them from the node itself, or at node.listen.ops.";
+        return Err(Problem::new(Code::NotFound).detail(detail));
     }
     let text = metrics_text(&call).await?;
     Ok(ApiResponse::media(call.route, prometheus_text::CONTENT_TYPE, text.into()))

@@ -2,7 +2,7 @@
 //! tests of mixed-version clusters.
 
 use firstcome_api_types::order::OrderBody;
-use firstcome_domain::command::{FeatureLevelRaise, OrderAnnotate};
+use firstcome_domain::command::{FeatureLevelRaise, OrderAnnotate, RaiseExtra};
 use firstcome_domain::kernel::version::RELEASE;
 use firstcome_domain::{Action, OrderId};
 use serde::{Deserialize, Serialize};
@@ -58,7 +58,7 @@ async fn raise(call: Call) -> Result<ApiResponse, Problem> {
     let body: Raise = call.json()?;
     let to = body.to;
     let release = RELEASE.to_owned();
-    let raise = FeatureLevelRaise { to, release };
+    let raise = FeatureLevelRaise { to, release, extra: RaiseExtra::default() };
     let reply = call.propose(Action::FeatureLevelRaise(raise)).await?;
     call.wrote(&body, &reply)
 }

@@ -1,4 +1,6 @@
 //! The public route that serves pictures.
+//!
+//! Earlier releases stored pictures with their metadata, so it is removed here as well as on upload.
 
 use std::future::ready;
 use std::io;
@@ -9,8 +11,9 @@ use bytes::Bytes;
 use firstcome_api_types::op;
 use firstcome_domain::image::row::SmallImage;
 use firstcome_domain::image::sizes::{ImageSizes, Size};
-use firstcome_domain::image::{CHUNK_BYTES, Image, ImageChunk, ImageFormat};
+use firstcome_domain::image::{CHUNK_BYTES, Image, ImageChunk, ImageFormat, file_of};
 use firstcome_domain::{ImageId, Millis, View as _};
+use firstcome_pictures::without_metadata;
 use firstcome_storage::query::ReadView;
 use futures_util::stream;
 
@@ -66,10 +69,15 @@ async fn get(call: Call) -> Result<ApiResponse, Problem> {
     let Found { id, format, bytes, cache_control } =
         read.value.ok_or_else(|| Problem::new(Code::NotFound).at(read.revision))?;
     let app = Arc::clone(&call.app);
+    let stored_bytes = bytes;
+    let measure = || cleaned(&app, id).and_then(|it| it.len().try_into().ok()).unwrap_or(bytes);
+    let bytes = app.pictures.length(id, measure);
+    let has_metadata = bytes != stored_bytes;
     // Read each part of the picture only when the client is ready for it, so that a slow client never
     // keeps a whole picture in memory.
     let parts = stream::try_unfold(0, move |sent: usize| {
-        let next = (sent < bytes as usize).then(|| part(&app, id, sent)).transpose();
+        let next =
+            (sent < bytes as usize).then(|| part(&app, (id, has_metadata), sent)).transpose();
         ready(next.map(|part| part.map(|part| (part.clone(), sent + part.len()))))
     });
     let file = ApiResponse::stream(call.route, format.media_type(), Body::from_stream(parts));
@@ -106,12 +114,21 @@ fn find(rows: &ReadView, id: ImageId, wanted: Option<Size>, now: Millis) -> Opti
 
 /// Returns a picture's bytes from offset `sent`, at most to the end of that stored chunk, through
 /// the picture cache. Fails if the picture was removed.
-fn part(app: &App, file: ImageId, sent: usize) -> io::Result<Bytes> {
+fn part(app: &App, (file, has_metadata): (ImageId, bool), sent: usize) -> io::Result<Bytes> {
     let key = (file, u8::try_from(sent / CHUNK_BYTES).map_err(io::Error::other)?);
     let read = || {
+        if has_metadata {
+            return Some(cleaned(app, file)?.chunks(CHUNK_BYTES).nth(key.1.into())?.to_vec());
+        }
         let chunk = app.node.read(|rows| rows.get::<ImageChunk>(key)).ok()??;
         Some(Arc::unwrap_or_clone(chunk).bytes.0)
     };
     let part = app.pictures.get(key, sent % CHUNK_BYTES, read);
     part.ok_or_else(|| io::Error::other("the picture was removed"))
+}
+
+/// Returns an uploaded picture without its metadata. Returns `None` for a resized copy, which has none.
+fn cleaned(app: &App, id: ImageId) -> Option<Bytes> {
+    let file = app.node.read(|rows| Some(file_of(rows, &*rows.get::<Image>(id)?))).ok()??;
+    without_metadata(&file.into())
 }

@@ -5,9 +5,11 @@ use std::time::Duration;
 
 use firstcome_api_types::op;
 use firstcome_api_types::payment::{CheckoutBody, Confirmation, NewPayment, PaymentBody};
+use firstcome_domain::command::PaymentSelectExtra;
 use firstcome_domain::command::{PaymentBegin, PaymentReport, PaymentSelect, ProviderReport};
 use firstcome_domain::effect::{Effect, Work};
 use firstcome_domain::id::{EffectId, OrderId, PaymentId};
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::order::{Order, PaymentStatus, Status};
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
@@ -24,6 +26,7 @@ use firstcome_storage::query::ReadView;
 use tokio::time::Instant;
 
 use super::order::read_order;
+use crate::caller::Caller;
 use crate::openapi::spec::KeyRule;
 use crate::pipeline::call::{Call, Customer, unexpected};
 use crate::problem::{Code, Problem};
@@ -72,7 +75,7 @@ routes! {
 fn select_command(body: NewPayment, call: &Call, order: OrderId) -> Result<PaymentSelect, Problem> {
     let mut fields = Fields::default();
     let provider = provider_of(&body.provider);
-    let offered = provider.filter(|provider| call.app.options.payments.offers(*provider));
+    let offered = provider.filter(|provider| offers(call, *provider));
     let code = if provider.is_some() { "not_available" } else { "invalid" };
     let detail = "must be an available provider of /v1/payment-methods";
     fields.check(offered.is_some(), "/provider", code, detail);
@@ -90,7 +93,29 @@ fn select_command(body: NewPayment, call: &Call, order: OrderId) -> Result<Payme
     fields.finish()?;
     let provider = offered.ok_or_else(|| Problem::new(Code::Internal))?;
     let two_phase = Providers::is_two_phase(provider);
-    Ok(PaymentSelect { order, provider, two_phase, reference: token })
+    let options = &call.app.options;
+    let is_test = !is_sandbox
+        && options.payments.is_for_staff(provider, options.production)
+        && call.app.node.level().has(Feature::TestKeys);
+    Ok(PaymentSelect {
+        order,
+        provider,
+        two_phase,
+        reference: token,
+        extra: PaymentSelectExtra { is_test },
+    })
+}
+
+/// Returns whether the caller may pay with a provider. Test money buys nothing real, so once the shop takes
+/// real money, it is for staff alone.
+pub(super) fn offers(call: &Call, provider: Provider) -> bool {
+    call.app.options.payments.offers(provider) && !is_withheld(call, provider)
+}
+
+fn is_withheld(call: &Call, provider: Provider) -> bool {
+    let options = &call.app.options;
+    options.payments.is_for_staff(provider, options.production)
+        && !call.caller.is_some_and(Caller::is_staff)
 }
 
 pub(crate) fn provider_of(word: &str) -> Option<Provider> {
@@ -346,6 +371,21 @@ async fn confirm(call: Call) -> Result<ApiResponse, Problem> {
     }
     require_open_shop(&call)?;
     let order = payment.order();
+    // The buyer may have chosen test money before the shop went live.
+    if let Some(row) = call.read_applied(|view| view.get::<Order>(order))?.value
+        && let Some(provider) = row.payment.method.as_ref().map(|it| it.provider)
+    {
+        if is_withheld(&call, provider) {
+            return Err(Problem::new(Code::PaymentMethodMissing));
+        }
+        let options = &call.app.options;
+        if options.payments.is_for_staff(provider, options.production) && row.payment.deposit() > 0
+        {
+            let detail =
+                "This order has received real money, so it cannot be paid with test money.";
+            return Err(Problem::new(Code::OrderNotPayable).detail(detail));
+        }
+    }
     let begin = PaymentBegin { order, amount: ask.amount, reference: ask.payment_key };
     let reply = call.propose(Action::PaymentBegin(begin)).await?;
     let attempt = order_of(&reply)?.payment.attempt;

@@ -5,6 +5,7 @@ use firstcome_api_types::payment_method::{MethodBody, MethodsBody};
 use firstcome_domain::field;
 use firstcome_domain::payment::Provider;
 use firstcome_domain::payment::facts::Unpayable;
+use firstcome_domain::payment::ways::is_paused;
 use firstcome_domain::value::{Currency, Money};
 use firstcome_services::payment::StripeMethods;
 use firstcome_services::payment::alarms::refuses_account;
@@ -41,10 +42,13 @@ async fn list(call: Call) -> Result<ApiResponse, Problem> {
     let payments = &call.app.options.payments;
     let total = total(&call)?;
     let now = call.now();
-    let refusing =
-        call.read_applied(|rows| Provider::ALL.map(|it| refuses_account(rows, it, now)))?.value;
+    let refusing = call
+        .read_applied(|rows| {
+            Provider::ALL.map(|it| refuses_account(rows, it, now) || is_paused(rows, it, now))
+        })?
+        .value;
     let shown = |(provider, is_refusing): (Provider, bool)| {
-        let is_offered = payments.offers(provider);
+        let is_offered = super::payment::offers(&call, provider);
         let refusal = match total {
             Some(total) if is_offered => payments.refusal(provider, total),
             _ => None,

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use firstcome_api_types::op;
 use firstcome_api_types::shop::{ShopBody, ShopChange, TermsBody};
 use firstcome_domain::command::ShopUpdate;
+use firstcome_domain::kernel::feature::Feature;
 use firstcome_domain::settings::SettingsExtra;
 use firstcome_domain::shop::Terms;
 use firstcome_domain::{Action, Done, Outcome, View};
@@ -38,6 +39,7 @@ routes! {
         // This body limit fits three legal pages in a writing system that takes three bytes per
         // character.
         body_bytes_max: 512 * 1024,
+        codes: &[TaxNotChosen, ShippingNotChosen],
     } => update;
 }
 
@@ -65,10 +67,19 @@ async fn update(call: Call) -> Result<ApiResponse, Problem> {
     // is refused, because `if_version` no longer matches.
     let mut profile = call.read_current(View::shop).await?.value.profile.clone();
     let zone = profile.time_zone.clone();
+    if call.app.node.level().has(Feature::ShopDefaults) {
+        profile.declines_withdrawal =
+            change.withdrawal.map_or(profile.declines_withdrawal, |is_on| !is_on);
+    }
+    let has_new_account = change.payment_instructions.is_some();
     profile::apply(change, &mut profile)?;
     let has_new_zone = zone != profile.time_zone;
     let reply = call.propose(Action::ShopUpdate(ShopUpdate { if_version, profile })).await?;
     let Outcome::Done(Done::Shop(shop)) = &reply.outcome else { return Err(unexpected(&reply)) };
+    if has_new_account {
+        call.await_applied(&reply).await?;
+        call.report_providers().await;
+    }
     if has_new_zone {
         // Store the new time zone's UTC offsets now, because the state machine needs them to compute the
         // return deadline of the next delivered order. If this fails, the leader stores them later.

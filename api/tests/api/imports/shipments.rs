@@ -72,7 +72,7 @@ async fn an_unknown_order_number_is_skipped_unless_it_looks_like_a_typo_of_an_ex
     references.push(format!("WEB{}X", ours[3]));
     assert_eq!(counts(&imported(&site, "shipments", &file(&references)).await), [3, 0, 298]);
 
-    let mistyped = [ours[4].clone(), format!("A{}", &ours[5][1..])];
+    let mistyped = [ours[4].clone(), format!("H{}", &ours[5][1..])];
     let wrong = errors(&import(&site, "shipments", &file(&mistyped)).await);
     assert!(wrong[0].0 == "/lines/3/order_id" && wrong[0].1.ends_with("meant?"), "{wrong:?}");
 }

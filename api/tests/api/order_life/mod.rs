@@ -149,7 +149,7 @@ async fn staff_routes_accept_an_order_number_in_place_of_the_order_id() {
     let shop = Lamps::start().await;
     let order = shop.unpaid(1).await;
     let number = order["number"].as_str().unwrap();
-    assert_eq!(number.len(), 6);
+    assert_eq!(number.len(), 8);
     let typed = json!({ "id": number.to_lowercase() });
     assert_eq!(shop.staff(&typed, "/settlements", json!({})).await.is(201)["id"], order["id"]);
     let mistyped = json!({ "id": format!("{}1{}", &number[..1], &number[2..]) });

@@ -72,7 +72,7 @@ async fn an_order_awaiting_a_bank_transfer_stays_open_until_the_external_shop_re
     let (pair, bridge) = start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
-    shop.set(json!({ "external_transfer_seconds": 3 * DAY })).await.is(200);
+    shop.set(json!({ "transfer_within_seconds": 3 * DAY })).await.is(200);
     let sale = shop.site.sale_of(&pair.lamp, json!({ "sale_only": false, "units": 5 })).await;
     let test = shop.act(SALES, &sale, "/checkout-tests", json!({ "order": true })).await.is(200);
     has(&test, &json!({ "passed": true, "ordered": true, "warnings": [] }));

@@ -77,7 +77,7 @@ async fn a_card_authorisation_holds_the_unit_for_seven_days_and_is_not_treated_a
     let pair = Pair::start().await;
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
-    shop.set(json!({ "external_transfer_seconds": 3 * DAY })).await.is(200);
+    shop.set(json!({ "transfer_within_seconds": 3 * DAY })).await.is(200);
     let [(captured, first), (forgotten, second)] =
         [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
     let external = json!({ "hold": "authorized", "awaiting_transfer": false, "closing": false });

@@ -130,7 +130,7 @@ async fn the_checkout_test_places_a_trial_order_reports_any_problems_and_deletes
         ),
         (|it| it.blocked.push("cancelled"), "cannot_cancel", ""),
         (|it| it.blocked.push("POST /"), "request_blocked", ""),
-        (|it| it.gateways.push("bacs"), "", "transfer_not_held"),
+        (|it| it.gateways.push("bacs"), "", ""),
         (|it| it.gateways.clear(), "no_payment_method", ""),
         (|it| it.lacks_gateway_keys = true, "no_payment_method", ""),
         (|it| it.has_taxes_off = true, "taxes_off total_differs", ""),

@@ -8,9 +8,10 @@ fn awaited() -> Value {
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn by_default_an_order_awaiting_a_bank_transfer_expires_at_its_normal_payment_deadline() {
+async fn without_a_time_for_transfers_an_order_awaiting_one_expires_at_its_normal_deadline() {
     let pair = Pair::start().await;
     let shop = &pair.shop;
+    shop.set(json!({ "transfer_within_seconds": null })).await.is(200);
     let ann = pair.shop.person("ann").await;
     let (order, id) = pair.at_the_form(&ann).await;
     pair.woo.books().finish(id, Gateway::Transfer);
@@ -36,11 +37,11 @@ async fn choosing_a_bank_transfer_extends_the_payment_deadline_once_even_at_the_
     let shop = &pair.shop;
     let ann = pair.shop.person("ann").await;
     is_invalid(
-        &shop.set(json!({ "external_transfer_seconds": 15 * DAY })).await,
-        "/external_transfer_seconds",
+        &shop.set(json!({ "transfer_within_seconds": 15 * DAY })).await,
+        "/transfer_within_seconds",
         "out_of_range",
     );
-    shop.set(json!({ "external_transfer_seconds": 3 * DAY })).await.is(200);
+    shop.set(json!({ "transfer_within_seconds": 3 * DAY })).await.is(200);
     let [(early, first), (late, second)] =
         [pair.at_the_form(&ann).await, pair.at_the_form(&ann).await];
     pair.woo.books().finish(first, Gateway::Transfer);

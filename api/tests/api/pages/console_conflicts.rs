@@ -30,7 +30,7 @@ async fn order_after(site: &Site, user: u128, sale: &Value, steps: &str) -> Valu
     };
     for name in steps.split_whitespace() {
         match name {
-            "expiry" => advance(site, 3_600).await,
+            "expiry" => advance(site, 6 * 86_400).await,
             "label" => drop(crate::files::table(site, "parcels?reason=courier").await),
             "withdrawal" => drop(as_buyer("/withdrawals", json!({ "name": "Kim" })).await),
             "return" => drop(as_buyer("/returns", json!({})).await),

@@ -215,17 +215,19 @@ async fn a_test_payment_that_cannot_be_canceled_causes_a_warning_with_its_id() {
 async fn a_pre_order_excludes_payment_methods_that_do_not_support_its_shipping_delay() {
     let shop = without_stripe().await;
     set(&shop.site, "stripe", &settings(&shop, &json!({ "methods": "automatic" }))).await.is(200);
-    shop.stripe.books(|books| books.methods.extend(["affirm", "afterpay_clearpay", "amazon_pay"]));
+    shop.stripe.books(|books| {
+        books.methods.extend(["affirm", "afterpay_clearpay", "amazon_pay", "scalapay"]);
+    });
     for (number, days, offered, left_out) in [
         (1, -1, "card afterpay_clearpay affirm amazon_pay klarna paypal", ""),
-        (2, 30, "card amazon_pay klarna paypal", "afterpay_clearpay affirm"),
+        (2, 30, "card amazon_pay klarna paypal", "afterpay_clearpay affirm scalapay"),
         (3, 120, "card klarna paypal", "afterpay_clearpay affirm amazon_pay"),
         (4, 200, "card", "afterpay_clearpay affirm amazon_pay klarna paypal"),
     ] {
         let day = &shop.site.instant(days * 86_400_000)[..10];
         let jacket = shop
             .site
-            .product_of("Jacket", 1, &json!({ "no_shipping": false, "ships_from": day }))
+            .product_of("Jacket", 1, &json!({ "no_shipping": number == 3, "ships_from": day }))
             .await;
         let post = async |path: String, body: Value| {
             let ask = shop.site.post(&path).token(&shop.site.customer(900 + number)).key(&path);

@@ -39,11 +39,12 @@ fn order_events(currency: Currency) -> Vec<Event> {
     let order = ORDER;
     let lines = vec![line(POOL)];
     let pay_by = NOW.plus(900_000);
-    let tracking_no = Some("00340434161094042557".to_owned());
+    let tracking_no = Some("00340434161094042557".into());
     let steps = [
         (PaymentPending, Paid),
         (PaymentPending, PaymentFailed),
         (PaymentPending, Expired),
+        (Paid, PaymentPending),
         (Paid, Shipping),
         (Paid, Canceled),
         (Shipping, Delivered),
@@ -55,8 +56,10 @@ fn order_events(currency: Currency) -> Vec<Event> {
         order,
         from,
         to,
-        due_at: (to == Delivered).then(|| NOW.plus(14 * 86_400_000)),
-        tracking_no: tracking_no.clone().filter(|_| from != PaymentPending && to != Canceled),
+        due_at: matches!(to, Delivered | PaymentPending).then(|| NOW.plus(14 * 86_400_000)),
+        tracking_no: tracking_no
+            .clone()
+            .filter(|_| from != PaymentPending && !matches!(to, Canceled | PaymentPending)),
     });
     let changes = [
         (Paid, OrderEvent::AddressChanged),

@@ -17,7 +17,7 @@ use crate::site::written;
 /// statement import skips lines that are already recorded, and the others only read. Each read of
 /// personal data must get its own entry in the audit log.
 const WITHOUT_KEY: &str = "log_in refresh_session request_sign_in_code receive_webhook prove_node \
-    check_setup_token reveal_order reveal_orders reveal_user search_orders import_statement";
+    check_setup_token preview_password_reset reveal_order reveal_orders reveal_user search_orders import_statement";
 
 /// Operations that succeed only on a payment, mail or withdrawal that has gone wrong. The fixture
 /// has none, so they are refused. The retry must replay the stored refusal, as it would a success.

@@ -202,8 +202,6 @@ async fn creating_a_sale_returns_a_warning_for_each_likely_mistake() {
     let body = json!({ "product_id": parent["id"], "title": "Sizes", "variants": variants.collect::<Vec<_>>(), "opens_at": shop.site.instant(0) });
     let sizes = shop.send("POST", SALES, &shop.site.admin(), &body).await.is(201);
     assert_eq!(codes(&sizes), ["variant_without_units"]);
-    shop.set_profile(json!({ "payment_instructions": "IBAN" })).await;
-    assert_eq!(codes(&shop.site.sale_of(&only().await, json!({})).await), ["transfer_time"]);
 }
 
 #[tokio::test]

@@ -153,15 +153,10 @@ async fn undoing_a_mistaken_transfer_removes_it_from_the_monthly_summary_and_can
     assert_eq!([lines(&wrong).await, lines(&shop.site.instant(0)).await], [json!([]), json!([])]);
     has(&lines(&right).await, &json!([{ "total": { "gross": won(18_000), "tax": won(1_636) } }]));
 
-    // The money was meant for another order. This order is canceled, and can be reinstated as
-    // unpaid.
-    has(&reverse(2).await, &json!({ "status": "canceled", "lines": [{ "refunded_quantity": 0 }] }));
-    ann.mail().await.says(&["by mistake", "canceled"]);
+    // The money was meant for another order, so this one awaits payment again.
+    has(&reverse(2).await, &json!({ "status": "payment_pending" }));
+    ann.mail().await.says(&["by mistake", "18,000"]);
     assert_eq!(lines(&right).await, json!([]));
-    has(
-        &shop.act(ORDERS, &order, "/reinstatements", json!({})).await.is(201),
-        &json!({ "status": "payment_pending" }),
-    );
 }
 
 #[tokio::test]
@@ -262,7 +257,8 @@ async fn staff_can_correct_the_amount_or_date_of_a_bank_transfer_even_after_the_
     let correct = async |body| shop.act(ORDERS, &order, "/transfer-reversals", body).await;
     is_invalid(&correct(json!({ "number": 1, "amount": 0 })).await, "/amount", "out_of_range");
     let short = correct(json!({ "number": 1, "amount": 12_000 })).await.is(201);
-    has(&short, &json!({ "status": "shipping", "payment": { "waived": won(6_000) } }));
+    has(&short, &json!({ "status": "shipping", "payment": { "missing": won(6_000) } }));
+    ann.mail().await.says(&["by mistake", "6,000"]);
     correct(json!({ "number": 2, "received_at": right })).await.is(201);
     let lines = async |day: &str| {
         shop.get(&format!("/v1/admin/month-summary?month={}", &day[..7])).await["lines"].take()
@@ -286,4 +282,45 @@ async fn reinstating_an_expired_order_carries_over_its_partial_payment_and_the_p
     let at = &part["payment"]["transfers"][0]["received_at"];
     let paid = transfer(&shop, &new, json!({ "amount": 8_000, "received_at": at })).await.is(201);
     assert_eq!(&paid["paid_at"], at);
+}
+
+#[tokio::test]
+async fn a_return_cancels_the_debt_of_an_order_that_shipped_without_its_money() {
+    let shop = bank_shop().await;
+    let ann = shop.person("ann").await;
+    let lamp = shop.lamp(json!({})).await;
+    for (right, returned) in [(json!(18_000), 1), (Value::Null, 2)] {
+        let order = ann.order(&[line_of(&lamp, 2)]).await;
+        transfer(&shop, &order, json!({ "amount": 33_000 })).await.is(201);
+        for step in ["/shipments", "/deliveries"] {
+            shop.act(ORDERS, &order, step, json!({})).await.is(201);
+        }
+        ann.mails().await;
+        let correction = json!({ "number": 1, "amount": right });
+        shop.act(ORDERS, &order, "/transfer-reversals", correction).await.is(201);
+        ann.mail().await.says(&["still missing", BANK]);
+        ann.act(&order, "/returns", json!({ "lines": [line_of(&lamp, returned)] })).await.is(201);
+        let back = shop.act(ORDERS, &order, "/return-receipts", json!({ "restock": true })).await;
+        let payment = back.is(201)["payment"].take();
+        for field in ["missing", "owed_back", "waived"] {
+            assert!(payment[field].is_null(), "{payment}");
+        }
+    }
+    assert_eq!(shop.get("/v1/admin/payments?attention=review").await["data"], json!([]));
+}
+
+#[tokio::test]
+async fn a_reversal_after_a_move_to_another_country_books_nothing_there_in_an_earlier_month() {
+    let shop = bank_shop().await;
+    let ann = shop.person("ann").await;
+    let order = ann.order(&[line_of(&shop.lamp(json!({})).await, 1)]).await;
+    let then = format!("{}-15T12:00:00Z", &shop.site.instant(-50 * 24 * HOUR_MS)[..7]);
+    transfer(&shop, &order, json!({ "amount": 18_000, "received_at": then })).await.is(201);
+    let moved = shop.site.ask("PUT", &path(&order, ORDERS, "/address")).token(&shop.site.admin());
+    moved.key("move").json(&tokyo()).send().await.is(200);
+    shop.act(ORDERS, &order, "/transfer-reversals", json!({ "number": 1 })).await.is(201);
+    for (day, gross) in [(then, 18_000), (shop.site.instant(0), -18_000)] {
+        let month = shop.get(&format!("/v1/admin/month-summary?month={}", &day[..7])).await;
+        has(&month["lines"], &json!([{ "country": "KR", "total": { "gross": won(gross) } }]));
+    }
 }

@@ -13,7 +13,8 @@ pub(crate) async fn bank_shop() -> Shop {
         json!({ "payment_instructions": BANK, "country": "KR", "shipping": shipping }),
     )
     .await;
-    shop.set(json!({ "pay_within_seconds": 4 * DAY })).await.is(200);
+    let times = json!({ "pay_within_seconds": 4 * DAY, "transfer_within_seconds": 4 * DAY });
+    shop.set(times).await.is(200);
     shop
 }
 
@@ -105,15 +106,6 @@ async fn a_transfer_below_the_order_total_is_recorded_only_if_staff_accept_the_d
         .is_problem(409, "refund_exceeds_payment");
     ann.act(&order, "/cancellations", json!({})).await.is(201);
     assert_eq!(refunded(&shop, &order).await, 15_000);
-}
-
-#[tokio::test]
-async fn the_checklist_warns_if_buyers_have_less_than_a_day_to_pay_by_transfer() {
-    let shop = bank_shop().await;
-    let warns = async || shop.get("/v1/admin/checklist").await.to_string().contains("under a day");
-    assert!(!warns().await);
-    shop.set(json!({ "pay_within_seconds": 900 })).await.is(200);
-    assert!(warns().await);
 }
 
 #[tokio::test]

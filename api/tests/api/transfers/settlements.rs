@@ -86,8 +86,7 @@ async fn the_paid_event_includes_an_overpayment_only_if_it_was_recorded_as_a_set
 }
 
 #[tokio::test]
-async fn only_the_first_refund_of_exactly_the_overpaid_amount_counts_as_returning_the_overpayment()
-{
+async fn a_refund_of_money_counts_against_an_overpayment_first() {
     let shop = bank_shop().await;
     let ann = shop.person("ann").await;
     let lamp = shop.lamp(json!({})).await;
@@ -105,7 +104,7 @@ async fn only_the_first_refund_of_exactly_the_overpaid_amount_counts_as_returnin
             owed_after(&order, 510).await,
             owed_after(&order, 510).await
         ],
-        [610, 610, 1_120]
+        [510, 610, 1_120]
     );
 
     // An overpayment can be refunded even if it exceeds the order's total.
@@ -115,7 +114,7 @@ async fn only_the_first_refund_of_exactly_the_overpaid_amount_counts_as_returnin
 
     let order = ann.order(&[line_of(&lamp, 1)]).await;
     transfer(&shop, &order, json!({ "amount": TOTAL + 510 })).await.is(201);
-    assert_eq!(owed_after(&order, 510).await, 1_020);
+    assert_eq!(owed_after(&order, 510).await, 510);
 }
 
 #[tokio::test]

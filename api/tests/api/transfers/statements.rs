@@ -237,7 +237,6 @@ async fn a_statement_line_reimported_with_a_different_payer_name_is_flagged_as_a
     let file = statement(&shop, &[(quoted, 18_000), (reversed, 18_000)]);
     import(&shop, &format!("assign=2:{meant}"), file.clone()).await.is(200);
     shop.act(ORDERS, &orders[2], "/transfer-reversals", json!({ "number": 1 })).await.is(201);
-    shop.act(ORDERS, &orders[2], "/reinstatements", json!({})).await.is(201);
 
     let respelled = file.replace("Kim", "KIM MINJI");
     let report = import(&shop, "", respelled.clone()).await.is(200);

@@ -82,16 +82,15 @@ fn reinstated_warning(name: &str, order: &Value) -> Option<String> {
 
 #[derive(clap::Args)]
 #[command(after_help = "\
-With --amount or --received-at, a corrected transfer replaces it, and a paid order stays paid.
-Without them, an order that the transfer had paid is canceled.")]
+With --amount or --received-at, a corrected transfer replaces it.
+A paid order that is then short awaits payment again, or gets a review if it has shipped.")]
 pub(super) struct Reversal {
     #[arg(help = ORDER)]
     id: OrderName,
     /// Number of the transfer within the order, counted from 1.
     #[arg(long, value_parser = parse::count::<u32>)]
     number: u32,
-    /// The corrected amount of the transfer. If the order is marked as paid and its transfers no longer
-    /// cover the total, the difference is waived.
+    /// The corrected amount of the transfer.
     #[arg(long)]
     amount: Option<Price>,
     /// The corrected time of arrival: 2026-12-04 or 2026-12-04T10:00 in the shop's time zone, or -2d.

@@ -6,9 +6,7 @@ use clap::Subcommand;
 use firstcome_api_types::op;
 use firstcome_api_types::shop::{ShippingRuleBody, TermsBody};
 use firstcome_domain::Role;
-use firstcome_domain::payment::transfer::TRANSFER_MS;
-use firstcome_domain::sale::advice::TRANSFER_PAY_WITHIN_SECONDS;
-use firstcome_terminal::client::{Client, Remote, print, show};
+use firstcome_terminal::client::{Remote, print, show};
 use firstcome_terminal::exit::{Exit, ExitError};
 use firstcome_terminal::output::{self, Format, cells, object, object_with_table};
 use serde_json::Value;
@@ -62,32 +60,14 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     match args.verb {
         Verb::Set(changes) if shop.status.is_success() => {
             let body = changes.body(&client, &shop.parse()?).await?;
-            let offers_transfers = body["payment_instructions"].is_string();
             let change =
                 op::update_shop::OPERATION.with_fields::<()>(&[], body).if_match(shop.etag()?);
-            let exit = show(&client, change, format, shown).await?;
-            if offers_transfers && !format.is_json() {
-                propose_time_to_pay(&client, format).await;
-            }
-            Ok(exit)
+            show(&client, change, format, shown).await
         }
         Verb::Get { name: Some(name) } if shop.status.is_success() => {
             print_field(&shop.body, &name, format)
         }
         _ => print(&shop, format, shown),
-    }
-}
-
-/// Prints advice to give buyers more time to pay, if the shop's setting is too short for a bank
-/// transfer.
-async fn propose_time_to_pay(client: &Client, format: Format) {
-    let Ok(settings) = client.get(op::get_settings()).await else { return };
-    if settings.pay_within_seconds.saturating_mul(1_000) < TRANSFER_MS {
-        let advice = format!(
-            "a transfer takes a day or more, so orders would expire first; to give buyers five days, run \
-             `firstcome settings set pay_within_seconds={TRANSFER_PAY_WITHIN_SECONDS}`"
-        );
-        output::remark(format, &advice);
     }
 }
 

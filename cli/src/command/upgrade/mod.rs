@@ -7,6 +7,7 @@ mod install;
 mod spare;
 
 use firstcome_api_types::op;
+use firstcome_api_types::upgrade::Finalization;
 use firstcome_api_types::upgrade::UpgradeBody;
 use firstcome_terminal::client::{Remote, print, show};
 use firstcome_terminal::exit::Exit;
@@ -45,7 +46,15 @@ it again.")]
     /// Show the release of each member, and whether the upgrade can be finalized.
     Status,
     /// Switch the features of the new release on. This cannot be undone.
-    Finalize(Consent),
+    ///
+    /// Settings that equal an unsafe default of an earlier release are replaced. `status` lists them.
+    Finalize {
+        /// Keep this setting, although it equals an unsafe default. May be repeated.
+        #[arg(long, value_name = "SETTING", value_delimiter = ',')]
+        keep: Vec<String>,
+        #[command(flatten)]
+        consent: Consent,
+    },
 }
 
 pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
@@ -54,7 +63,7 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
     }
     let client = args.remote.operator_client()?;
     let status = client.send(op::get_upgrade()).await?;
-    let Verb::Finalize(consent) = args.verb else { return print(&status, format, text) };
+    let Verb::Finalize { keep, consent } = args.verb else { return print(&status, format, text) };
     let Some(upgrade) = status.parse_success::<UpgradeBody>()? else {
         return print(&status, format, text);
     };
@@ -63,9 +72,24 @@ pub(crate) async fn run(args: Args, format: Format) -> anyhow::Result<Exit> {
         let exit = print(&status, format, text)?;
         return Ok(if is_blocked { Exit::Refused } else { exit });
     }
-    consent
-        .confirm("Earlier releases cannot run this cluster afterwards. Finalize the upgrade?")?;
-    show(&client, op::finalize_upgrade(), format, text).await
+    let replaced = upgrade.unsafe_defaults.iter().filter(|it| !keep.contains(it));
+    let replaced: String = replaced.map(|it| replacement(it)).collect();
+    consent.confirm(&format!(
+        "{replaced}Earlier releases cannot run this cluster afterwards. Finalize the upgrade?"
+    ))?;
+    show(&client, op::finalize_upgrade(&Finalization { keep }), format, text).await
+}
+
+/// Returns a line that says what finalizing does to a setting with an unsafe default.
+fn replacement(setting: &str) -> String {
+    let change = match setting {
+        "ship_after_seconds" => "off, so that only staff report shipments",
+        "return_after_seconds" => "off, so that only returns that arrive are refunded",
+        "limit_by" => "account,mailbox for new sales, so that ann@ and ann+1@ share a limit",
+        "withdrawal" => "on, as the EU requires",
+        _ => "today's default",
+    };
+    format!("{setting} is set to {change} (--keep {setting} prevents that)\n")
 }
 
 fn is_pending(upgrade: &UpgradeBody) -> bool {
@@ -81,5 +105,7 @@ fn text(upgrade: &UpgradeBody) -> String {
     let members = table_of(&upgrade.members, &["NODE", "VERSION", "HIGHEST LEVEL"], |it| {
         cells![it.name, it.version, it.feature_level_max]
     });
-    format!("feature level {}\n{next}\n{members}", upgrade.feature_level)
+    let label = if is_pending(upgrade) { "unsafe default, to be replaced" } else { "replaced" };
+    let defaults = labeled(label, &upgrade.unsafe_defaults);
+    format!("feature level {}\n{defaults}{next}\n{members}", upgrade.feature_level)
 }

@@ -498,8 +498,7 @@ codes! {
     /// Send a correction.
     MessageSent "message_sent" 409 final;
 
-    /// The transfer was reversed already, its money was paid back or moved to a reinstated order,
-    /// or it paid for an order that has been shipped or refunded.
+    /// The transfer was reversed already, or its money was paid back or moved to a reinstated order.
     ///
     /// Cancel or refund the order instead.
     NotReversible "not_reversible" 409 final;
@@ -591,8 +590,20 @@ codes! {
 
     /// Payments or refunds still need this provider.
     ///
-    /// Remove it when they have ended.
+    /// Remove it, or move to another account, when they have ended.
     PaymentsOpen "payments_open" 409 final;
+
+    /// A shop in production needs a [tax rate](/manual/sell/shop#tax) before it publishes anything with
+    /// a price.
+    ///
+    /// Run `firstcome shop set --tax PERCENT`, with 0 if you charge none. A draft needs no rate.
+    TaxNotChosen "tax_not_chosen" 409 final;
+
+    /// A shop in production needs a [shipping rule](/manual/sell/shop#shipping) before it publishes
+    /// anything that is shipped.
+    ///
+    /// Run `firstcome shop set --shipping COUNTRY=FEE`, with 0 if shipping is free.
+    ShippingNotChosen "shipping_not_chosen" 409 final;
 
     /// Only a mail that has failed can be [resent](/manual/sell/mail#resend-a-failed-mail). This
     /// one is still queued, or the id belongs to a call to a payment provider.
@@ -654,7 +665,7 @@ codes! {
     /// `more_errors` counts the rest.
     ///
     /// Some codes depend on the shop's state: `only_lower` for an entry's quantity,
-    /// `postponed_too_often` for a draw, `already_published`, `sold_outside_sales`,
+    /// `postponed_too_often` for a draw, `other_tax`, `already_published`, `sold_outside_sales`,
     /// `draw_without_entries` or `sale_time_passed` for publishing, `variants_keep_prices` or
     /// `sale_keeps_price` for a price,
     /// `would_end_places` for shipping, `not_of_this_sale` for an access code, `not_returnable` or

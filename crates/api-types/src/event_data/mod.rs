@@ -2,6 +2,7 @@
 
 mod shapes;
 
+use firstcome_domain::BuyerText;
 use firstcome_domain::event::{self, EVENT_NAMES, Event, OrderEvent};
 use firstcome_domain::id::OrderId;
 use firstcome_domain::order::Order;
@@ -93,7 +94,7 @@ pub fn of(fact: &Event, stamp: Stamp, row: Option<&Order>) -> Value {
             from: from.as_str().into(),
             to: to.as_str().into(),
             due_at: due_at.map(rfc3339::format),
-            tracking_no: tracking_no.clone(),
+            tracking_no: tracking_no.as_ref().and_then(BuyerText::to_plain),
         }),
         Event::OrderChanged { order, status, what } => of_change(
             OrderChangedData { order: about(*order), status: status.as_str().into() },
@@ -145,6 +146,7 @@ pub fn of(fact: &Event, stamp: Stamp, row: Option<&Order>) -> Value {
 fn of_change(order: OrderChangedData, what: &OrderEvent, currency: Option<Currency>) -> Value {
     match what.clone() {
         OrderEvent::TrackingChanged { tracking_no, carrier } => {
+            let tracking_no = tracking_no.as_ref().and_then(BuyerText::to_plain);
             json!(TrackingChangedData { order, tracking_no, carrier })
         }
         OrderEvent::UnitsRefunded(lines) => {

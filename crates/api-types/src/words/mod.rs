@@ -99,7 +99,7 @@ words! {
     }
     /// The code of a warning about a sale. `/manual/reference/sale-rules#warnings` explains each code.
     SaleWarningCode {
-        TransferTime "transfer_time", OtherSale "other_sale",
+        OtherSale "other_sale",
         VariantWithoutUnits "variant_without_units", NoUnits "no_units", ShipsFromPast "ships_from_past"
     }
     /// How an order was placed.
@@ -163,7 +163,8 @@ words! {
         RefundFailed "refund_failed", RefundedAtProvider "refunded_at_provider", Disputed "disputed",
         PaidLate "paid_late", ClosedElsewhere "closed_elsewhere", TotalDiffers "total_differs",
         UnpaidElsewhere "unpaid_elsewhere", AddressDiffers "address_differs",
-        AwaitingCapture "awaiting_capture", PaymentInterrupted "payment_interrupted"
+        AwaitingCapture "awaiting_capture", PaymentInterrupted "payment_interrupted",
+        Underpaid "underpaid", AccountMoved "account_moved"
     }
     /// Why the seller's external shop has put an order on hold.
     LinkHold { Transfer "transfer", Authorized "authorized", OtherPayment "other" }
@@ -254,7 +255,7 @@ words! {
     StockReason {
         StockIn "stock_in", StockOut "stock_out", Scrap "scrap", Unscrap "unscrap", Allot "allot",
         Leftover "leftover", Hold "hold", Pay "pay", Release "release", Cancel "cancel",
-        Restock "restock", ReturnScrap "return_scrap"
+        Restock "restock", ReturnScrap "return_scrap", Unpay "unpay"
     }
     /// The Raft role of a cluster member: whether it votes.
     MemberRole { Voter "voter", Learner "learner" }

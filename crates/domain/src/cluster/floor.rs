@@ -1,7 +1,7 @@
 //! The commands that raise an older shop to [`Level::FLOOR`], which nodes and restores issue by
 //! themselves.
 
-use super::command::FeatureLevelRaise;
+use super::command::{FeatureLevelRaise, RaiseExtra};
 use crate::command::{Action, Actor, Command};
 use crate::kernel::actor::Role;
 use crate::kernel::id::UserId;
@@ -15,7 +15,11 @@ pub const ACTOR: UserId = UserId::new(u128::MAX);
 /// Returns the commands that raise a shop from `level` to the floor, one for each level.
 pub fn raises_from(level: Level) -> impl Iterator<Item = Command> {
     (level.0..Level::FLOOR.0).map(|from| {
-        let raise = FeatureLevelRaise { to: from.saturating_add(1), release: RELEASE.to_owned() };
+        let raise = FeatureLevelRaise {
+            to: from.saturating_add(1),
+            release: RELEASE.to_owned(),
+            extra: RaiseExtra::default(),
+        };
         Command::new(Actor::User { id: ACTOR, role: Role::Admin }, Action::FeatureLevelRaise(raise))
     })
 }

@@ -12,7 +12,7 @@ use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
-use crate::kernel::value::RowStamp;
+use crate::kernel::value::{Revision, RowStamp};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -20,6 +20,7 @@ use crate::rule::Rule;
 use crate::sale::publishing;
 use crate::settings::row::Settings;
 use crate::settings::row::SettingsExtra;
+use crate::shop::unsafe_defaults::replace_defaults;
 
 /// The maximum length of a release name.
 const RELEASE_CHARS_MAX: usize = 64;
@@ -56,6 +57,13 @@ impl Rule for FeatureLevelRaise {
         }
         if Level(level) == Feature::Unpublished.level() {
             publishing::stop_older_drafts(draft);
+        }
+        if Level(level) == Feature::ShopDefaults.level() {
+            replace_defaults(draft, &self.extra.replaced);
+        }
+        let settings = draft.settings();
+        if Level(level) == Feature::EndedLogins.level() && settings.require_second_factor {
+            draft.put_unstamped(Settings { second_factor_since: Revision::default(), ..settings });
         }
         Ok(Done::FeatureLevel(self.to))
     }

@@ -12,6 +12,7 @@ use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::incident::Incidents;
+use crate::payment::ways;
 use crate::permission::Needs;
 use crate::rule::Rule;
 
@@ -54,12 +55,15 @@ impl Rule for ConnectionRemove {
 }
 
 /// Finishes a change of a service's connection settings by mailing the active admins, except those who
-/// were already mailed (`told`). For a payment provider, also deletes its recorded failures, which would
-/// keep it from being offered to buyers. Returns `Done::Noted` with the service's name.
+/// were already mailed (`told`). For a payment provider, also deletes its recorded failures, and ends its
+/// pause, so that it is offered to buyers. Returns `Done::Noted` with the service's name.
 fn changed(draft: &mut Draft<'_>, service: Service, told: &[UserId]) -> Done {
     if let Some(all) = draft.get::<Incidents>(()) {
         let others = all.0.iter().filter(|(_, it)| Some(it.provider) != service.provider());
         draft.put(Incidents(others.cloned().collect()));
+    }
+    if let Some(provider) = service.provider() {
+        ways::resume(draft, provider);
     }
     notify_admins(draft, AdminNotice::ConnectionChanged(service), told);
     Done::Noted(service.as_str().to_owned())

@@ -4,9 +4,9 @@
 //! process does so twice at most, and is then served without resizing.
 
 use super::command::{ImageChunkPut, ImageResize, ResizeStep};
-use super::row::{Image, ImageUpload};
+use super::row::{Image, ImageChunk, ImageUpload};
 use super::rules::is_complete;
-use super::sizes::{ImageSizes, RETRY_AFTER_MS};
+use super::sizes::{ATTEMPTS_MAX, ImageSizes, RETRY_AFTER_MS};
 use crate::draft::Draft;
 use crate::field;
 use crate::kernel::actor::Actor;
@@ -34,6 +34,9 @@ impl Rule for ImageResize {
                 let may_begin =
                     row.as_ref().is_none_or(|it| it.may_retry(&picture, draft.level(), now));
                 field::require(may_begin, "/id", "invalid")?;
+                for file in row.iter().flat_map(|it| &it.files) {
+                    file.chunks().for_each(|number| draft.delete::<ImageChunk>((file.id, number)));
+                }
                 let attempts = row.map_or(1, |it| it.attempts.saturating_add(1));
                 let retry_at = Some(now.plus(RETRY_AFTER_MS));
                 draft.put(ImageSizes { image, attempts, retry_at, files: Vec::new() });
@@ -56,7 +59,10 @@ impl Rule for ImageResize {
                 for file in files {
                     draft.delete::<ImageUpload>(file.id);
                 }
-                draft.put(ImageSizes { retry_at: None, files: files.clone(), ..*begun });
+                // Using up the attempts tells these files from those that must be made again.
+                let is_final = !files.is_empty() && draft.has(Feature::OrdinaryJpegs);
+                let attempts = if is_final { ATTEMPTS_MAX } else { begun.attempts };
+                draft.put(ImageSizes { image, attempts, retry_at: None, files: files.clone() });
             }
         }
         Ok(Done::Accepted)

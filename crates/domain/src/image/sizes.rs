@@ -14,7 +14,7 @@ use crate::kernel::version::{Level, Versioned};
 
 /// The most attempts to resize a picture. A second attempt is allowed in case the leader crashed during
 /// the first for an unrelated reason.
-const ATTEMPTS_MAX: u8 = 2;
+pub(super) const ATTEMPTS_MAX: u8 = 2;
 /// Release 0.5.0 did not resize pictures with more pixels than this.
 const LEVEL_5_PIXELS_MAX: u64 = 32_000_000;
 /// The time between two attempts: 3 minutes, enough for a node that crashed to be back.
@@ -73,14 +73,17 @@ impl SizeFile {
 
 impl ImageSizes {
     /// Returns whether another attempt to resize `image` may begin now. That requires fewer than
-    /// `ATTEMPTS_MAX` attempts so far, and one of two reasons: a retry is due, or release 0.5.0 may have
-    /// skipped the picture as too large.
+    /// `ATTEMPTS_MAX` attempts so far, and a reason: a retry is due, release 0.5.0 may have skipped the
+    /// picture as too large, or its JPEGs were made below feature level 8.
     pub fn may_retry(&self, image: &Image, level: Level, now: Millis) -> bool {
         if self.attempts >= ATTEMPTS_MAX {
             return false;
         }
         if let Some(at) = self.retry_at {
             return at <= now;
+        }
+        if self.files.iter().any(|it| it.format == ImageFormat::Jpeg) {
+            return level.has(Feature::OrdinaryJpegs);
         }
         let pixels = u64::from(image.width).saturating_mul(image.height.into());
         level.has(Feature::Level5Remainders) && self.files.is_empty() && pixels > LEVEL_5_PIXELS_MAX

@@ -7,6 +7,7 @@ use crate::kernel::id::{
     EventId, OrderId, PaymentId, ProductId, RefundId, SaleId, SessionId, UserId, WaitlistEntryId,
     derived_from,
 };
+use crate::kernel::text::BuyerText;
 use crate::kernel::value::{Currency, Millis, Revision};
 use crate::order::row::{Line, Source, Status};
 use crate::order::statement::WithdrawalEffect;
@@ -66,6 +67,7 @@ pub const EVENT_NAMES: &[&str] = &[
     "order.cancellation_requested",
     "order.cancellation_rejected",
     "order.handed_over",
+    "order.payment_pending",
     "payment.confirming",
     "payment.declined",
     "payment.paid",
@@ -164,7 +166,7 @@ pub enum Event {
         /// When the order's next timer is due.
         due_at: Option<Millis>,
         /// The tracking number.
-        tracking_no: Option<String>,
+        tracking_no: Option<BuyerText>,
     },
     /// `order.extended`
     OrderExtended {
@@ -298,7 +300,7 @@ pub enum OrderEvent {
     /// The order's tracking number or carrier was corrected.
     TrackingChanged {
         /// The tracking number.
-        tracking_no: Option<String>,
+        tracking_no: Option<BuyerText>,
         /// The carrier.
         carrier: Option<String>,
     },
@@ -444,7 +446,7 @@ impl Event {
         match self {
             Self::OrderCreated { .. } => "order.created",
             Self::OrderStatus { to, .. } => match to {
-                Status::PaymentPending => "order.created",
+                Status::PaymentPending => "order.payment_pending",
                 Status::Paid => "order.paid",
                 Status::Shipping => "order.shipping",
                 Status::Delivered => "order.delivered",

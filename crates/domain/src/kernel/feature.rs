@@ -351,6 +351,30 @@ features! {
     /// A request to hear of the next sale lasts until a sale opens or takes entries. Buyers with a
     /// reminder are told of every change.
     LastingRequests,
+    /// The resized JPEGs of earlier releases, which some decoders garble, are made again.
+    OrdinaryJpegs,
+    /// A second factor or a new e-mail address ends the account's other logins, and a password reset
+    /// revokes its API keys. Requiring a second factor binds the logins that exist.
+    EndedLogins,
+    /// Tracking numbers, and the reasons for actions on one buyer, are encrypted under that buyer's key.
+    SealedTracking,
+    /// Choosing a bank transfer moves an order's deadline, and a sale with little time to pay offers
+    /// transfers only if there is no other way.
+    TransferTime,
+    /// A correction or a reversal of a transfer waives nothing, and a refund counts against a surplus
+    /// first.
+    Shortfalls,
+    /// Order numbers have a fixed length and a check digit that catches every simple typing error.
+    CheckedNumbers,
+    /// A paid order's tax follows its address.
+    MovedTax,
+    /// An order that staff pay with a provider's test keys is a test order.
+    TestKeys,
+    /// New payments stop while the shop moves to another account at a provider.
+    AccountMoves,
+    /// A shop in the EU offers withdrawal unless staff decline that. One in production chooses its tax
+    /// rate and shipping rules before it sells. Finalizing replaces earlier unsafe defaults.
+    ShopDefaults,
     ;
     KNOWN:
     /// Staff can add a note to an order. Only in the `next` build, which simulates a later release.

@@ -12,7 +12,8 @@ use serde::{Deserialize, Serialize};
 
 use super::value::{Revision, Stamp};
 
-pub(crate) const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
+/// The characters of ids and order numbers: Crockford's base 32.
+pub const ALPHABET: &[u8; 32] = b"0123456789ABCDEFGHJKMNPQRSTVWXYZ";
 
 const PREFIX_CHARS: usize = 4;
 

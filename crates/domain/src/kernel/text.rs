@@ -30,6 +30,11 @@ impl BuyerText {
         }
     }
 
+    /// Returns a copy of the text, or `None` if it is encrypted.
+    pub fn to_plain(&self) -> Option<String> {
+        self.readable().map(str::to_owned)
+    }
+
     /// Returns the text in its stored form: unchanged if it is plain, and with a marker in front if it
     /// is encrypted. If the text is a bank transfer's reference, this form is also used as the name of
     /// the `Capture` that records the money.

@@ -40,7 +40,7 @@ struct OrderV1 {
     due_at: Option<Millis>,
     #[serde(with = "frozen")]
     payment: Payment,
-    tracking_no: Option<String>,
+    tracking_no: Option<BuyerText>,
     reason: Option<EndReason>,
     ticket: Stamp,
     row: RowStamp,
@@ -130,7 +130,7 @@ struct OrderCreateForV1 {
 #[serde(remote = "OrderShip")]
 struct OrderShipV1 {
     id: OrderId,
-    tracking_no: Option<String>,
+    tracking_no: Option<BuyerText>,
     #[serde(with = "absent")]
     carrier: Option<String>,
 }

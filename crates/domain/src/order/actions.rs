@@ -23,8 +23,8 @@ use crate::kernel::text::BuyerText;
 use crate::kernel::value::{CountryCode, Sealed, Stamp};
 use crate::label::packed_at;
 use crate::payment::command::{
-    PaymentSelect, PaymentSettle, Settlement, TransferAdd, TransferRecord, TransferReverse,
-    TransferWaive,
+    PaymentSelect, PaymentSelectExtra, PaymentSettle, Settlement, TransferAdd, TransferRecord,
+    TransferReverse, TransferWaive,
 };
 use crate::payment::elsewhere;
 use crate::payment::row::Provider;
@@ -197,6 +197,7 @@ fn buyer_samples(
                     provider,
                     two_phase,
                     reference: None,
+                    extra: PaymentSelectExtra::default(),
                 })
             };
             methods.map(select).collect()
@@ -263,10 +264,10 @@ fn staff_samples(
         OrderAction::Ship | OrderAction::CorrectShipment
             if is_paid == (action == OrderAction::Ship) =>
         {
-            let other = if order.tracking_no.as_deref() == Some("1") { "2" } else { "1" };
+            let other = if order.tracking_no == Some("1".into()) { "2" } else { "1" };
             vec![Action::OrderShip(OrderShip {
                 id,
-                tracking_no: Some(other.to_owned()),
+                tracking_no: Some(other.into()),
                 carrier: None,
             })]
         }

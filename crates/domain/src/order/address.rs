@@ -3,6 +3,7 @@
 use super::command::OrderAddressSet;
 use super::destination::{Destination, require_fits, tax_country};
 use super::lifecycle::{amend, done, pay_if_free, reachable};
+use super::moved_tax;
 use super::row::{Order, Status};
 use crate::draft::Draft;
 use crate::effect::row::{Notice, OrderNotice};
@@ -16,6 +17,7 @@ use crate::kernel::version::Level;
 use crate::label::rules as label;
 use crate::outcome::{Done, Kind, Refusal};
 use crate::payment::row::PaymentStatus;
+use crate::payment::transfer;
 use crate::payment::{deposit, mismatch, state};
 use crate::permission::Needs;
 use crate::rule::{Rule, Touch};
@@ -127,11 +129,14 @@ pub(super) fn ask_for_transfer(draft: &mut Draft<'_>, order: &mut Order, is_firs
         || order.awaits_commitment()
         || order.is_external()
         || !takes_transfers
+        || order.extra.excludes_transfer
         || !draft.has(Feature::Transfers)
     {
         return;
     }
-    order.extra.is_transfer_asked = true;
+    if !std::mem::replace(&mut order.extra.is_transfer_asked, true) {
+        transfer::give_time(draft, order);
+    }
     if is_first {
         notify_customer(draft, order.customer, Notice::Order { order: order.id, status });
     } else {
@@ -141,7 +146,7 @@ pub(super) fn ask_for_transfer(draft: &mut Draft<'_>, order: &mut Order, is_firs
 
 /// Updates the shipping fee, tax and total of an unpaid order for its new address, and discards its
 /// payment method if the total changes. A paid order keeps its amounts. For a paid order, an address
-/// with a different fee is refused if the buyer makes the change (`is_own`), but accepted from staff.
+/// with a different fee or tax is refused if the buyer makes the change (`is_own`), but accepted from staff.
 fn follow_fee(
     draft: &mut Draft<'_>,
     order: &mut Order,
@@ -153,13 +158,14 @@ fn follow_fee(
     let fee = new.fee(draft, Money { amount: subtotal, currency })?;
     let total = fee.added_to(subtotal)?;
     if order.status == Status::PaymentPending && draft.has(Feature::ExactTax) {
-        let rate = new.tax(draft);
-        order.lines.iter_mut().for_each(|line| line.follow_shipping_tax(rate));
-        order.extra.shipping.tax_basis_points = fee.tax_basis_points;
-        order.extra.is_fee_split = fee.amount > 0;
         let country = tax_country(draft, Some(new));
         deposit::note_new_country(draft, order, country);
-        order.extra.tax_country = country;
+        moved_tax::follow(draft, order, new, fee.tax_basis_points);
+        order.extra.is_fee_split = fee.amount > 0;
+    } else if draft.has(Feature::MovedTax) && (!is_own || total == order.total) {
+        let before = order.tax_shares();
+        moved_tax::follow(draft, order, new, fee.tax_basis_points);
+        field::require(!is_own || order.tax_shares() == before, "/address", "other_tax")?;
     }
     if total == order.total {
         return Ok(());

@@ -122,7 +122,7 @@ pub struct OrderShip {
     /// Which order.
     pub id: OrderId,
     /// The tracking number, 1..=64 characters.
-    pub tracking_no: Option<String>,
+    pub tracking_no: Option<BuyerText>,
     /// The carrier, 1..=64 characters. From feature level 2 on.
     pub carrier: Option<String>,
 }

@@ -44,6 +44,9 @@ pub(crate) fn erase_texts(draft: &mut Draft<'_>, customer: UserId) {
         let mut order = (*before).clone();
         if draft.has(Feature::SealedTexts) {
             order.replace_texts(|_| None);
+            if !draft.has(Feature::SealedTracking) {
+                order.tracking_no.clone_from(&before.tracking_no);
+            }
         } else {
             order.payment.forget_references();
         }

@@ -11,6 +11,7 @@ use crate::field::{self, Errors};
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
+use crate::kernel::text::BuyerText;
 use crate::kernel::value::{CARRIER_CHARS_MAX, Millis, TRACKING_CHARS_MAX};
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -20,11 +21,12 @@ use crate::rule::{Rule, Touch};
 impl OrderShip {
     /// Validates the command's fields, and returns an error for each invalid one.
     pub fn check(&self) -> Errors {
-        field::check().line("/tracking_no", self.tracking_no.as_deref(), TRACKING_CHARS_MAX).line(
-            "/carrier",
-            self.carrier.as_deref(),
-            CARRIER_CHARS_MAX,
-        )
+        let plain = self.tracking_no.as_ref().and_then(BuyerText::readable);
+        let sealed = self.tracking_no.as_ref().filter(|_| plain.is_none());
+        field::check()
+            .line("/tracking_no", plain, TRACKING_CHARS_MAX)
+            .buyer_text("/tracking_no", sealed)
+            .line("/carrier", self.carrier.as_deref(), CARRIER_CHARS_MAX)
     }
 }
 

@@ -1,7 +1,7 @@
 //! Orders: units set aside for one customer until they are paid for or the order expires.
 //!
 //! An unpaid order holds its units itself; there is no separate hold object. It leaves `payment_pending`
-//! exactly once and releases its units at most once (invariant S9). All times come from the log, so
+//! once and releases its units at most once (invariant S9). All times come from the log, so
 //! every node ends an order at the same log entry.
 
 mod acknowledge;
@@ -23,6 +23,7 @@ pub(crate) mod lifecycle;
 mod lines;
 mod lookup;
 pub(crate) mod mailing_steps;
+mod moved_tax;
 pub mod number;
 mod packing;
 mod period;

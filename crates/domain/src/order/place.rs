@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::lifecycle::pay_if_free;
+use super::number::OrderNumber;
 use super::row::{Line, Order, OrderExtra, ShippingFee, Source, Status};
 use super::short_hold::Start;
 use crate::access_code::uses;
@@ -17,6 +18,7 @@ use crate::kernel::identity::Digest;
 use crate::kernel::value::{CountryCode, Currency, RowStamp, Sealed};
 use crate::payment::link::External;
 use crate::payment::row::Payment;
+use crate::payment::transfer;
 use crate::person::limit as person;
 use crate::sale::row::Sale;
 use crate::settings::row::SettingsExtra;
@@ -75,7 +77,17 @@ pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
     let is_reservation = start != Start::Binding;
     let hold_ms =
         if let Start::ShortHold(ms) = start { ms.min(pay_within_ms) } else { pay_within_ms };
-    let pay_by = draft.now().plus(hold_ms);
+    let shop = draft.get::<Shop>(());
+    let external = draft.get::<SettingsExtra>(()).filter(|it| it.is_checkout_external);
+    let has_account = external.is_none()
+        && shop.as_ref().is_some_and(|it| it.profile.payment_instructions.is_some());
+    let excludes_transfer = has_account && transfer::is_excluded(draft.base(), &lines);
+    let takes_transfers = has_account && !excludes_transfer;
+    let is_transfer_asked =
+        takes_transfers && total > 0 && !is_reservation && draft.has(Feature::Transfers);
+    let for_transfer =
+        is_transfer_asked.then(|| transfer::deadline(draft.base(), &lines, draft.now()));
+    let pay_by = draft.now().plus(hold_ms).max(for_transfer.flatten().unwrap_or_default());
     let full_pay_by =
         if hold_ms < pay_within_ms { Some(draft.now().plus(pay_within_ms)) } else { None };
     for line in &lines {
@@ -94,21 +106,16 @@ pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
     draft.publish(Event::OrderCreated { order: id, lines: shown, total, currency, pay_by, source });
     let placed = draft.written::<Order>().filter(|(before, _)| before.is_none()).count();
     let position = if draft.has(Feature::OrderDetails) { u16::try_from(placed).ok() } else { None };
+    let position = position.map(|it| OrderNumber::position_at(draft.level(), it));
     let return_window_ms = if draft.has(Feature::KeptReturnWindow) {
         Some(draft.settings().return_window_ms)
     } else {
         None
     };
     let is_fee_split = shipping.amount > 0 && draft.has(Feature::ExactTax);
-    let shop = draft.get::<Shop>(());
     let mut payment = Payment::default();
-    let external = draft.get::<SettingsExtra>(()).filter(|it| it.is_checkout_external);
     payment.extra.external = external
         .map(|it| External { adds_tax: it.adds_external_tax, ..External::default() }.into());
-    let takes_transfers = payment.extra.external.is_none()
-        && shop.as_ref().is_some_and(|it| it.profile.payment_instructions.is_some());
-    let is_transfer_asked =
-        takes_transfers && total > 0 && !is_reservation && draft.has(Feature::Transfers);
     let order = draft.put(Order {
         id,
         customer,
@@ -137,6 +144,7 @@ pub(super) fn place(draft: &mut Draft<'_>, placement: Placement) -> Arc<Order> {
             is_fee_split,
             tax_country,
             is_transfer_asked,
+            excludes_transfer,
             is_reservation,
             full_pay_by,
             offers_withdrawal: shop.is_some_and(|it| it.profile.withdrawal),

@@ -4,6 +4,7 @@ use super::command::OrderRedirect;
 use super::delivery::{Delivery, Evidence};
 use super::destination::{Destination, require_fits};
 use super::lifecycle::{amend, done, find, stay_ms};
+use super::moved_tax;
 use super::row::Status;
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
@@ -12,6 +13,7 @@ use crate::field;
 use crate::journal::event::OrderEvent;
 use crate::kernel::actor::{Actor, Permission};
 use crate::kernel::feature::Feature;
+use crate::kernel::value::Money;
 use crate::kernel::value::Sealed;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Refusal};
@@ -47,6 +49,13 @@ impl Rule for OrderRedirect {
         let new = new.ok_or_else(|| field::invalid("/address", "required"))?;
         if order.address.as_ref() == Some(&new.sealed) {
             return Ok(done(order));
+        }
+        let is_same_country = self.0.previous.as_ref().is_some_and(|it| Some(it.1) == new.country);
+        if draft.has(Feature::MovedTax) && !is_same_country {
+            let subtotal = Money { amount: order.subtotal(), currency: order.currency };
+            // Staff may send a parcel on to a country that the shop has no rule for.
+            let fee = new.fee(draft, subtotal).unwrap_or(order.extra.shipping);
+            moved_tax::follow(draft, &mut order, &new, fee.tax_basis_points);
         }
         (order.address, order.extra.readdressed_at) = (Some(new.sealed), Some(draft.now()));
         let restarted = stay_ms(draft, &order).map(|span_ms| draft.now().plus(span_ms));

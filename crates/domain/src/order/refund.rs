@@ -18,7 +18,7 @@ use crate::kernel::value::LINES_MAX;
 use crate::outcome::Refusal;
 use crate::payment::facts::RefundReason;
 use crate::payment::refunds::{NewRefund, refundable};
-use crate::payment::state;
+use crate::payment::{shortfall, state};
 use crate::stock::row::{PoolId, Reason};
 
 pub(super) fn require_lines(lines: &[RequestedLine]) -> Result<(), Refusal> {
@@ -101,6 +101,7 @@ pub(super) fn end(
         (Status::Canceled, RefundReason::Canceled)
     };
     release_units(draft, &mut order, movement);
+    shortfall::set_off(&mut order.payment, i64::MAX);
     order.reason.take_if(|_| has_arrived);
     // Refund only `amount` if it is less than the money that can still be refunded; the shop keeps the
     // rest. Otherwise refund all the remaining money.
@@ -129,7 +130,14 @@ impl PartialRefund {
     /// Carries out a refund: releases its units, requests the repayment, and notifies the customer.
     /// The caller writes the order.
     pub(super) fn apply(self, draft: &mut Draft<'_>, order: &mut Order) {
-        let Self { units, scrapped, amount, movement, reason, note } = self;
+        let Self { units, scrapped, mut amount, movement, reason, note } = self;
+        let is_set_off = order.payment.underpaid() > 0;
+        if is_set_off {
+            // The amount was cut to what has arrived, but the debt falls by the whole price.
+            let left = refundable(order);
+            let worth = if amount == left { price_of(order, &units).max(left) } else { amount };
+            amount = shortfall::set_off(&mut order.payment, worth).min(left);
+        }
         let lines = order.lines.iter().zip(&units).filter(|(_, quantity)| **quantity > 0);
         let lines: Vec<_> = lines.map(|(line, quantity)| EventLine::of(line, *quantity)).collect();
         let gross = order.gross_of(units.iter().copied(), needless_fee(order, &units) > 0);
@@ -144,7 +152,7 @@ impl PartialRefund {
             NewRefund { capture: 0, amount, reason, note },
             !lines.is_empty(),
         );
-        if amount == 0 && !lines.is_empty() && draft.has(Feature::ExactRefunds) {
+        if amount == 0 && (is_set_off || !lines.is_empty()) && draft.has(Feature::ExactRefunds) {
             notify_of_change(draft, order, OrderNotice::UnitsRemoved);
         }
         if !lines.is_empty() {
@@ -170,7 +178,7 @@ pub(crate) fn require_within_limit(
     order: &Order,
     amount: i64,
 ) -> Result<(), Refusal> {
-    let waived = order.payment.waived();
+    let waived = order.payment.waived().saturating_sub(order.payment.underpaid());
     let sum = order.payment.refunded_or_pending(0).saturating_add(waived).saturating_add(amount);
     let counts = amount > 0 && draft.has(Feature::PartialRefunds);
     if counts

@@ -321,7 +321,7 @@ pub struct Order {
     /// The order's payment. Each order has exactly one.
     pub payment: Payment,
     /// The tracking number.
-    pub tracking_no: Option<String>,
+    pub tracking_no: Option<BuyerText>,
     /// Why the order ended early, if it did.
     pub reason: Option<EndReason>,
     /// The log entry that placed the order, which fixes its position among all orders.
@@ -340,8 +340,8 @@ optional_fields! {
         /// Set if the payment deadline was extended only for a last check with the provider on whether
         /// the buyer authorised the payment. Holds that extended deadline.
         pub final_lookup_until: Option<Millis>,
-        /// The order's position among those that the same log entry placed, from 0. Orders of feature
-        /// level 1 have none.
+        /// The [position](OrderNumber::position) in the order's number. Orders of feature level 1 have
+        /// none.
         pub position: Option<u16>,
         /// When the order was paid. Read this field with [`Order::paid_at`].
         pub paid_at: Option<Millis>,
@@ -449,6 +449,13 @@ optional_fields! {
         /// Whether the order's shipping date moved into the future while it was being packed
         /// ([`Concern::Postponed`]).
         pub is_postponed_while_packed: bool,
+        /// Whether the buyer is not offered a bank transfer, because the order's sale gives too little
+        /// time for one. This field and those declared after it are set from feature level 8 on.
+        pub excludes_transfer: bool,
+        /// Whether the order was paid, and awaits payment again because a transfer was corrected.
+        pub is_unpaid_again: bool,
+        /// When a new address last changed the tax of the paid order.
+        pub tax_moved_at: Option<Millis>,
         /// When staff last added a note to the order.
         #[cfg(feature = "next")]
         pub noted_at: Option<Millis>,
@@ -684,7 +691,11 @@ impl Order {
     /// case for any binding order that is not free and is not to be paid in the seller's external shop.
     pub fn may_get_transfer(&self, takes_transfers: bool) -> bool {
         self.extra.is_transfer_asked
-            || (takes_transfers && self.total > 0 && !self.is_external() && !self.is_uncommitted())
+            || (takes_transfers
+                && !self.extra.excludes_transfer
+                && self.total > 0
+                && !self.is_external()
+                && !self.is_uncommitted())
     }
 
     /// Returns the country in which the order's money is currently booked for tax purposes.
@@ -714,9 +725,10 @@ impl Order {
             || (self.status.is_terminal() && self.payment.status == PaymentStatus::Confirming)
     }
 
-    /// Returns whether the order was paid through the sandbox provider.
+    /// Returns whether the order was paid through the sandbox, or by staff with a provider's test keys.
     pub fn is_test(&self) -> bool {
-        self.payment.captures.first().is_some_and(|it| it.provider == Some(Provider::Sandbox))
+        let provider = self.payment.captures.first().and_then(|it| it.provider);
+        provider.is_some_and(|it| it == Provider::Sandbox || self.payment.extra.has_test_keys)
     }
 
     /// Returns when the order was paid. Returns `None` if it never was, or if it left the status

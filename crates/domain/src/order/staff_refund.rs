@@ -48,6 +48,11 @@ impl Rule for OrderRefund {
         if knows_level_5 && surplus.is_none() {
             surplus = order.payment.unmarked_surplus();
         }
+        if let Some(amount) =
+            self.amount.filter(|_| is_money_only && draft.has(Feature::Shortfalls))
+        {
+            return refund_money(draft, actor, order, self, amount).map(done);
+        }
         if is_money_only && self.amount.is_some() && self.amount == surplus {
             // Clients written for release 0.4.0 explicitly request the refund of an overpayment. That
             // money is already owed to the buyer, so add no second refund.
@@ -74,6 +79,24 @@ fn require_fields(command: &OrderRefund) -> Result<(), Refusal> {
     field::check().amount(command.amount).refuse()?;
     require_lines(&command.lines)?;
     field::check().buyer_text("/reason", command.reason.as_ref()).refuse()
+}
+
+/// Refunds `amount` without units. It counts first against the buyer's surplus, which is owed anyway.
+fn refund_money(
+    draft: &mut Draft<'_>,
+    actor: Actor,
+    mut order: Order,
+    command: &OrderRefund,
+    amount: i64,
+) -> Result<Arc<Order>, Refusal> {
+    let claimed = order.payment.unclaimed_surplus().min(amount);
+    order.payment.extra.claimed_surplus =
+        order.payment.extra.claimed_surplus.saturating_add(claimed);
+    if claimed == amount {
+        return Ok(draft.put(order));
+    }
+    let rest = OrderRefund { amount: Some(amount.saturating_sub(claimed)), ..command.clone() };
+    refund(draft, actor, order, &rest)
 }
 
 fn refund(

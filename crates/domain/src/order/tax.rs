@@ -115,6 +115,11 @@ impl Order {
         self.paid_tax().saturating_sub(self.refunded_tax())
     }
 
+    /// Returns the tax that stands in the books, where a refund counts as soon as it is owed.
+    pub fn booked_tax(&self) -> i64 {
+        self.kept_by_rate().values().map(|it| it.1).fold(0, i64::saturating_add)
+    }
+
     /// Returns the tax included in the order's payment, or 0 if the order was never paid.
     pub fn paid_tax(&self) -> i64 {
         self.paid_at().map_or(0, |_| self.tax().saturating_sub(tax_of(&self.waived())))

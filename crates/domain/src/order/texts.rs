@@ -16,9 +16,10 @@ impl Order {
             || self.extra.cancellation.is_some()
             || self.extra.return_rejection.is_some()
             || self.extra.staff_note.is_some()
+            || self.tracking_no.is_some()
     }
 
-    /// Replaces each free text in the order, such as a note or a bank reference, with what `replace`
+    /// Replaces each free text in the order, such as a note or a tracking number, with what `replace`
     /// returns for it. Removes the text if `replace` returns `None`.
     pub fn replace_texts(&mut self, replace: impl Fn(&BuyerText) -> Option<BuyerText>) {
         self.payment.replace_references(&replace);
@@ -28,9 +29,11 @@ impl Order {
         let cancellation = extra.cancellation.iter_mut().map(|it| &mut it.verdict);
         let verdicts = withdrawals.chain(cancellation).flatten();
         let reasons = verdicts.map(|Verdict { reason, .. }| reason);
-        for text in
-            refunds.chain(reasons).chain([&mut extra.return_rejection, &mut extra.staff_note])
-        {
+        for text in refunds.chain(reasons).chain([
+            &mut extra.return_rejection,
+            &mut extra.staff_note,
+            &mut self.tracking_no,
+        ]) {
             *text = text.as_ref().and_then(&replace);
         }
     }

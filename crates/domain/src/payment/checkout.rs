@@ -5,6 +5,7 @@ use super::events::publish;
 use super::link_wait;
 use super::row::{Method, PaymentStatus, Provider};
 use super::state::PROVIDER_REF_CHARS_MAX;
+use super::ways;
 use crate::draft::Draft;
 use crate::field;
 use crate::journal::event::PaymentEvent;
@@ -66,6 +67,10 @@ fn select(
     require_address(&order)?;
     require_idle(&order)?;
     let PaymentSelect { provider, two_phase, ref reference, .. } = *command;
+    let is_begun = order.payment.method.as_ref().is_some_and(|it| it.provider == provider);
+    let is_paused = !is_begun && ways::is_paused(draft.base(), provider, draft.now());
+    field::require(!is_paused, "/provider", "not_available")?;
+    order.payment.extra.has_test_keys = command.extra.is_test;
     field::require(provider.takes(order.total, order.currency), "/provider", "not_available")?;
     let payment = &mut order.payment;
     let is_elsewhere = provider == Provider::External;

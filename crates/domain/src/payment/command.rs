@@ -5,6 +5,7 @@ use serde::{Deserialize, Serialize};
 use super::facts::{Charge, DisputeCase, Unpayable};
 use super::link::{ExternalOrderState, LinkAttempt, LinkCall};
 use super::row::Provider;
+use crate::kernel::extra::optional_fields;
 use crate::kernel::id::{OrderId, RefundId, SaleId};
 use crate::kernel::text::BuyerText;
 use crate::kernel::value::{Millis, Revision, Sealed};
@@ -22,6 +23,18 @@ pub struct PaymentSelect {
     pub two_phase: bool,
     /// The payment reference that the buyer's browser already got from the provider; 1..=200 characters.
     pub reference: Option<String>,
+    /// The command's optional fields.
+    #[serde(skip)]
+    pub extra: PaymentSelectExtra,
+}
+
+optional_fields! {
+    /// The optional fields of [`PaymentSelect`].
+    pub struct PaymentSelectExtra {
+        /// Whether staff pay with the provider's test keys, in a shop that takes real money.
+        #[since(TestKeys)]
+        pub is_test: bool,
+    }
 }
 
 /// `POST /v1/payments/{id}/confirmations`: lets the provider take the money. Until the provider

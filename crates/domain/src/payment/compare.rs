@@ -14,11 +14,13 @@ use super::link::{
 };
 use super::paid_elsewhere::pay;
 use super::settle::put_if_changed;
+use super::transfer;
 use super::{closing, grace, link_wait, mismatch};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
 use crate::field;
+use crate::kernel::feature::Feature;
 use crate::order::lifecycle::transition;
 use crate::order::row::{Order, Status};
 use crate::order::unpaid_end;
@@ -326,7 +328,12 @@ fn hold_for_transfer(draft: &mut Draft<'_>, order: &mut Order) {
         return;
     }
     let was_ending = extra.external.as_mut().and_then(|it| it.ending.take()).is_some();
-    let pay_by = draft.now().plus(hold_ms);
+    let pay_by = if draft.has(Feature::TransferTime) {
+        let own = transfer::deadline(draft.base(), &order.lines, order.ticket.now);
+        own.max(order.pay_by).unwrap_or(draft.now())
+    } else {
+        draft.now().plus(hold_ms)
+    };
     if was_ending || order.pay_by < Some(pay_by) {
         grace::hold_until(draft, order, pay_by);
         // Tell the buyer the new deadline, because the mail with the bank details, which the seller's
@@ -357,5 +364,5 @@ fn end_or_continue(draft: &mut Draft<'_>, mut order: Order) -> Arc<Order> {
 /// Returns how long units are held for a bank transfer chosen in the external shop, or `None` if
 /// that is not configured.
 fn transfer_ms(draft: &mut Draft<'_>) -> Option<i64> {
-    draft.get::<SettingsExtra>(())?.external_transfer_ms
+    draft.get::<SettingsExtra>(())?.transfer_ms(draft.level())
 }

@@ -6,6 +6,7 @@ use std::sync::Arc;
 use super::balance::{Transfer, TransferStatus};
 use super::captures;
 use super::events::{announced_money, publish, publish_difference};
+use super::facts::Review;
 use super::row::{PaymentStatus, RefundState};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
@@ -97,7 +98,11 @@ pub(super) fn allocate(
     }
     // The order is already paid or has ended. If staff had waived part of its total, the shop keeps up
     // to that much of this money. The rest must be refunded.
+    let was_underpaid = order.payment.underpaid() > 0;
     let kept = pay_waived_part(&mut order, amount);
+    if was_underpaid && kept == amount {
+        notify_of_change(draft, &order, OrderNotice::BalanceChanged);
+    }
     if kept < amount {
         // The rest of the transferred amount is not needed to pay for the order, so it must be refunded
         // to the buyer.
@@ -188,7 +193,8 @@ pub(crate) fn note_new_country(draft: &Draft<'_>, order: &mut Order, new: Option
 /// pay. Returns 0 unless the order counts as sold and its payment is not being refunded in full.
 pub(super) fn open_waiver(order: &Order) -> i64 {
     let is_kept = order.payment.capture(0).is_some_and(|it| it.refund == RefundState::None);
-    if order.status.is_sold() && is_kept { order.payment.waived() } else { 0 }
+    let open = order.payment.waived().saturating_sub(order.payment.extra.set_off);
+    if order.status.is_sold() && is_kept { open } else { 0 }
 }
 
 /// Returns whether the bank transfers so far (the deposit) cover the total of an unpaid order. Returns
@@ -230,9 +236,13 @@ fn pay_waived_part(order: &mut Order, amount: i64) -> i64 {
     let part = amount.min(waived);
     // An amount that was waived at feature level 4 is not recorded in the order's `Balance` yet, so add
     // it.
+    let by_staff = waived.saturating_sub(payment.underpaid());
     let balance = payment.balance_mut();
-    balance.waived = balance.waived.max(waived);
+    balance.waived = balance.waived.max(by_staff);
     payment.extra.difference = payment.extra.difference.saturating_add(part);
+    if payment.underpaid() == 0 {
+        payment.extra.review.take_if(|it| *it == Review::Underpaid);
+    }
     if let Some(paid) = payment.captures.first_mut() {
         paid.amount = paid.amount.saturating_add(part);
     }

@@ -184,6 +184,11 @@ pub enum Review {
     /// We canceled the order in the seller's external shop after the buyer had begun to pay, so a
     /// payment gateway may have taken money that the external shop does not show.
     PaymentInterrupted,
+    /// After a correction, the transfers no longer cover an order that has left the shop. This variant and
+    /// the next need feature level 8.
+    Underpaid,
+    /// The payment was still open when the shop moved to another account at its provider.
+    AccountMoved,
 }
 
 impl Review {

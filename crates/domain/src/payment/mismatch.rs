@@ -141,7 +141,11 @@ pub(super) fn can_be_accepted(order: &Order, mismatch: Mismatch) -> bool {
         | Review::UnpaidElsewhere
         | Review::AwaitingCapture
         | Review::PaymentInterrupted => true,
-        Review::RefundFailed | Review::RefundedAtProvider | Review::Disputed => false,
+        Review::RefundFailed
+        | Review::RefundedAtProvider
+        | Review::Disputed
+        | Review::Underpaid
+        | Review::AccountMoved => false,
     }
 }
 

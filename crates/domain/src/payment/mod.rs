@@ -49,12 +49,15 @@ pub(crate) mod reversal;
 pub(crate) mod review;
 pub mod row;
 pub(crate) mod settle;
+pub(crate) mod shortfall;
 pub(crate) mod state;
 pub mod statement;
 pub mod statement_line;
 pub mod transfer;
 pub(crate) mod transfer_checks;
 mod transfer_rules;
+pub mod ways;
+pub(crate) mod ways_row;
 
 pub use row::{
     Call, CallKind, Capture, Method, Payment, PaymentExtra, PaymentStatus, Provider, RefundState,

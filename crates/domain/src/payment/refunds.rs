@@ -178,7 +178,8 @@ pub(crate) fn merge(draft: &mut Draft<'_>, order: &mut Order, capture: u32, char
         }
     }
     let payment = &mut order.payment;
-    trim(payment, capture);
+    let most = payment.amount_of(capture);
+    trim(payment, capture, most);
     if payment.extra.granted > 0 {
         // `granted` is the total that a partially refunded order must pay back, and refunds made
         // directly at the provider count towards it. So such a refund replaces one that this shop
@@ -215,11 +216,10 @@ fn position_of(
         .or_else(|| find(&|ours| is_unnamed(ours) && is_alike(ours)))
 }
 
-/// Reduces the refunds of a capture, unsent ones first, until they add up to no more than the
-/// capture. Removes any refund that reaches 0. Failed refunds are neither counted nor reduced.
-pub(super) fn trim(payment: &mut Payment, capture: u32) {
-    let mut excess =
-        payment.refunded_or_pending(capture).saturating_sub(payment.amount_of(capture)).max(0);
+/// Reduces the refunds of a capture, unsent ones first, until they add up to no more than `most`.
+/// Removes any refund that reaches 0. Failed refunds are neither counted nor reduced.
+pub(super) fn trim(payment: &mut Payment, capture: u32, most: i64) {
+    let mut excess = payment.refunded_or_pending(capture).saturating_sub(most).max(0);
     let mut refunds: Vec<&mut RefundEntry> = payment.extra.refunds.iter_mut().rev().collect();
     refunds.retain(|refund| refund.capture == capture && refund.status != RefundStatus::Failed);
     refunds.sort_by_key(|refund| (refund.provider_ref.is_some(), refund.status));

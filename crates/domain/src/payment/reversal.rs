@@ -8,8 +8,10 @@ use super::command::TransferReverse;
 use super::deposit::{self, Route};
 use super::events::publish;
 use super::facts::RefundStatus;
+use super::facts::Review;
 use super::refunds;
 use super::row::{PaymentStatus, RefundState};
+use super::shortfall;
 use super::transfer_checks::{require_price, require_recent, require_room};
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
@@ -55,6 +57,9 @@ impl Rule for TransferReverse {
         let cancels =
             rest > 0 && !take_from_payment(draft, actor, &mut order, rest, is_correction)?;
         publish(draft, &order, PaymentEvent::TransferReversed, lost.max(0), None);
+        if cancels && draft.has(Feature::Shortfalls) {
+            return Ok(done(shortfall::await_payment(draft, order)));
+        }
         if cancels {
             // What is left of the payment no longer covers the order, so cancel the order and refund
             // that money.
@@ -64,7 +69,10 @@ impl Rule for TransferReverse {
         if lost < 0 {
             return Ok(done(add_difference(draft, order, lost.saturating_neg())));
         }
-        if (order.status == Status::PaymentPending && lost > 0) || order.payment.owed() < owed {
+        if (order.status == Status::PaymentPending && lost > 0)
+            || order.payment.owed() < owed
+            || (rest > 0 && order.payment.underpaid() > 0)
+        {
             // Send a correction, because an earlier mail told the buyer that this money had arrived or
             // would be paid back.
             notify_of_change(draft, &order, OrderNotice::TransferReversed);
@@ -113,12 +121,13 @@ fn add_difference(draft: &mut Draft<'_>, order: Order, amount: i64) -> Arc<Order
 
 /// Recomputes the order's time of payment from its remaining bank transfers, if the reversed transfer
 /// had helped to pay for the order. Keeps the old time if the remaining transfers do not cover the
-/// total, less any amount that staff waived.
+/// total, less any amount that staff waived or that is under review.
 fn update_paid_at(order: &mut Order, reversed: &Transfer) {
     let Some(balance) = &order.payment.extra.balance else { return };
     if order.payment.is_from_balance(0) && order.paid_at() >= Some(reversed.received_at) {
+        let missing = balance.waived.saturating_add(order.payment.underpaid());
         order.extra.paid_at =
-            balance.reached_at(order.total.saturating_sub(balance.waived)).or(order.paid_at());
+            balance.reached_at(order.total.saturating_sub(missing)).or(order.paid_at());
     }
 }
 
@@ -196,7 +205,8 @@ fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
     if let Some(capture) = payment.captures.last_mut() {
         capture.amount = capture.amount.saturating_sub(part);
     }
-    refunds::trim(payment, position);
+    let most = payment.amount_of(position);
+    refunds::trim(payment, position, most);
     if payment.amount_of(position) == 0 {
         payment.captures.pop();
         payment.extra.surplus.take_if(|it| *it == position);
@@ -216,13 +226,12 @@ fn shrink_last_capture(order: &mut Order, position: u32, part: i64) {
 /// Subtracts `amount` of a reversed bank transfer from the money that paid for the order, and returns
 /// whether the order stays paid.
 ///
-/// The order stays paid if the remaining money covers the total less what staff had waived. It also
-/// stays paid if `is_correction` is set and some money remains; the difference is then waived.
-/// Otherwise the payment is canceled, and the remaining money counts as a partial payment again.
+/// The order stays paid if the remaining money covers the total less what staff had waived. Otherwise the
+/// rules for [shortfalls](shortfall) apply. Below feature level 8, a correction waives the difference, and
+/// a reversal cancels the payment, or is refused once the order has moved past `Paid`.
 ///
-/// Refuses if the order has refunds, has received other money, or has moved past `Paid`, or if the
-/// actor's refund limit is exceeded. A correction that leaves the order paid is also accepted in a
-/// later status, as long as the order counts as sold.
+/// Refuses if the order has received other money, if the rest would not cover what was already paid back,
+/// or if the actor's refund limit is exceeded. Below feature level 8, it refuses after any refund.
 fn take_from_payment(
     draft: &mut Draft<'_>,
     actor: Actor,
@@ -232,24 +241,34 @@ fn take_from_payment(
 ) -> Result<bool, Refusal> {
     let waived = order.payment.balance_mut().waived;
     let left = order.payment.amount_of(0).saturating_sub(amount);
-    let stays_paid = (is_correction && left > 0) || order.total.saturating_sub(waived) <= left;
+    let is_covered = order.total.saturating_sub(waived) <= left;
+    let keeps_debt = draft.has(Feature::Shortfalls);
+    let stays_paid = is_covered
+        || if keeps_debt { !shortfall::can_be_unpaid(order) } else { is_correction && left > 0 };
     let is_untouched = (order.status == Status::Paid
-        || (is_correction && stays_paid && order.status.is_sold()))
+        || ((is_correction || keeps_debt) && stays_paid && order.status.is_sold()))
         && order.payment.captures.len() == 1
-        && order.payment.extra.refunds.is_empty();
+        && (order.payment.extra.refunds.is_empty()
+            || (keeps_debt && stays_paid && shortfall::fits_refunds(&order.payment, left)));
     if !is_untouched || left < 0 || !(stays_paid || order.payment.is_from_balance(0)) {
         return Err(Refusal::NotReversible);
     }
-    require_within_limit(draft, actor, order, if stays_paid { amount } else { left })?;
+    if !keeps_debt {
+        require_within_limit(draft, actor, order, if stays_paid { amount } else { left })?;
+    }
     let payment = &mut order.payment;
     if stays_paid {
-        // The shop keeps what really arrived, and the missing amount counts as waived.
+        // The shop keeps what really arrived.
         payment.captures.iter_mut().for_each(|it| it.amount = left);
         payment.extra.difference = payment.extra.difference.saturating_sub(amount);
-        payment.balance_mut().waived = waived.max(payment.waived());
+        if keeps_debt && !is_covered {
+            payment.extra.review = Some(Review::Underpaid);
+        } else {
+            payment.balance_mut().waived = waived.max(payment.waived());
+        }
+        shortfall::lower_refunds(order);
     } else {
-        // Turn the money that really arrived back into a partial payment (`deposit`). The caller then
-        // cancels the order, which refunds that money.
+        // Turn the money that really arrived back into a partial payment (`deposit`).
         payment.captures.clear();
         (payment.status, payment.extra.difference) = (PaymentStatus::Canceled, 0);
         let balance = payment.balance_mut();

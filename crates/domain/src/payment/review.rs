@@ -13,6 +13,7 @@ use crate::kernel::text::BuyerText;
 use crate::kernel::value::Sealed;
 use crate::kernel::version::Level;
 use crate::order::lifecycle::{done, load};
+use crate::order::refund::require_within_limit;
 use crate::order::row::Order;
 use crate::outcome::{Done, Refusal};
 use crate::permission::Needs;
@@ -55,9 +56,13 @@ impl Rule for PaymentReview {
         Some(&self.reason)
     }
 
-    fn decide(&self, draft: &mut Draft<'_>, _: Actor) -> Result<Done, Refusal> {
+    fn decide(&self, draft: &mut Draft<'_>, actor: Actor) -> Result<Done, Refusal> {
         require_reason(&self.reason)?;
         let mut order = load(draft, self.order)?;
+        if order.payment.underpaid() > 0 {
+            require_within_limit(draft, actor, &order, order.payment.underpaid())?;
+            order.payment.balance_mut().waived = order.payment.waived();
+        }
         let Some(review) = order.payment.extra.review.take() else {
             return Err(Refusal::NothingToResolve { payment: order.payment.status });
         };

@@ -232,6 +232,13 @@ optional_fields! {
         /// Whether the field `surplus` is reliable. This is `false` for bank transfers that were
         /// recorded at feature level 5, because that level did not set `surplus`.
         pub is_surplus_known: bool,
+        /// Whether the chosen provider has test keys, although the shop takes real money. This field and
+        /// the ones after it are set from feature level 8 on.
+        pub has_test_keys: bool,
+        /// How much of the surplus that is still owed staff have asked to refund.
+        pub claimed_surplus: i64,
+        /// How much of what counts as waived was [set off](super::shortfall) against refunds.
+        pub set_off: i64,
     }
 }
 
@@ -440,6 +447,14 @@ impl Payment {
     /// route, unless staff have already requested its refund.
     pub fn open_surplus(&self) -> Option<i64> {
         self.extra.surplus.map(|capture| self.owed_of(capture)).filter(|owed| *owed > 0)
+    }
+
+    /// Returns how much of what the buyer has transferred too much is still owed, and staff have not asked
+    /// to refund.
+    pub fn unclaimed_surplus(&self) -> i64 {
+        let captures = self.extra.balance.iter().flat_map(|it| &it.captures).filter(|it| **it > 0);
+        let owed = captures.map(|it| self.owed_of(*it)).fold(0, i64::saturating_add);
+        owed.saturating_sub(self.extra.claimed_surplus).max(0)
     }
 
     /// Returns the amount that is still owed for an overpayment that may have been recorded through the

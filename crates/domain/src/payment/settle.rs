@@ -354,6 +354,9 @@ fn record_refunded(draft: &mut Draft<'_>, order: &mut Order, went_back: impl Fn(
     let captures = captures.filter(|(at, capture)| is_owed(*at, capture) && went_back(capture));
     let captures: Vec<u32> = captures.map(|(position, _)| position).collect();
     let amount = refunds::confirm(draft, order, &captures);
+    if order.payment.owed() == 0 {
+        order.payment.extra.claimed_surplus = 0;
+    }
     if amount > 0 {
         refunds::end_failure_review(order);
         publish_refund(draft, order, PaymentEvent::Refunded, amount, None);

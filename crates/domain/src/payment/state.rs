@@ -63,6 +63,7 @@ pub(crate) fn refund(
         return level1::refund(draft, order);
     }
     adopt(order);
+    super::shortfall::set_off(&mut order.payment, i64::MAX);
     let amount = order.payment.uncovered(0);
     order.payment.extra.granted = 0;
     request(draft, &mut order.payment, NewRefund { capture: 0, amount, reason, note });

@@ -122,7 +122,8 @@ impl StatementRecord {
         if !self.is_repeat && is_similar {
             return Some(Obstacle::SimilarLine);
         }
-        let is_unpaid = order.status == Status::PaymentPending;
+        let underpaid = order.payment.underpaid();
+        let is_unpaid = order.status == Status::PaymentPending || underpaid > 0;
         let has_ended =
             matches!(order.status, Status::Expired | Status::PaymentFailed | Status::Canceled);
         match self.purpose {
@@ -131,7 +132,7 @@ impl StatementRecord {
             Purpose::Pay | Purpose::PayExactly if has_ended => Some(Obstacle::Ended),
             Purpose::Pay | Purpose::PayExactly if !is_unpaid => Some(Obstacle::Paid),
             Purpose::PayExactly if order.lacks_address() => Some(Obstacle::NoAddress),
-            Purpose::PayExactly if order.amount_missing() != self.money.amount => {
+            Purpose::PayExactly if order.amount_missing().max(underpaid) != self.money.amount => {
                 Some(Obstacle::AmountDiffers)
             }
             Purpose::PayExactly | Purpose::Pay | Purpose::Reinstate { .. } | Purpose::PayBack => {

@@ -1,15 +1,58 @@
-//! Reminds buyers who were asked to pay by bank transfer and have not paid yet.
+//! The time that buyers get for a bank transfer, and the reminder if they have not paid.
+//!
+//! From feature level 8 on, an order's deadline moves when its buyer is first asked for a transfer. A time
+//! to pay that staff gave a sale comes first if a transfer can arrive in it. If it cannot, staff want quick
+//! payments, so the sale offers transfers only if buyers have no other way to pay.
 
 use super::reminder::Reminder;
+use super::ways::PaymentWays;
 use crate::draft::Draft;
 use crate::effect::row::OrderNotice;
 use crate::effect::rules::notify_of_change;
+use crate::extension::lazy;
+use crate::journal::event::Event;
+use crate::kernel::feature::Feature;
 use crate::kernel::id::OrderId;
+use crate::kernel::value::Millis;
+use crate::order::row::Line;
 use crate::order::row::{Order, Status};
+use crate::sale::row::Sale;
+use crate::settings::row::SettingsExtra;
+use crate::view::{RowSource, View as _};
 
-/// The time allowed for a bank transfer to arrive, which takes a working day. If buyers have less time
-/// than this to pay, staff are warned. If they have more, they get a payment reminder.
+/// The time that a bank transfer takes to arrive. Buyers who have more get a payment reminder.
 pub const TRANSFER_MS: i64 = 24 * 60 * 60 * 1_000;
+/// Returns the shortest time to pay that staff gave to the sales of these order lines.
+fn own_time(rows: &dyn RowSource, lines: &[Line]) -> Option<i64> {
+    lines.iter().filter_map(|line| rows.get::<Sale>(line.sale()?)?.pay_within_ms).min()
+}
+
+/// Returns whether a new order of these lines must be paid through a provider.
+pub(crate) fn is_excluded(rows: &dyn RowSource, lines: &[Line]) -> bool {
+    rows.get::<PaymentWays>(()).is_some_and(|it| it.has_provider)
+        && own_time(rows, lines).is_some_and(|ms| ms < TRANSFER_MS)
+}
+
+/// Returns the deadline for a bank transfer of an order of these lines that was placed at `placed`, or
+/// `None` if a transfer gets no time of its own.
+pub fn deadline(rows: &dyn RowSource, lines: &[Line], placed: Millis) -> Option<Millis> {
+    if !rows.level().has(Feature::TransferTime) || own_time(rows, lines) >= Some(TRANSFER_MS) {
+        return None;
+    }
+    Some(placed.plus(rows.get::<SettingsExtra>(()).unwrap_or_default().transfer_ms(rows.level())?))
+}
+
+/// Moves an unpaid order's deadline to that for a bank transfer, if that is later. The caller writes the
+/// order.
+pub(crate) fn give_time(draft: &mut Draft<'_>, order: &mut Order) {
+    let later = deadline(draft.base(), &order.lines, order.ticket.now)
+        .filter(|it| Some(*it) > order.pay_by);
+    if let Some(pay_by) = later {
+        *order = lazy::until(order, pay_by, order.extended);
+        draft.publish(Event::OrderExtended { order: order.id, pay_by });
+    }
+}
+
 /// Schedules a payment reminder for each order that the current command changed, if more than a day is
 /// left to pay it by bank transfer. The reminder is due halfway to the deadline. Deletes the reminders
 /// of orders that no longer await payment.

@@ -1,6 +1,7 @@
 //! Builds transactions with their breakdown by tax rate, including those for an order's bank transfers.
 
 use super::transaction::{Transaction, TransactionKind};
+use crate::kernel::feature::Feature;
 use crate::kernel::value::Millis;
 use crate::kernel::version::Level;
 use crate::order::row::Order;
@@ -61,6 +62,11 @@ impl Booking {
         now: Millis,
         level: Level,
     ) -> Vec<Self> {
+        if let Some(before) = before.filter(|it| has_moved(it, order)) {
+            return [(before, -1), (order, 1)]
+                .map(|(it, sign)| Self::of_kept(it, now, sign))
+                .into();
+        }
         let others = Transaction::between(before, order, now, level).into_iter();
         // If the order was already paid, a new payment is a duplicate, so it must get no breakdown by
         // tax rate. `Self::of` cannot tell that from the payment's timestamp, which may equal that of
@@ -87,7 +93,12 @@ impl Booking {
                 if let Some(at) = state.paid_at()
                     && state.payment.is_from_balance(0)
                 {
-                    if all.last().is_none_or(|it| it.transaction.at != at) {
+                    // A payment never takes tax back.
+                    let is_payment = |it: &Transaction| {
+                        it.kind == TransactionKind::Payment && level.has(Feature::Shortfalls)
+                    };
+                    let last = all.last().map(|it| &it.transaction);
+                    if last.is_none_or(|it| it.at != at || (sign < 0 && is_payment(it))) {
                         all.push(Self::of(correction(order, at, 0), None));
                     }
                     if let Some(last) = all.last_mut() {
@@ -109,7 +120,25 @@ impl Booking {
         all.extend(others);
         let moves = before.map(|it| tax_country_corrections(it, order));
         all.extend(moves.into_iter().flatten().map(|it| Self::of(it, None)));
+        // Before its tax moved, the order stands in the books at other rates, or in another country.
+        if let Some(moved_at) = order.extra.tax_moved_at {
+            for it in &mut all {
+                it.transaction.at = it.transaction.at.max(moved_at);
+            }
+        }
         all
+    }
+
+    /// Returns a correction that books what the shop keeps of a paid order, or takes that out if `sign`
+    /// is -1.
+    fn of_kept(order: &Order, at: Millis, sign: i64) -> Self {
+        let kept = order.kept_by_rate();
+        let amount = kept.values().map(|it| it.0).fold(0, i64::saturating_add);
+        let kind = TransactionKind::Correction;
+        let mut booking =
+            Self::of(Transaction::new(order, 0, kind, at, amount.saturating_mul(sign)), None);
+        booking.add(&kept, sign);
+        booking
     }
 
     /// Adds amounts for goods and their tax to the booking's breakdown by rate, or subtracts them
@@ -123,6 +152,14 @@ impl Booking {
             self.transaction.tax = self.transaction.tax.saturating_add(tax);
         }
     }
+}
+
+/// Returns whether a new address has given a paid order another tax or tax country.
+pub(super) fn has_moved(before: &Order, order: &Order) -> bool {
+    before.paid_at().is_some()
+        && before.address != order.address
+        && (before.booked_country(), before.tax_shares())
+            != (order.booked_country(), order.tax_shares())
 }
 
 /// Returns a transaction, still without tax, for each bank transfer that was received, reversed or

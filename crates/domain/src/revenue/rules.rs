@@ -3,6 +3,7 @@
 use std::sync::Arc;
 
 use super::booking::Booking;
+use super::booking::has_moved;
 use super::movements::outgoing_total;
 use super::row::{Revenue, Sums, quarter_of};
 use super::tax_sums::{TaxLine, TaxSums};
@@ -29,8 +30,9 @@ pub(crate) fn follow(draft: &mut Draft<'_>) {
         let Sums { orders, paid, refunded } = difference(before, order);
         // Do not skip an order with bank transfers even if its sums are unchanged: correcting a
         // transfer's date moves its money to another day.
-        let is_unchanged =
-            (orders, paid, refunded) == (0, 0, 0) && order.payment.extra.balance.is_none();
+        let is_unchanged = (orders, paid, refunded) == (0, 0, 0)
+            && order.payment.extra.balance.is_none()
+            && !before.is_some_and(|it| has_moved(it, order));
         if is_unchanged || !draft.has(Feature::Revenue) {
             continue;
         }

@@ -56,7 +56,7 @@ pub enum TransactionKind {
     Reversal,
     /// A correction of earlier transactions, from feature level 5 on. It is made when a bank transfer is
     /// reversed, or moved to a replacement order or to another tax country. It is also made to move an
-    /// order's tax to the day on which the order counts as paid.
+    /// order's tax to the day on which the order counts as paid, or to the country of its new address.
     Correction,
 }
 

@@ -15,8 +15,6 @@ use crate::stock::row::{Balances, Pool, PoolId};
 use crate::view::{RowSource, View as _};
 
 const HOUR_SECONDS: i64 = 3_600;
-/// The payment period that is suggested to a shop that accepts bank transfers. It covers a long weekend.
-pub const TRANSFER_PAY_WITHIN_SECONDS: i64 = 5 * 24 * HOUR_SECONDS;
 /// The most open sales of a product that are read to check whether any overlaps with a given sale.
 const OTHER_SALES_MAX: usize = 20;
 

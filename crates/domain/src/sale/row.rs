@@ -165,13 +165,8 @@ pub enum Warning {
 
 impl Warning {
     /// The warnings that staff are shown.
-    pub const CURRENT: [Self; 5] = [
-        Self::TransferTime,
-        Self::OtherSale,
-        Self::VariantWithoutUnits,
-        Self::NoUnits,
-        Self::ShipsFromPast,
-    ];
+    pub const CURRENT: [Self; 4] =
+        [Self::OtherSale, Self::VariantWithoutUnits, Self::NoUnits, Self::ShipsFromPast];
 
     /// Returns the string that stands for this warning in the API.
     pub fn as_str(self) -> &'static str {

@@ -1,7 +1,7 @@
 //! The setting that makes a second factor mandatory for staff.
 //!
-//! It applies to logins made after it was switched on. A login made without a second-factor code has
-//! only the customer role, until its user sets up a second factor in that session.
+//! A member of staff without a second factor has only the customer role, until they set one up. Below
+//! feature level 8, that applies only to logins made after the setting was switched on.
 
 use crate::permission::is_staff;
 use crate::session::row::{Session, SessionKind};

@@ -14,6 +14,7 @@ use crate::effect::rules as effect;
 use crate::field;
 use crate::journal::event::{Event, UserEvent};
 use crate::kernel::actor::{Actor, Permission};
+use crate::kernel::feature::Feature;
 use crate::kernel::id::UserId;
 use crate::kernel::version::Level;
 use crate::outcome::{Done, Kind, Refusal};
@@ -71,11 +72,11 @@ impl Rule for SecondFactorConfirm {
         let mut factor = spend(draft, &user, setup, self.code)?;
         factor.is_confirmed = true;
         factor.credentials.recovery_codes.clone_from(&self.recovery_codes);
-        // Close the user's other login sessions that were limited to the customer role until a second
-        // factor was set up. They would otherwise gain the staff role without entering a code.
-        let settings = draft.settings();
+        // The user's other logins never gave a code. Below feature level 8, only those end that would
+        // gain the staff role now.
+        let (settings, ends_all) = (draft.settings(), draft.has(Feature::EndedLogins));
         session::close_logins(draft, user.id, |other| {
-            Some(other.id) != self.session && mandate::covers(&settings, other)
+            Some(other.id) != self.session && (ends_all || mandate::covers(&settings, other))
         });
         Ok(change(draft, &user, Some(factor)))
     }

@@ -39,7 +39,7 @@ impl SettingsExtra {
     pub fn check(&self) -> Errors {
         field::check()
             .range("/buyer_mails_per_day", self.buyer_mails_max(), 1..=1000)
-            .span("/external_transfer_seconds", self.external_transfer_ms, PAY_WITHIN_MS)
+            .span("/transfer_within_seconds", self.transfer_within_ms, PAY_WITHIN_MS)
             .span("/commit_within_seconds", self.commit_within_ms, PAY_WITHIN_MS)
     }
 }

@@ -5,9 +5,11 @@ use std::ops::RangeInclusive;
 use serde::{Deserialize, Serialize};
 
 use crate::kernel::extra::optional_fields;
+use crate::kernel::feature::Feature;
 use crate::kernel::identity::LimitBy;
 use crate::kernel::row::{Row, TableId, stamped};
 use crate::kernel::value::{Revision, RowStamp};
+use crate::kernel::version::Level;
 use crate::kernel::version::Versioned;
 use crate::order::row::Status;
 
@@ -67,9 +69,9 @@ pub struct Settings {
     pub ledger_retention_ms: Option<i64>,
     /// Whether staff need a second factor. From level 2 on.
     pub require_second_factor: bool,
-    /// The log index at which `require_second_factor` was last turned on or off. Sessions opened before
-    /// then keep their role without a second factor. It is set automatically when the settings are
-    /// updated; a value sent with the update is ignored.
+    /// Below feature level 8: the log index at which `require_second_factor` was last turned on or off.
+    /// Sessions opened before then keep their role without a second factor. A value that is sent with an
+    /// update is ignored.
     pub second_factor_since: Revision,
     /// What counts as one person for the purchase limit, in sales without their own `limit_by`. From
     /// feature level 2 on.
@@ -188,11 +190,10 @@ optional_fields! {
         /// [`BUYER_MAILS_DEFAULT`].
         #[since(MailCap)]
         pub buyer_mails_per_day: Option<u32>,
-        /// How long an unpaid order keeps its stock after the buyer has chosen to pay by bank transfer
-        /// in the seller's external shop, which handles checkout. With `None`, the order gets no extra
-        /// time.
+        /// How long an order may stay unpaid once its buyer has chosen a bank transfer. Read it with
+        /// [`Self::transfer_ms`].
         #[since(ComparedStates)]
-        pub external_transfer_ms: Option<i64>,
+        pub transfer_within_ms: Option<i64>,
         /// Whether admins have turned off the daily mail that tells them what needs their attention.
         #[since(DailyMail)]
         pub is_daily_mail_off: bool,
@@ -200,6 +201,9 @@ optional_fields! {
         /// [`COMMIT_WITHIN_DEFAULT_MS`].
         #[since(ShortHolds)]
         pub commit_within_ms: Option<i64>,
+        /// Whether a bank transfer gets no more time than any other payment.
+        #[since(TransferTime)]
+        pub is_transfer_time_off: bool,
     }
 }
 
@@ -209,7 +213,17 @@ pub const BUYER_MAILS_DEFAULT: u32 = 20;
 /// The default time that a buyer has to commit to a reservation from the storefront.
 pub const COMMIT_WITHIN_DEFAULT_MS: i64 = 30 * MINUTE;
 
+/// The default time for a bank transfer. It covers a long weekend.
+const TRANSFER_WITHIN_DEFAULT_MS: i64 = 5 * DAY;
+
 impl SettingsExtra {
+    /// Returns the time for a bank transfer, or `None` if it gets no more than other payments. Below
+    /// feature level 8, it has no default, and applies only in the seller's external shop.
+    pub fn transfer_ms(&self, level: Level) -> Option<i64> {
+        let default = level.has(Feature::TransferTime).then_some(TRANSFER_WITHIN_DEFAULT_MS);
+        self.transfer_within_ms.or(default).filter(|_| !self.is_transfer_time_off)
+    }
+
     /// Returns the time that a buyer has to commit to a reservation from the storefront:
     /// `commit_within_ms`, or its default.
     pub fn short_hold_ms(&self) -> i64 {

@@ -85,6 +85,8 @@ fn second_factor_since(
         Ok(now.second_factor_since)
     } else if matches!(actor, Actor::ApiKey { .. }) {
         Err(Refusal::PermissionDenied)
+    } else if draft.has(Feature::EndedLogins) {
+        Ok(Revision::default())
     } else {
         Ok(draft.stamp().revision)
     }

@@ -1,6 +1,7 @@
 //! The shop's public profile, with its shipping rules, its tax rate and the versions of its terms.
 
 pub mod agreed;
+pub mod choices;
 pub mod command;
 mod former;
 pub mod former_pick_up;
@@ -8,6 +9,7 @@ pub mod pick_up;
 pub mod row;
 pub(crate) mod rules;
 pub mod terms;
+pub mod unsafe_defaults;
 pub mod zone;
 mod zone_rules;
 

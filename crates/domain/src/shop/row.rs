@@ -94,6 +94,9 @@ optional_fields! {
         /// Where and when buyers get the items that are not shipped.
         #[since(PickUp)]
         pub pickup_instructions: Option<String>,
+        /// Whether staff have turned `withdrawal` off. Otherwise a shop in the EU has it on.
+        #[since(ShopDefaults)]
+        pub declines_withdrawal: bool,
     }
 }
 
@@ -169,7 +172,16 @@ impl ShippingRule {
     }
 }
 
+/// The members of the European Union.
+pub const EU: &str =
+    "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
+
 impl Profile {
+    /// Returns whether the shop's country is a member of the European Union.
+    pub fn is_in_eu(&self) -> bool {
+        self.country.is_some_and(|own| EU.split(' ').any(|it| it == own.as_str()))
+    }
+
     /// Returns the shipping rule that names this country, or else the rule for the rest of the world.
     pub fn shipping_rule(&self, country: CountryCode) -> Option<&ShippingRule> {
         self.shipping.get(self.rule_of(country)?)

@@ -78,7 +78,10 @@ impl Rule for ShopUpdate {
         FormerSeller::keep(draft, profile, &self.profile);
         agreed::keep_former(draft, profile, &self.profile);
         pick_up::keep_former(draft, profile, &self.profile);
-        let shop = draft.put(Shop { profile: self.profile.clone(), last_terms, row });
+        let mut profile = self.profile.clone();
+        profile.withdrawal |=
+            profile.is_in_eu() && !profile.declines_withdrawal && draft.has(Feature::ShopDefaults);
+        let shop = draft.put(Shop { profile, last_terms, row });
         draft.publish(Event::ShopChanged);
         Ok(Done::Shop(shop))
     }

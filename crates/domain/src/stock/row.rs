@@ -134,6 +134,8 @@ pub enum Reason {
     Restock,
     /// Sold units are refunded but not restocked, for example because they were returned broken.
     ReturnScrap,
+    /// A paid order awaits payment again. From feature level 8 on.
+    Unpay,
 }
 
 impl Reason {
@@ -149,6 +151,7 @@ impl Reason {
             Self::Unscrap => (UnitState::Scrapped, UnitState::Available),
             Self::Hold => (UnitState::Available, UnitState::Held),
             Self::Pay => (UnitState::Held, UnitState::Sold),
+            Self::Unpay => (UnitState::Sold, UnitState::Held),
             Self::Release => (UnitState::Held, UnitState::Available),
             Self::Cancel | Self::Restock => (UnitState::Sold, UnitState::Available),
             Self::ReturnScrap => (UnitState::Sold, UnitState::Scrapped),

@@ -7,7 +7,7 @@ use super::row::Account;
 use crate::address::command::AddressAdd;
 use crate::kernel::actor::Role;
 use crate::kernel::extra::optional_fields;
-use crate::kernel::id::{EffectId, SessionId, UserId};
+use crate::kernel::id::{ApiKeyId, EffectId, SessionId, UserId};
 use crate::kernel::identity::Digest;
 use crate::kernel::value::Language;
 use crate::kernel::value::{EmailIndex, Sealed};
@@ -100,6 +100,18 @@ pub struct PasswordReset {
     pub secret: [u8; 32],
     /// The hash of the new password.
     pub password: Sealed,
+    /// The command's optional fields.
+    #[serde(skip)]
+    pub extra: PasswordResetExtra,
+}
+
+optional_fields! {
+    /// The optional fields of [`PasswordReset`].
+    pub struct PasswordResetExtra {
+        /// The user's API keys that stay valid.
+        #[since(EndedLogins)]
+        pub kept_keys: Vec<ApiKeyId>,
+    }
 }
 
 /// `POST /v1/me/email-changes`: the node has checked the current password.
@@ -139,6 +151,18 @@ pub struct EmailChangeConfirm {
     /// The mail that tells the old e-mail address about the change. It is encrypted, and bound to the
     /// mail's id in `effect`.
     pub letter: Sealed,
+    /// The command's optional fields.
+    #[serde(skip)]
+    pub extra: EmailChangeExtra,
+}
+
+optional_fields! {
+    /// The optional fields of [`EmailChangeConfirm`].
+    pub struct EmailChangeExtra {
+        /// The login from which the address is changed. It stays open.
+        #[since(EndedLogins)]
+        pub session: Option<SessionId>,
+    }
 }
 
 /// `PATCH /v1/admin/users/{id}`

@@ -24,6 +24,7 @@ use crate::keyring::rules::require_email_key;
 use crate::outcome::{Done, Refusal};
 use crate::permission::{Needs, user};
 use crate::rule::Rule;
+use crate::session::closing as session;
 use crate::throttle::row::Device;
 use crate::throttle::rules as throttle;
 
@@ -99,6 +100,9 @@ impl Rule for EmailChangeConfirm {
             return Err(Refusal::EmailTaken);
         }
         end_issued(draft, &user, Change::NewAddress);
+        if draft.has(Feature::EndedLogins) {
+            session::close_logins(draft, user.id, |other| Some(other.id) != self.extra.session);
+        }
         for purpose in CodePurpose::ALL {
             email_code::revoke(draft, (purpose, old_index));
             // Also revoke the codes that were mailed to the new address. A password reset link sent to

@@ -52,8 +52,8 @@ enum Issued {
 }
 
 impl Change {
-    /// Returns the kinds of session, code and mail that this change invalidates. API keys are never
-    /// included: they belong to programs, and work only while their owner is active.
+    /// Returns the kinds of session, code and mail that this change invalidates. The rules of a change
+    /// end API keys and other logins themselves, where that depends on more than its kind.
     const fn ends(self) -> &'static [Issued] {
         use Issued::{Access, Mails, Sessions, WithdrawalCodes};
         match self {

@@ -10,6 +10,8 @@ use super::ending::{Change, end_issued};
 use super::find::by_email;
 use super::row::{Account, ActiveAdmins, User, UserExtra, UserStatus};
 use crate::address::rules as address;
+use crate::api_key::row::ApiKey;
+use crate::api_key::rules::keys_of;
 use crate::draft::Draft;
 use crate::draw::report::places;
 use crate::effect::row::Notice;
@@ -255,6 +257,14 @@ fn reset_password(draft: &mut Draft<'_>, command: &PasswordReset) -> Result<Done
         user.extra.password_resets = user.extra.password_resets.saturating_add(1);
     }
     draft.put(user);
+    if draft.has(Feature::EndedLogins) {
+        // Whoever had the old password may have made a key.
+        for key in keys_of(draft.base(), command.user, draft.now()) {
+            if !command.extra.kept_keys.contains(&key.id) {
+                draft.delete::<ApiKey>(key.id);
+            }
+        }
+    }
     password_changed(draft, command.user);
     Ok(Done::User(command.user))
 }

@@ -57,6 +57,7 @@ fn change_address(shop: &mut Shop, number: u8) {
         mailbox: [number; 16],
         effect: EffectId::new(99),
         letter: Sealed(vec![0; 40]),
+        extra: EmailChangeExtra::default(),
     };
     shop.done(customer(1), Action::EmailChangeConfirm(confirm));
 }

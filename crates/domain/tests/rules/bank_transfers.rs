@@ -143,7 +143,9 @@ fn a_bank_transfer_with_the_reinstate_option_pays_the_original_order_if_it_has_n
 fn an_order_counts_as_canceled_after_reversal_only_if_a_bank_transfer_was_reversed() {
     let mut shop = unpaid();
     add(&mut shop, transfer(PRICE, None));
-    assert!(reverse(&mut shop, 1).is_canceled_after_reversal());
+    reverse(&mut shop, 1);
+    let order = order_in(shop.done(ADMIN, Action::OrderCancel(OrderCancel { id: oid(1) })));
+    assert!(order.is_canceled_after_reversal());
 
     let mut shop = unpaid();
     add(&mut shop, transfer(400, None));
@@ -247,8 +249,8 @@ fn reminder_mails(shop: &Shop) -> usize {
 
 #[test]
 fn a_buyer_who_has_not_sent_the_transfer_gets_one_reminder_halfway_to_the_deadline() {
-    let mut shop = awaiting_transfer(4 * DAY);
-    for (now, mails) in [(2 * DAY - 1, 0), (2 * DAY, 1), (4 * DAY - 1, 1)] {
+    let mut shop = awaiting_transfer(6 * DAY);
+    for (now, mails) in [(3 * DAY - 1, 0), (3 * DAY, 1), (6 * DAY - 1, 1)] {
         wait_until(&mut shop, now);
         assert_eq!(reminder_mails(&shop), mails, "at {now}");
     }
@@ -311,7 +313,7 @@ fn the_buyer_of_a_free_order_is_not_asked_for_a_bank_transfer() {
 fn a_reinstated_order_gets_no_separate_mail_with_the_bank_details() {
     let mut shop = taking_transfers().and_product();
     shop.order(1, P, 1);
-    wait_until(&mut shop, PAY_WITHIN);
+    wait_until(&mut shop, 5 * DAY);
     let reinstate = OrderReinstate { expired: oid(1), id: oid(2), extra: SupplyExtra::default() };
     shop.done(STAFF, Action::OrderReinstate(reinstate));
     let reinstated = Notice::OrderChanged { order: oid(2), change: OrderNotice::Reinstated };

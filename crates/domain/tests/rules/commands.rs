@@ -377,6 +377,10 @@ fn commands_of_a_later_release_are_not_decoded() {
         "OrderReinstate",
         "OrderExchange",
         "TransferAdd",
+        "FeatureLevelRaise",
+        "PasswordReset",
+        "PaymentSelect",
+        "EmailChangeConfirm",
     ];
     for (tag, name) in Action::ALL {
         let later = match *name {

@@ -157,7 +157,7 @@ impl Run {
                 (if step.customer == 4 { SUPPORT } else { owner }, Action::OrderAddressSet(set))
             }
             Correction::Track => {
-                let tracking_no = Some(format!("T-{}", self.entries.len()));
+                let tracking_no = Some(format!("T-{}", self.entries.len()).into());
                 (
                     STAFF,
                     Action::OrderShip(OrderShip { id, tracking_no, carrier: Some("DHL".into()) }),

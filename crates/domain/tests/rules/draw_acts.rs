@@ -25,7 +25,7 @@ use crate::shop::*;
 
 /// Commands that cannot affect a draw. They change no existing row of a sale, product, pool, entry,
 /// order, customer, the shop or its settings, and no draw depends on the rows that they add.
-const APART: &str = "ProductCreate VariantCreate SaleCreate SaleVariantAdd FeatureLevelRaise MasterVersionAdd \
+const APART: &str = "ProviderPause ProductCreate VariantCreate SaleCreate SaleVariantAdd FeatureLevelRaise MasterVersionAdd \
     MasterVersionActivate MasterVersionRetire ClusterKeyAdd ClusterChange SessionIssue ApiKeyCreate ApiKeyRevoke \
     EffectsRelease MailResend OrderReveal OrdersReveal OrdersSearch UserReveal ClockAdvance ReconciliationRequest WebhookCreate \
     WebhookUpdate WebhookRemove WebhookRotate WebhookTest WebhookReplay AddressExport ImageChunkPut ImageAdd \
@@ -288,8 +288,9 @@ impl Tried {
                 amount: None,
                 received_at: None,
             }),
-            "shown",
+            "",
         );
+        self.is(drop, Action::OrderCancel(OrderCancel { id: order }), "shown");
         let statement = OrderWithdraw { id: second, name: Sealed(vec![9; 40]), lines: Vec::new() };
         self.is(
             drop,

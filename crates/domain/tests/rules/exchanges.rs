@@ -238,7 +238,13 @@ fn an_exchange_is_refused_while_the_buyer_can_pay_for_the_old_size_in_the_extern
     shop.done(STAFF, exchange_one(OLD_STOCK, NEW_STOCK));
 
     let provider = Provider::External;
-    let select = PaymentSelect { order: oid(1), provider, two_phase: false, reference: None };
+    let select = PaymentSelect {
+        order: oid(1),
+        provider,
+        two_phase: false,
+        reference: None,
+        extra: PaymentSelectExtra::default(),
+    };
     shop.done(customer(1), Action::PaymentSelect(select));
     let state = LinkState::Open;
     let total = Some(PRICE);

@@ -250,10 +250,10 @@ fn overlong_or_invalid_text_in_stock_or_payment_or_shipment_commands_is_refused(
     let reference = Some(longest(NOTE_CHARS_MAX).into());
     done(&mut shop, settle(Settlement::PaidOutside { reference }));
     for (code, text) in bad_texts(TRACKING_CHARS_MAX) {
-        let parcel = OrderShip { id: oid(1), tracking_no: Some(text), carrier: None };
+        let parcel = OrderShip { id: oid(1), tracking_no: Some(text.into()), carrier: None };
         invalid(&mut shop, Action::OrderShip(parcel), "/tracking_no", code);
     }
-    let tracking_no = Some(longest(TRACKING_CHARS_MAX));
+    let tracking_no = Some(longest(TRACKING_CHARS_MAX).into());
     done(&mut shop, Action::OrderShip(OrderShip { id: oid(1), tracking_no, carrier: None }));
 }
 

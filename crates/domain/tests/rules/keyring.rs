@@ -380,7 +380,12 @@ fn a_password_reset_link_still_works_after_its_account_is_rekeyed() {
     let rekeyed = shop.memory.get::<User>(user).unwrap();
     assert_eq!(rekeyed.account.as_ref().unwrap().email_key, 2);
 
-    let reset = PasswordReset { user, secret: [5; 32], password: Sealed(vec![8; 66]) };
+    let reset = PasswordReset {
+        user,
+        secret: [5; 32],
+        password: Sealed(vec![8; 66]),
+        extra: PasswordResetExtra::default(),
+    };
     assert_eq!(shop.code(Actor::Anyone, Action::PasswordReset(reset)), "done");
 }
 
@@ -396,7 +401,12 @@ fn below_feature_level_4_a_password_reset_link_still_works_after_its_account_is_
     let if_version = shop.memory.get::<User>(user).unwrap().row.version;
     shop.done(Actor::Node, rekey(1, if_version, 1, 2));
 
-    let reset = PasswordReset { user, secret: [5; 32], password: Sealed(vec![8; 66]) };
+    let reset = PasswordReset {
+        user,
+        secret: [5; 32],
+        password: Sealed(vec![8; 66]),
+        extra: PasswordResetExtra::default(),
+    };
     assert_eq!(shop.code(Actor::Anyone, Action::PasswordReset(reset)), "done");
 }
 

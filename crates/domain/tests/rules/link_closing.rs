@@ -20,7 +20,13 @@ fn closing_at(level: Level) -> Shop {
     shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
     shop.order(1, S, 1);
     let provider = Provider::External;
-    let select = PaymentSelect { order: oid(1), provider, two_phase: false, reference: None };
+    let select = PaymentSelect {
+        order: oid(1),
+        provider,
+        two_phase: false,
+        reference: None,
+        extra: PaymentSelectExtra::default(),
+    };
     shop.done(customer(1), Action::PaymentSelect(select));
     answer(&mut shop, LinkCall::Open, LinkState::Open);
     shop.cancel(1);

@@ -15,13 +15,13 @@ use crate::payment_facts::review;
 use crate::shop::*;
 
 /// Returns a shop with an external checkout, whose only unit is held by the unpaid order 1.
-fn ordered(level: Level, external_transfer_ms: Option<i64>) -> Shop {
+fn ordered(level: Level, transfer_within_ms: Option<i64>) -> Shop {
     let mut shop = Shop::at(level).and_sale(1);
     let settings = shop.memory.settings();
     let update = SettingsUpdate { if_version: settings.row.version, settings };
     let extra = SettingsExtra {
         is_checkout_external: true,
-        external_transfer_ms,
+        transfer_within_ms,
         ..SettingsExtra::default()
     };
     shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
@@ -32,7 +32,13 @@ fn ordered(level: Level, external_transfer_ms: Option<i64>) -> Shop {
 /// The buyer of order 1 asks for a payment link, and gets one.
 fn offer_link(shop: &mut Shop) {
     let provider = Provider::External;
-    let select = PaymentSelect { order: oid(1), provider, two_phase: false, reference: None };
+    let select = PaymentSelect {
+        order: oid(1),
+        provider,
+        two_phase: false,
+        reference: None,
+        extra: PaymentSelectExtra::default(),
+    };
     shop.done(customer(1), Action::PaymentSelect(select));
     answer(shop, 1, Open);
 }
@@ -137,7 +143,13 @@ fn a_higher_total_in_the_external_shop_pays_for_an_order_only_if_that_shop_is_se
         shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
         shop.order(1, S, 1);
         let provider = Provider::External;
-        let select = PaymentSelect { order: oid(1), provider, two_phase: false, reference: None };
+        let select = PaymentSelect {
+            order: oid(1),
+            provider,
+            two_phase: false,
+            reference: None,
+            extra: PaymentSelectExtra::default(),
+        };
         shop.done(customer(1), Action::PaymentSelect(select));
         for state in [Open, Paid] {
             let mut report = response(&shop, 1, state);
@@ -184,7 +196,7 @@ fn an_expiring_orders_deadline_is_extended_if_its_buyer_chose_bank_transfer_in_t
     offer_link(&mut shop);
     wait_until(&mut shop, PAY_WITHIN);
     let order = answer(&mut shop, 1, OnHold);
-    assert_eq!(order.pay_by, Some(Millis::new(PAY_WITHIN + 3 * DAY)));
+    assert_eq!(order.pay_by, Some(Millis::new(3 * DAY)));
     assert_eq!(next_call(&order), Some(LinkCall::Poll));
 }
 

@@ -25,6 +25,7 @@ fn asked_after(minutes: i64, outage_grace_max_ms: i64) -> (Shop, i64) {
         provider: Provider::External,
         two_phase: false,
         reference: None,
+        extra: PaymentSelectExtra::default(),
     };
     shop.done(customer(1), Action::PaymentSelect(select));
     (shop, pay_by)

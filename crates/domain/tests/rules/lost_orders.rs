@@ -167,7 +167,7 @@ fn a_lost_order_keeps_its_number_and_cannot_be_entered_twice() {
 
 #[test]
 fn a_lost_order_entered_by_mistake_and_undone_before_the_shop_reopens_sends_no_mail() {
-    for undoing in [vec![reversal(2)], vec![cancellation(2), reversal(2)]] {
+    for undoing in [[reversal(2), cancellation(2)], [cancellation(2), reversal(2)]] {
         let (mut shop, number) = shop_with_lost_number();
         shop.done(ADMIN, numbered(2, number));
         shop.done(ADMIN, transfer(&shop, 2));
@@ -223,7 +223,7 @@ fn a_wrongly_reentered_order_can_be_replaced_or_reinstated_but_not_both() {
         shop.done(ADMIN, numbered(2, number));
         let if_version = shop.memory.get::<Product>(PRODUCT).unwrap().row.version;
         let offer = ProductSetStatus { id: PRODUCT, if_version, discontinued: false };
-        let undoing = [transfer(&shop, 2), reversal(2)];
+        let undoing = [transfer(&shop, 2), reversal(2), cancellation(2)];
         for step in
             undoing.into_iter().chain([Action::ProductSetStatus(offer), resume(SALE), RELEASE])
         {

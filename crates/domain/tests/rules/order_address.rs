@@ -56,7 +56,13 @@ fn shop_with_payment_link(level: Level) -> Shop {
     shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
     shop.done(customer(1), Action::OrderCreate(order_to_austria()));
     let provider = Provider::External;
-    let select = PaymentSelect { order: oid(1), provider, two_phase: false, reference: None };
+    let select = PaymentSelect {
+        order: oid(1),
+        provider,
+        two_phase: false,
+        reference: None,
+        extra: PaymentSelectExtra::default(),
+    };
     shop.done(customer(1), Action::PaymentSelect(select));
     shop
 }

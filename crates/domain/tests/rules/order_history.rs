@@ -23,6 +23,7 @@ use firstcome_testing::samples;
 
 use crate::drop_history::Drops;
 use crate::explained::assert_explained;
+use crate::money_history::Books;
 
 const STEPS: usize = 200;
 
@@ -49,7 +50,7 @@ fn action_of(
         Action::OrderCommit(_) => (A::Commit, ""),
         Action::PaymentSelect(_) if order.total > 0 => (A::Pay, "payment_in_progress"),
         Action::OrderAddressSet(_) => {
-            (A::SetAddress, "country_not_served price_changed payment_in_progress")
+            (A::SetAddress, "country_not_served price_changed payment_in_progress invalid_field")
         }
         Action::OrderCancel(_) if asks_staff => (A::RequestCancellation, "not_cancelable"),
         Action::CancellationAsk(_) if asks_staff || packed_at(&history.memory, order).is_some() => {
@@ -124,6 +125,7 @@ struct Seen {
     /// Whether an order has taken units from another sale.
     has_borrowed: bool,
     drops: Drops,
+    books: Books,
     /// The stock and the length of each waitlist, according to the events.
     stock: BTreeMap<PoolId, (Balances, u32)>,
 }
@@ -134,6 +136,7 @@ impl Seen {
         let events: Vec<_> = history.memory.journal().flat_map(|it| it.events.clone()).collect();
         self.read_stock(&events);
         self.drops.begin();
+        self.books.begin();
         for number in 0..STEPS {
             let chosen = history.choose();
             let context = format!("in step {number} of seed {seed}: {:?}", chosen.command);
@@ -149,6 +152,7 @@ impl Seen {
             self.assert_stock(&history.memory, &context);
             assert_orders_keep_their_promises(&step, &context);
             self.drops.check(&history, &chosen.command.action, &step, &context);
+            self.books.check(&chosen.command.action, &step, &context);
         }
     }
 
@@ -286,6 +290,7 @@ fn random_order_histories_keep_the_invariants_and_match_the_offered_actions_and_
     assert!(unlisted.is_empty(), "no history used {unlisted:?}");
     assert!(seen.has_borrowed, "no order took units from another sale");
     seen.drops.assert_all_met();
+    seen.books.assert_all_met();
 }
 
 /// At feature level 5, recording a bank transfer for a free reservation also records a capture of

@@ -119,7 +119,13 @@ impl Pair {
             Move::Click => {
                 let order = oid(id);
                 let provider = Provider::External;
-                let select = PaymentSelect { order, provider, two_phase: false, reference: None };
+                let select = PaymentSelect {
+                    order,
+                    provider,
+                    two_phase: false,
+                    reference: None,
+                    extra: PaymentSelectExtra::default(),
+                };
                 self.shop.ask(customer(id), Action::PaymentSelect(select));
             }
             Move::Send => shown.into_iter().for_each(|it| it.is_sent = true),

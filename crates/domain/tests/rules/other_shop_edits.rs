@@ -70,12 +70,9 @@ impl Pair {
         let settings = shop.memory.settings();
         let update = SettingsUpdate { if_version: settings.row.version, settings };
         let is_checkout_external = true;
-        let external_transfer_ms = Some(30 * MINUTE);
-        let extra = SettingsExtra {
-            is_checkout_external,
-            external_transfer_ms,
-            ..SettingsExtra::default()
-        };
+        let transfer_within_ms = Some(30 * MINUTE);
+        let extra =
+            SettingsExtra { is_checkout_external, transfer_within_ms, ..SettingsExtra::default() };
         shop.done(ADMIN, Action::SettingsExtraUpdate(SettingsExtraUpdate { update, extra }));
         Self { shop, orders: 0, there: BTreeMap::new(), responses: Vec::new() }
     }
@@ -145,6 +142,7 @@ impl Pair {
                     provider: Provider::External,
                     two_phase: false,
                     reference: None,
+                    extra: PaymentSelectExtra::default(),
                 };
                 self.shop.ask(owner, Action::PaymentSelect(select));
             }

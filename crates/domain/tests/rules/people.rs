@@ -161,7 +161,12 @@ pub(crate) fn asked(memory: &Memory, operation: Personal, fresh: u128) -> (Actor
             (in_session, Action::PasswordChange(ask))
         }
         What::ResetPassword => {
-            let ask = PasswordReset { user: id, secret: [secret; 32], password };
+            let ask = PasswordReset {
+                user: id,
+                secret: [secret; 32],
+                password,
+                extra: PasswordResetExtra::default(),
+            };
             (Actor::Anyone, Action::PasswordReset(ask))
         }
         What::Manage => {

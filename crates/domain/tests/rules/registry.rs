@@ -274,6 +274,7 @@ fn add_rows_of_level_3(shop: &mut Shop) {
     memory.put(request);
     memory.put(list);
     memory.put(pick_up);
+    memory.put(firstcome_domain::payment::ways::PaymentWays::default());
     let extra = UserExtra { mailbox: Some([1; 16]), ..UserExtra::default() };
     memory.put(User { status: UserStatus::Blocked, extra, ..User::unknown(UserId::new(77)) });
     memory.put(ended_place);

@@ -3,7 +3,6 @@
 use firstcome_domain::command::*;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::sale::{Warning, advice};
-use firstcome_domain::shop::Profile;
 use firstcome_domain::{Millis, ProductId, SaleId};
 use firstcome_testing::memory::Lookups as _;
 
@@ -55,27 +54,6 @@ fn a_sale_has_a_warning_about_a_size_without_units_until_the_sale_closes() {
     assert_eq!(warnings(&shop, shop.sale().extra.variants[1]), []);
     shop.done(STAFF, close(SALE));
     assert_eq!(warnings(&shop, SALE), []);
-}
-
-#[test]
-fn a_payment_deadline_under_one_day_causes_a_warning_only_if_bank_transfer_is_possible() {
-    for (instructions, price, pay_within_ms, expected) in [
-        (Some("IBAN DE02"), PRICE, DAY - MINUTE, vec!["transfer_time"]),
-        (Some("IBAN DE02"), PRICE, DAY, vec![]),
-        (Some("IBAN DE02"), 0, DAY - MINUTE, vec![]),
-        (None, PRICE, DAY - MINUTE, vec![]),
-    ] {
-        let mut shop = Shop::with_product();
-        let payment_instructions = instructions.map(String::from);
-        let profile = Profile { payment_instructions, ..Profile::default() };
-        shop.done(ADMIN, Action::ShopUpdate(ShopUpdate { if_version: 0, profile }));
-        let sale = SaleCreate {
-            price: Some(won(price)),
-            pay_within_ms: Some(pay_within_ms),
-            ..sale_of(SALE, 10)
-        };
-        assert_eq!(create(&mut shop, sale), expected, "{instructions:?} {price} {pay_within_ms}");
-    }
 }
 
 #[test]

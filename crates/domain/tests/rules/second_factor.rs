@@ -163,7 +163,12 @@ fn wrong_codes_throttle_logins_even_on_a_known_device_or_after_a_password_reset(
     assert_eq!(notices(&shop, Notice::SecondFactorGuessed), 1);
 
     shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 1, 5));
-    let reset = PasswordReset { user: ANN, secret: [5; 32], password: Sealed(vec![8; 66]) };
+    let reset = PasswordReset {
+        user: ANN,
+        secret: [5; 32],
+        password: Sealed(vec![8; 66]),
+        extra: PasswordResetExtra::default(),
+    };
     shop.done(Actor::Anyone, Action::PasswordReset(reset));
     assert_eq!(shop.code(Actor::Anyone, open_session(2, 1, 2)), "second_factor_required");
     assert_eq!(log_in(&mut shop, 2, recovery(1)), "login_throttled");

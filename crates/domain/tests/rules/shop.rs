@@ -291,7 +291,11 @@ pub(crate) const fn close(id: SaleId) -> Action {
 }
 
 pub(crate) fn raise_to(to: u16) -> Action {
-    Action::FeatureLevelRaise(FeatureLevelRaise { to, release: format!("0.{to}.0") })
+    Action::FeatureLevelRaise(FeatureLevelRaise {
+        to,
+        release: format!("0.{to}.0"),
+        extra: RaiseExtra::default(),
+    })
 }
 
 pub(crate) fn call_off(id: SaleId) -> Action {
@@ -499,7 +503,13 @@ pub(crate) fn declined(id: u128) -> Action {
 pub(crate) fn pay_with(id: u128, provider: Provider) -> Action {
     let two_phase = provider == Provider::Stripe;
     let reference = (!two_phase).then(|| "ok".into());
-    Action::PaymentSelect(PaymentSelect { order: oid(id), provider, two_phase, reference })
+    Action::PaymentSelect(PaymentSelect {
+        order: oid(id),
+        provider,
+        two_phase,
+        reference,
+        extra: PaymentSelectExtra::default(),
+    })
 }
 
 pub(crate) fn begin(id: u128, amount: i64) -> Action {

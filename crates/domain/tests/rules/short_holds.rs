@@ -55,8 +55,13 @@ fn confirming_or_starting_to_pay_extends_a_short_reservation_to_the_full_payment
     };
     let extend =
         OrderExtend { target: ExtensionTarget::Order(order), more: ExtensionLength::Add(MINUTE) };
-    let checkout =
-        PaymentSelect { order, provider: Provider::External, two_phase: false, reference: None };
+    let checkout = PaymentSelect {
+        order,
+        provider: Provider::External,
+        two_phase: false,
+        reference: None,
+        extra: PaymentSelectExtra::default(),
+    };
     for (actor, action) in [
         (customer(1), Action::OrderCommit(OrderCommit { id: order, expected_total: None })),
         (customer(1), Action::PaymentSelect(checkout)),

@@ -131,3 +131,23 @@ fn from_feature_level_3_a_shipping_fee_is_taxed_at_the_rate_of_the_goods_that_it
         assert_eq!(shares, expected, "{level:?}");
     }
 }
+
+#[test]
+fn only_staff_move_a_paid_order_to_another_tax_and_the_books_follow() {
+    let mut shop = shop_with(profile());
+    let before = order_to(&mut shop, "DE").tax();
+    shop.pay(1);
+    move_to(&mut shop, "FR");
+    let address = address_in("DK");
+    let change = OrderAddressSet { id: oid(1), customer: UserId::new(1), address, previous: None };
+    let refusal = shop.refused(customer(1), Action::OrderAddressSet(change.clone()));
+    assert!(format!("{refusal:?}").contains("other_tax"), "{refusal:?}");
+
+    let after = order_in(shop.done(STAFF, Action::OrderAddressSet(change))).tax();
+    let transactions = shop.memory.all::<Transaction>();
+    let booked: Vec<_> =
+        transactions.map(|it| (it.tax_country.unwrap(), it.amount, it.tax)).collect();
+    let (total, [de, dk]) = (PRICE + FEE, ["DE", "DK"].map(country));
+    assert_eq!(booked, [(de, total, before), (de, -total, -before), (dk, total, after)]);
+    assert_eq!((before, after), (239, 300));
+}

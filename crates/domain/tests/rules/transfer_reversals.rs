@@ -52,8 +52,7 @@ fn the_buyer_is_mailed_if_a_correction_lowers_their_partial_payment_or_their_ref
         (400, None, 0, 1),
         (400, Some(300), 0, 1),
         (1_500, Some(1_200), 200, 1),
-        // The order stays paid, because the missing 100 are waived.
-        (1_000, Some(900), 0, 0),
+        (1_000, Some(900), 0, 1),
     ] {
         let mut shop = with_transfers(&[recorded]);
         shop.done(ADMIN, Action::TransferReverse(TransferReverse { amount: right, ..reversal(1) }));
@@ -110,9 +109,9 @@ fn an_overpayment_recorded_at_feature_level_5_is_not_refunded_twice_after_an_upg
 }
 
 #[test]
-fn a_partial_refund_of_a_card_payment_is_owed_on_top_of_a_surplus_transfer_of_equal_amount() {
+fn a_partial_refund_of_a_card_payment_counts_against_a_surplus_transfer() {
     let mut shop = with_transfers(&[]);
     shop.pay(1);
     shop.done(ADMIN, transfer(300));
-    assert_eq!(order_in(shop.done(ADMIN, refund_of(300))).payment.owed(), 600);
+    assert_eq!(order_in(shop.done(ADMIN, refund_of(300))).payment.owed(), 300);
 }

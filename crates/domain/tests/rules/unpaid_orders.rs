@@ -51,7 +51,7 @@ fn paging_through_awaited_transfers_shows_each_order_once_and_the_last_page_has_
 #[test]
 fn counting_the_unpaid_orders_due_after_a_time_leaves_out_those_due_exactly_then() {
     let shop = shop_awaiting_transfers();
-    for (at, count) in [(PAY_WITHIN - 1, 3), (PAY_WITHIN, 2), (PAY_WITHIN + 3 * MINUTE, 0)] {
+    for (at, count) in [(5 * DAY - 1, 3), (5 * DAY, 2), (5 * DAY + 3 * MINUTE, 0)] {
         assert_eq!(count_later_than(&shop.memory, SALE, Millis::new(at), 10), count, "at {at}");
     }
 }

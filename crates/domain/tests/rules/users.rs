@@ -68,7 +68,12 @@ fn new_password(version: u32, session: Option<u8>) -> Action {
 
 fn reset(number: u8, secret: u8) -> Action {
     let password = Sealed(vec![8; 66]);
-    Action::PasswordReset(PasswordReset { user: uid(number), secret: [secret; 32], password })
+    Action::PasswordReset(PasswordReset {
+        user: uid(number),
+        secret: [secret; 32],
+        password,
+        extra: PasswordResetExtra::default(),
+    })
 }
 
 /// The user who logged in with this session.
@@ -412,6 +417,7 @@ fn move_to(number: u8, mac: u8, if_version: u64) -> Action {
         effect: EffectId::new(1_000),
         letter: Sealed(vec![0; 40]),
         mailbox: [9; 16],
+        extra: EmailChangeExtra::default(),
     })
 }
 
@@ -460,7 +466,7 @@ fn changing_the_email_address_invalidates_codes_sent_to_the_old_and_the_new_addr
     shop.done(Actor::Anyone, send_code(CodePurpose::PasswordReset, 1, 8));
     shop.done(me, ask_to_move(2, 5, 1));
     assert_eq!(shop.refused(me, move_to(2, 5, 9)), Refusal::VersionMismatch { current: 1 });
-    assert_eq!(facts(&shop.ask(me, move_to(2, 5, 1))), ["user.updated"]);
+    assert_eq!(facts(&shop.ask(me, move_to(2, 5, 1))), ["session.closed", "user.updated"]);
     let moved = Account { email_index: email(2), email: Sealed(vec![2; 66]), ..account(1) };
     assert_eq!(user(&shop, 1).account, Some(moved));
     assert_eq!(shop.memory.all::<EmailCode>().count(), 0);

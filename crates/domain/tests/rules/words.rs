@@ -42,7 +42,7 @@ fn each_variant_keeps_its_word() {
     has_words::<domain::payment::facts::DisputeStatus>("open won lost");
     has_words::<domain::payment::facts::Review>(
         "refund_failed refunded_at_provider disputed paid_late closed_elsewhere address_differs \
-         total_differs unpaid_elsewhere awaiting_capture payment_interrupted",
+         total_differs unpaid_elsewhere awaiting_capture payment_interrupted underpaid account_moved",
     );
     has_words::<domain::payment::facts::Unpayable>(
         "amount_too_small amount_too_large currency_not_supported",
@@ -60,11 +60,11 @@ fn each_variant_keeps_its_word() {
     );
     assert_eq!(
         domain::sale::Warning::CURRENT.map(domain::sale::Warning::as_str),
-        ["transfer_time", "other_sale", "variant_without_units", "no_units", "ships_from_past"]
+        ["other_sale", "variant_without_units", "no_units", "ships_from_past"]
     );
     has_words::<domain::stock::row::Reason>(
         "stock_in stock_out scrap unscrap allot leftover hold pay release cancel restock \
-         return_scrap",
+         return_scrap unpay",
     );
     has_words::<domain::waitlist::row::EntryEnd>(
         "by_customer bought sale_closed user_blocked already_holding too_many_pending_orders \

@@ -10,6 +10,7 @@ word-done-ClusterChange = Cluster verwaltet
 word-done-ClusterKeyAdd = Clusterschlüssel erneuert
 word-done-ConnectionRemove = Verbindung entfernt
 word-done-ConnectionSet = Verbindung eingerichtet
+word-done-ProviderPause = Neue Zahlungen bei einem Anbieter angehalten
 word-done-CredentialsDrop = Zugangsdaten einer wiederhergestellten Kopie verworfen
 word-done-EffectsHold = Verkäufe, E-Mails und Zahlungen angehalten
 word-done-EffectsRelease = Verkäufe, E-Mails und Zahlungen freigegeben

@@ -135,6 +135,7 @@ word-skipped-other_currency = übersprungen wegen einer anderen Währung.
 word-skipped-no_transaction = übersprungen, weil Datum oder Betrag fehlen.
 word-undecided-no_order = Sie nennt keine Bestellung.
 word-undecided-several_orders = Sie nennt mehrere Bestellungen.
+word-undecided-similar_number = Die Bestellnummer könnte ein Tippfehler für eine andere unbezahlte Bestellung mit diesem Betrag sein.
 word-undecided-no_such_order = Diese Bestellung gibt es nicht.
 word-undecided-archived = Die Bestellung ist archiviert.
 word-undecided-same_amount = Die Bestellung hat schon eine Überweisung über diesen Betrag. Es kann dieselbe sein.

@@ -88,6 +88,7 @@ detail-variants_keep_prices = jede Variante hat einen eigenen Preis; geben Sie a
 detail-sale_time_passed = ein Verkauf des Produkts würde sofort enden oder ohne Teilnehmer verlost; ändern Sie zuerst seine Zeiten
 detail-draw_without_entries = muss in der Zukunft liegen, sonst könnte niemand an der Verlosung teilnehmen
 detail-sold_outside_sales = das Produkt wird auch außerhalb von Verkäufen verkauft; senden Sie true, um das zu beenden, oder false, um es beizubehalten
+detail-other_tax = hat eine andere Steuer als die bezahlte Bestellung; bitten Sie den Shop um die Änderung
 detail-no_such_transfer = muss die Nummer einer Überweisung dieser Bestellung sein
 detail-before_the_order = darf nicht vor der Bestellung liegen
 detail-never_restored = geht nur in einem Shop, der wiederhergestellt oder gerettet wurde; lassen Sie es für eine gewöhnliche Bestellung weg

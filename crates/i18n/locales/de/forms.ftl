@@ -133,6 +133,7 @@ field-sale-keeps-price = Ein Verkauf dieses Produkts würde seinen alten Preis b
 field-variants-keep-prices = Jede Variante hat einen eigenen Preis, daher würde niemand diesen zahlen. Wählen Sie, wofür der neue Preis gilt.
 field-sale-time-passed = Ein Verkauf dieses Produkts würde sofort enden oder ohne Teilnehmer verlost. Ändern Sie zuerst seine Zeiten.
 field-sold-outside-sales = Das Produkt wird auch außerhalb von Verkäufen verkauft. Legen Sie fest, ob das enden soll.
+field-other-tax = In diesem Land gilt eine andere Steuer, als Sie bezahlt haben. Bitten Sie den Shop, die Adresse zu ändern.
 field-account-required = Ein Test geht an die Adresse Ihres Kontos, Sie sind aber ohne Konto angemeldet.
 refusal-changed-kept = Die Angaben wurden geändert, während Sie sie bearbeitet haben. Das Formular enthält Ihre Änderungen und in den übrigen Feldern die neuesten Werte. Prüfen Sie es und senden Sie es erneut.
 refusal-nothing-to-resolve = Bei dieser Zahlung ist nichts dieser Art zu klären.

@@ -25,8 +25,4 @@ unfinished-repeated-hint = Ihre Bestellung ist noch offen. Es wurde nichts zusä
 unfinished-without-script = Schon reserviert? Zu Ihren Bestellungen.
 successor-also = Auch in einem weiteren Drop
 
-checklist-no-shipping = Es gibt keine Versandregeln, daher liefert der Shop kostenlos in jedes Land. Geben Sie die Länder und ihre Versandkosten an, auch wenn diese 0 sind.
-checklist-no-tax = Es gibt keinen Steuersatz, daher weisen Bestellungen und Belege keine Steuer aus. Geben Sie Ihren Satz ein, oder 0, wenn Sie keine Steuer berechnen.
-checklist-shipping = Versand
-checklist-tax = Steuer
 console-sale-more = Mehr

@@ -67,7 +67,7 @@ mail-password-changed-keys = Diese API-Schlüssel handeln mit Ihren Rechten und 
 
 mail-api-key-subject = Für Ihr Konto bei { $shop } wurde ein API-Schlüssel erstellt
 mail-api-key-intro = Dieser API-Schlüssel wurde soeben für Ihr Konto bei { $shop } erstellt. Er handelt mit Ihren Rechten:
-mail-api-key-outro = Falls Sie das nicht erwartet haben, lassen Sie ihn von einem Admin mit „firstcome apikey revoke“ widerrufen, und setzen Sie Ihr Passwort zurück. Ein neues Passwort allein macht den Schlüssel nicht ungültig.
+mail-api-key-outro = Wenn Sie das nicht erwartet haben, setzen Sie Ihr Passwort über den Link auf der Anmeldeseite zurück, und behalten Sie diesen Schlüssel nicht.
 
 mail-email-change-code-subject = Bestätigen Sie Ihre neue E-Mail-Adresse bei { $shop }: { $code }
 mail-email-change-code-intro = Mit diesem Code wird dies die E-Mail-Adresse Ihres Kontos bei { $shop }:
@@ -301,6 +301,8 @@ mail-order-address-subject = Uns fehlt noch Ihre Adresse für Bestellung { $orde
 mail-order-received-so-far = Für Bestellung { $order } haben wir bisher { $amount } erhalten.
 mail-order-carried-over = Für Ihre frühere Bestellung haben wir { $amount } von Ihnen erhalten. Diesen Betrag erstatten wir nicht, sondern rechnen ihn auf Ihre neue Bestellung an.
 mail-order-still-missing = Es fehlen noch { $amount }.
+mail-order-set-off = Rückgaben und Erstattungen haben den offenen Betrag der Bestellung { $order } um insgesamt { $amount } gesenkt.
+mail-order-nothing-missing = Es ist nichts mehr zu zahlen.
 mail-order-rest-by = Bitte zahlen Sie den Rest bis { $time }.
 mail-order-correction-subject = Korrektur zu Bestellung { $order } bei { $shop }
 mail-order-transfer-reversed = Wir hatten für Bestellung { $order } irrtümlich eine Überweisung verbucht und haben das korrigiert.

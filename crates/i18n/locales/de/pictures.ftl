@@ -21,5 +21,4 @@ pictures-title = Bilder
 pictures-too-large = { $file } ist zu groß. Ein Bild darf höchstens 2 MiB, 100 Megapixel und 65.535 Pixel pro Seite haben und zum Dekodieren höchstens 448 MiB brauchen. Verkleinern Sie es.
 pictures-too-many = { $file } wurde nicht hinzugefügt: Ein Produkt kann höchstens { $count } Bilder haben.
 pictures-uploading = { $file } wird hochgeladen …
-pictures-has-location = Verrät den Aufnahmeort. Laden Sie es erneut hoch und löschen Sie dieses.
 pictures-other-format = { $file } ist kein JPEG-, PNG- oder WebP-Bild, sondern hat das Format { $format }. Wandeln Sie es zuerst um.

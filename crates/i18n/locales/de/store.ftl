@@ -35,6 +35,8 @@ address-country-not-served = In dieses Land liefern wir leider nicht: { $country
 address-optional = (optional)
 
 auth-change-my-password = Passwort ändern
+auth-keep-keys = Diese API-Schlüssel behalten
+auth-keep-keys-hint = Wählen Sie die Schlüssel, die Sie kennen. Alle anderen werden ungültig.
 auth-check-mail = Bitte schauen Sie in Ihr Postfach
 auth-code-first = Zur Bestätigung senden wir zuerst einen Code an { $email }
 auth-code-from-mail = Code aus der E-Mail

@@ -148,6 +148,7 @@ word-pay = Bezahlung
 word-release = Freigabe
 word-cancel = Stornierung
 word-return_scrap = Rückgabe abgeschrieben
+word-unpay = Wieder unbezahlt
 word-mail = E-Mail-Versand
 word-already_registered = Schon registriert
 word-admin_notice = Hinweis an Admins

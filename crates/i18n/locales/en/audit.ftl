@@ -12,6 +12,7 @@ word-done-ClusterChange = Operated the cluster
 word-done-ClusterKeyAdd = Rotated a cluster key
 word-done-ConnectionRemove = Removed a connection
 word-done-ConnectionSet = Set a connection
+word-done-ProviderPause = Stopped new payments at a provider
 word-done-CredentialsDrop = Dropped the credentials of a restored copy
 word-done-EffectsHold = Held sales, mail and payments
 word-done-EffectsRelease = Released sales, mail and payments

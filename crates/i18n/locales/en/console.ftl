@@ -70,8 +70,6 @@ console-call-off-shipped = Orders that were shipped or handed over, and are not 
 
 console-chart-leader = { $node } leads
 console-chart-seconds-ago = { $seconds } s ago
-console-checklist-one-per-person = One share per person
-console-checklist-accounts-alone = Limits count accounts alone, so ann@ and ann+1@ both get a share.
 
 console-cluster-alarms = Alarms
 console-help = Help
@@ -216,7 +214,7 @@ console-notice-leftovers = A delay also reaches the later sales and orders that 
 console-order-address-required = The address is still to follow. Until then, this order cannot be paid.
 console-order-assumed = assumed by a timer
 console-order-assumed-note = A timer set this status. Nobody has reported it.
-console-order-test = This is a test order: it was paid through the sandbox, and no money moved. Do not ship it.
+console-order-test = This is a test order: no real money was paid. Do not ship it.
 console-order-title = Order { $number }
 
 console-orders-by-customer = All orders of this customer
@@ -385,8 +383,6 @@ console-attention-seen = { $count ->
 }
 console-order-reinstated = This order was reinstated, so money that you record here is owed back. Record transfers on the new order, even if they name this one:
 console-late-transfer = Record a late transfer
-console-transfer-time = Buyers are offered a bank transfer, but have only { $time } to pay. A transfer takes a day or more, so their orders would expire first.
-checklist-transfer-time = Buyers are offered a bank transfer with under a day to pay, so their orders expire first. Raise the time to pay in the settings, and in each sale that has its own.
 console-retry-refunds = Retry all failed refunds
 console-totals-failed-refunds = Orders whose refund has failed: { $count }.
 console-message-stop = Stop sending

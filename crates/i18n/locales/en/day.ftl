@@ -135,6 +135,7 @@ word-skipped-other_currency = skipped, because it is in another currency.
 word-skipped-no_transaction = skipped, because it has no date, or its amount is missing or zero.
 word-undecided-no_order = It names no order.
 word-undecided-several_orders = It names several orders.
+word-undecided-similar_number = Its order number may be a misspelling of another unpaid order of this amount.
 word-undecided-no_such_order = There is no such order.
 word-undecided-archived = Its order is archived.
 word-undecided-same_amount = The order already has a transfer of this amount. It may be the same one.

@@ -96,6 +96,7 @@ detail-variants_keep_prices = every variant has its own price; say what the new 
 detail-sale_time_passed = a sale of the product would close at once, or hold its draw without entries; change its times first
 detail-draw_without_entries = must be in the future, or nobody could enter the draw
 detail-sold_outside_sales = the product also sells outside sales; send true to stop that, or false to keep it
+detail-other_tax = has another tax than the order was paid with; ask the shop to change it
 detail-no_such_transfer = must be the number of one of the order's transfers
 detail-before_the_order = must not be earlier than the order
 detail-never_restored = works only in a shop that was restored or recovered; leave it out to place an ordinary order

@@ -23,7 +23,6 @@ word-colour = Colour
 word-colour_option = What the columns are called
 # By the code of a warning about a sale. The API sends the English text.
 
-word-sale-warning-transfer_time = Buyers are offered a bank transfer, but have less than a day to pay, so their orders would expire first. Give them 5 days.
 word-sale-warning-other_sale = Another sale of this product has units left, which anybody can buy beside this one. Close it if it should be over.
 word-sale-warning-variant_without_units = A size or colour of this sale has no units. Buyers cannot choose it until you restock it.
 word-sale-warning-no_units = The sale has no units, so nobody can buy. Restock it.
@@ -39,7 +38,6 @@ drop-sale-draft = This sale is a draft. Buyers do not see it, and its product st
 drop-units-to-take = Until you publish it, units from the product’s stock ({ $count }) stay on sale there. The sale then takes those that are left.
 drop-sell-only-in-sales = Sell the product only in sales
 console-call-off-units-kept = The units that are not shipped go back to the product’s stock. Nobody can buy them until you put them into another sale.
-console-give-time-to-pay = Give buyers { $time } to pay…
 console-sale-closed-note = The sale is closed. Only the shipping day and the pick-up instructions for its orders can still change.
 console-notice-reminders = Those who have booked a reminder ({ $number }) are mailed the change, unless they have had three such mails.
 console-import-unread-values = This column is not read. Its values: { $values }

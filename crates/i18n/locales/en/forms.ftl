@@ -60,6 +60,7 @@ field-sale-keeps-price = A sale of this product would keep its old price. Choose
 field-variants-keep-prices = Every variant has its own price, so no buyer would pay this one. Choose what the new price applies to.
 field-sale-time-passed = A sale of this product would close at once, or hold its draw without entries. Change its times first.
 field-sold-outside-sales = The product also sells outside sales. Choose whether that should stop.
+field-other-tax = This country has another tax than you paid. Please ask the shop to change the address.
 field-too-many-lines = The order cannot have more different items.
 field-not-of-this-sale = This is not an access code of this sale.
 field-account-required = A test goes to the address of your account, and you are logged in without one.

@@ -2,10 +2,6 @@
 
 card-see-product = See the product
 
-checklist-no-shipping = There are no shipping rules, so the shop ships to every country for free. Name the countries and their fees, even if a fee is 0.
-checklist-no-tax = There is no tax rate, so orders and receipts show no tax. Enter your rate, or 0 if you charge none.
-checklist-shipping = Shipping
-checklist-tax = Tax
 
 console-sale-more = More
 

@@ -83,7 +83,7 @@ mail-password-changed-keys = These API keys act with your permissions, and keep 
 
 mail-api-key-subject = An API key was made for your account at { $shop }
 mail-api-key-intro = This API key was just made for your account at { $shop }. It acts with your permissions:
-mail-api-key-outro = If you did not expect it, have an admin revoke it with “firstcome apikey revoke”, and reset your password. A new password alone does not end the key.
+mail-api-key-outro = If you did not expect it, reset your password with the link on the login page, and do not keep this key.
 
 mail-email-change-code-subject = Confirm your new e-mail address at { $shop }: { $code }
 mail-email-change-code-intro = Use this code to make this the e-mail address of your account at { $shop }:

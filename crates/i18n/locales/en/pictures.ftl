@@ -21,5 +21,4 @@ pictures-title = Pictures
 pictures-too-large = { $file } is too large. A picture may have at most 2 MiB, 100 megapixels and 65,535 pixels on a side, and take at most 448 MiB to decode. Scale it down.
 pictures-too-many = { $file } was not added: a product can have at most { $count } pictures.
 pictures-uploading = Uploading { $file }…
-pictures-has-location = Shows where it was taken. Upload it again, and delete this one.
 pictures-other-format = { $file } is not a JPEG, PNG or WebP picture: it is in { $format } format. Convert it first.

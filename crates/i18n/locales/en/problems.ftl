@@ -128,7 +128,7 @@ problem-too_many_pending_orders-title = Too many unpaid orders
 problem-too_many_pending_orders-detail = Pay or cancel an existing order first.
 
 problem-price_changed-title = Price changed
-problem-price_changed-detail = The total differs from expected_total. Check total and order again.
+problem-price_changed-detail = The total would not be the one that was expected or paid. The new one is in total.
 
 problem-currency_mixed-title = Mixed currencies
 problem-currency_mixed-detail = All lines of an order, and its shipping fee, must have the same currency.
@@ -242,7 +242,11 @@ problem-other_account-title = Another account
 problem-other_account-detail = This key does not find the shop’s newest payment, so nothing was changed. Use a key of the same account, or confirm that the account is new.
 
 problem-payments_open-title = Payments are open
-problem-payments_open-detail = Payments or refunds still need this provider. Remove it when they have ended.
+problem-payments_open-detail = Payments or refunds still need this provider’s account. Try again when they have ended.
+problem-tax_not_chosen-title = Choose a tax rate first
+problem-tax_not_chosen-detail = The shop needs a tax rate before it sells anything. Enter it under Shop in the console, or run “firstcome shop set --tax PERCENT”. Use 0 if you charge none.
+problem-shipping_not_chosen-title = Choose where you ship first
+problem-shipping_not_chosen-detail = The shop needs a shipping rule before it sells parcels. Enter one under Shop in the console, or run “firstcome shop set --shipping COUNTRY=FEE”. The fee may be 0.
 
 problem-mail_not_failed-title = Not a failed mail
 problem-mail_not_failed-detail = Only a mail that has failed can be resent. This one is still queued, or it is not a mail.
@@ -350,7 +354,7 @@ problem-message_sent-detail = All mails of this message have left.
 problem-handled_elsewhere-title = Handled in the other shop
 problem-handled_elsewhere-detail = Only the shop where this order is paid can do that.
 problem-not_reversible-title = The transfer cannot be reversed
-problem-not_reversible-detail = It was reversed already, its money was paid back or moved to another order, or it paid for an order that has been shipped or refunded.
+problem-not_reversible-detail = It was reversed already, or its money was paid back or moved to another order.
 problem-nothing_received-title = No transfer has arrived
 problem-nothing_received-detail = Record what has arrived before you waive the rest.
 problem-too_many_transfers-title = Too many transfers

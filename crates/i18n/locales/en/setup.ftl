@@ -30,9 +30,7 @@ checklist-timers = Timers
 checklist-second-factor = Second factor for admins
 
 checklist-no-provider = Buyers cannot pay with real money. Set up Stripe or Toss Payments, or write in the shop’s profile how to pay by transfer.
-checklist-sandbox = The sandbox is on, so anyone can buy without paying. Turn payments.sandbox off in cluster.toml.
 checklist-no-client-key = A provider has no key for the browser, so its payment form cannot open.
-checklist-test-keys = A provider has test keys, so no money is taken.
 checklist-no-relay = No mail leaves this server, so real buyers cannot sign up.
 checklist-no-sender = Mail has no sender address of your own.
 checklist-no-mail-cap = One message to buyers can use up the relay’s quota, and then no sign-in code leaves. Set a cap below the quota with “firstcome connection set smtp --notices-per-day COUNT”, or with mail.notices_per_day.
@@ -52,10 +50,8 @@ checklist-no-terms = The terms are missing.
 checklist-no-privacy = The privacy notice is missing.
 checklist-no-returns = The returns policy is missing.
 checklist-no-dns = Set up SPF, DKIM and DMARC for the sender’s domain, and check that a test mail passes all three. Without them, Gmail and Outlook reject your mail. Then run “firstcome connection set smtp --dns-checked”, or set mail.dns_checked.
-checklist-ships-by-timer = A paid order counts as shipped after a while, even if nobody shipped it.
 checklist-delivers-early = An order counts as delivered after less than 7 days, perhaps while it is on its way.
 checklist-short-returns = Buyers have less than 14 days to return an order.
-checklist-refunds-by-timer = A requested return is refunded after a while, even if nothing came back.
 checklist-password-only = An admin can log in with a password alone.
 
 checklist-see-connections = See the connections

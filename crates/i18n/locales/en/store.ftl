@@ -31,6 +31,8 @@ address-country-not-served = The shop does not deliver to this country: { $count
 address-optional = (optional)
 
 auth-change-my-password = Change my password
+auth-keep-keys = API keys to keep
+auth-keep-keys-hint = Choose the keys that you know. All others stop working.
 auth-check-mail = Check your mail
 auth-code-first = To confirm that it is you, we first mail a code to { $email }
 auth-code-from-mail = Code from the mail

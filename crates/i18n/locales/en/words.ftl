@@ -185,6 +185,7 @@ word-pay = Pay
 word-release = Release
 word-cancel = Cancel
 word-return_scrap = Return scrap
+word-unpay = Unpaid again
 
 ## Mail and payments
 

@@ -12,6 +12,7 @@ word-done-ClusterChange = 클러스터 작업
 word-done-ClusterKeyAdd = 클러스터 키 교체
 word-done-ConnectionRemove = 연결 삭제
 word-done-ConnectionSet = 연결 설정
+word-done-ProviderPause = 결제 대행사의 신규 결제 중지
 word-done-CredentialsDrop = 복원본의 자격 증명 삭제
 word-done-EffectsHold = 판매, 메일, 결제 보류
 word-done-EffectsRelease = 판매, 메일, 결제 보류 해제

@@ -70,8 +70,6 @@ console-call-off-shipped = 이미 발송 또는 전달되어 환불되지 않은
 
 console-chart-leader = 리더 { $node }
 console-chart-seconds-ago = { $seconds }초 전
-console-checklist-one-per-person = 1인 1회 제한
-console-checklist-accounts-alone = 한도가 계정만 기준으로 적용되어 ann@과 ann+1@이 각각 구매할 수 있습니다.
 
 console-cluster-alarms = 경보
 console-help = 도움말
@@ -204,7 +202,7 @@ console-notice-leftovers = 연기하면 이 판매의 미판매 수량을 가져
 console-order-address-required = 아직 배송지가 없습니다. 배송지를 입력해야 결제할 수 있습니다.
 console-order-assumed = 자동 처리
 console-order-assumed-note = 시간이 지나 자동으로 처리된 상태입니다. 실제로 확인된 것은 아닙니다.
-console-order-test = 샌드박스로 결제한 테스트 주문입니다. 실제 결제가 아니므로 발송하지 마세요.
+console-order-test = 테스트 주문입니다. 실제 결제가 아니므로 발송하지 마세요.
 console-order-title = 주문 { $number }
 
 console-orders-by-customer = 고객의 모든 주문
@@ -367,8 +365,6 @@ word-hint-show_customers = 페이지를 열 때마다 감사 기록에 남습니
 console-attention-seen = { $count }건 확인 완료
 console-order-reinstated = 복원된 주문이므로 여기에 기록한 입금액은 환불 대상이 됩니다. 이 주문 번호로 입금되었더라도 새 주문에 기록해 주세요:
 console-late-transfer = 늦은 입금 기록
-console-transfer-time = 계좌이체를 안내하고 있지만 결제 기한이 { $time }뿐입니다. 입금 확인에는 하루 이상 걸릴 수 있어 주문이 먼저 만료됩니다.
-checklist-transfer-time = 계좌이체를 안내하고 있지만 결제 기한이 하루보다 짧아 주문이 먼저 만료됩니다. 설정과 각 판매에서 결제 기한을 늘려 주세요.
 console-retry-refunds = 실패한 환불 모두 다시 시도
 console-totals-failed-refunds = 환불에 실패한 주문: { $count }건.
 console-message-stop = 발송 중지

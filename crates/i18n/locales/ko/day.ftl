@@ -105,6 +105,7 @@ word-skipped-other_currency = 다른 통화여서 건너뛰었습니다.
 word-skipped-no_transaction = 날짜나 금액이 없어 건너뛰었습니다.
 word-undecided-no_order = 주문 번호가 없습니다.
 word-undecided-several_orders = 주문 번호가 여러 개입니다.
+word-undecided-similar_number = 같은 금액의 다른 미결제 주문 번호를 잘못 적은 것일 수 있습니다.
 word-undecided-no_such_order = 그런 주문이 없습니다.
 word-undecided-archived = 주문이 보관 처리되었습니다.
 word-undecided-same_amount = 이 주문에는 같은 금액의 입금이 이미 있습니다. 같은 입금일 수 있습니다.

@@ -96,6 +96,7 @@ detail-variants_keep_prices = 모든 옵션에 개별 가격이 있습니다. �
 detail-sale_time_passed = 이 상품의 판매가 바로 종료되거나 응모 없이 추첨됩니다. 먼저 판매 시간을 변경해 주세요
 detail-draw_without_entries = 미래 시각이어야 합니다. 그렇지 않으면 아무도 추첨에 응모할 수 없습니다
 detail-sold_outside_sales = 이 상품은 판매 밖에서도 팔리고 있습니다. 중단하려면 true, 유지하려면 false를 보내 주세요
+detail-other_tax = 결제한 주문과 세금이 다릅니다. 판매자에게 변경을 요청하세요
 detail-no_such_transfer = 이 주문의 입금 기록 번호여야 합니다
 detail-before_the_order = 주문 접수 이후여야 합니다
 detail-never_restored = 복원하거나 복구한 상점에서만 사용할 수 있습니다. 일반 주문이라면 빼고 보내 주세요

@@ -60,6 +60,7 @@ field-sale-keeps-price = 이 상품의 판매에는 기존 가격이 유지됩�
 field-variants-keep-prices = 모든 옵션에 개별 가격이 있어 이 가격은 적용되지 않습니다. 새 가격의 적용 대상을 선택하세요.
 field-sale-time-passed = 이 상품의 판매가 바로 종료되거나 응모 없이 추첨됩니다. 먼저 판매 시간을 변경하세요.
 field-sold-outside-sales = 이 상품은 판매 밖에서도 팔리고 있습니다. 이를 중단할지 선택하세요.
+field-other-tax = 이 국가는 결제하신 세금과 다른 세율이 적용됩니다. 판매자에게 배송지 변경을 요청해 주세요.
 field-too-many-lines = 이 주문에는 다른 상품을 더 넣을 수 없습니다.
 field-not-of-this-sale = 이 판매의 입장 코드가 아닙니다.
 field-account-required = 테스트 메일은 내 계정의 주소로 발송되는데, 지금은 계정 없이 로그인되어 있습니다.

@@ -2,10 +2,6 @@
 
 card-see-product = 상품 보기
 
-checklist-no-shipping = 배송 규칙이 없어 모든 국가에 무료로 배송합니다. 배송비가 0이더라도 배송 국가와 배송비를 입력하세요.
-checklist-no-tax = 세율이 없어 주문과 영수증에 세금이 표시되지 않습니다. 세율을 입력하고, 세금이 없으면 0을 입력하세요.
-checklist-shipping = 배송
-checklist-tax = 세금
 
 console-sale-more = 더 보기
 

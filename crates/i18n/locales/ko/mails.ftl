@@ -75,7 +75,7 @@ mail-password-changed-keys = 다음 API 키는 회원님의 권한으로 계속 
 
 mail-api-key-subject = [{ $shop }] 계정에 API 키가 발급되었습니다
 mail-api-key-intro = 방금 { $shop } 계정에 다음 API 키가 발급되었습니다. 이 키는 회원님의 권한으로 작동합니다.
-mail-api-key-outro = 예상하지 못한 키라면 관리자에게 “firstcome apikey revoke”로 폐기를 요청하고 비밀번호를 재설정해 주세요. 비밀번호만 바꿔서는 키가 폐기되지 않습니다.
+mail-api-key-outro = 예상하지 못한 일이라면 로그인 페이지의 링크로 비밀번호를 재설정하고, 이 키는 유지하지 마세요.
 
 mail-email-change-code-subject = { $shop } 새 이메일 주소 인증 코드: { $code }
 mail-email-change-code-intro = { $shop } 계정의 이메일 주소를 이 주소로 변경하려면 아래 코드를 입력하세요.

@@ -21,5 +21,4 @@ pictures-title = 사진
 pictures-too-large = { $file } 파일이 너무 큽니다. 사진은 2 MiB, 1억 화소, 한 변 65,535픽셀까지 올릴 수 있고, 디코딩에 필요한 메모리가 448 MiB를 넘으면 안 됩니다. 크기를 줄여 주세요.
 pictures-too-many = { $file } 파일을 추가하지 못했습니다. 상품 사진은 { $count }장까지입니다.
 pictures-uploading = { $file } 올리는 중…
-pictures-has-location = 촬영 위치가 들어 있습니다. 다시 올린 뒤 이 사진은 삭제하세요.
 pictures-other-format = { $file } 파일은 { $format } 형식입니다. JPEG, PNG 또는 WebP로 변환한 뒤 올리세요.

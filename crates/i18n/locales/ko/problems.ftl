@@ -125,7 +125,7 @@ problem-too_many_pending_orders-title = 결제 대기 주문 초과
 problem-too_many_pending_orders-detail = 먼저 주문 하나를 결제하거나 취소하세요.
 
 problem-price_changed-title = 가격 변경
-problem-price_changed-detail = 총액이 expected_total과 다릅니다. total을 확인하고 다시 주문하세요.
+problem-price_changed-detail = 총액이 예상했거나 결제한 금액과 다릅니다. total을 확인하세요.
 
 problem-currency_mixed-title = 통화 혼합
 problem-currency_mixed-detail = 한 주문의 모든 항목과 배송비는 통화가 같아야 합니다.
@@ -239,7 +239,11 @@ problem-other_account-title = 다른 계정
 problem-other_account-detail = 이 키로는 상점의 최근 결제를 찾을 수 없어 아무것도 바뀌지 않았습니다. 같은 계정의 키를 쓰거나 새 계정임을 확인하세요.
 
 problem-payments_open-title = 진행 중인 결제
-problem-payments_open-detail = 이 결제사가 필요한 결제나 환불이 남아 있습니다. 모두 끝난 뒤에 삭제하세요.
+problem-payments_open-detail = 이 결제 대행사 계정이 필요한 결제나 환불이 남아 있습니다. 모두 끝난 뒤 다시 시도하세요.
+problem-tax_not_chosen-title = 먼저 세율을 정하세요
+problem-tax_not_chosen-detail = 판매하려면 세율이 필요합니다. 콘솔의 쇼핑몰 설정에 입력하거나 “firstcome shop set --tax PERCENT”를 실행하세요. 세금이 없으면 0을 입력하세요.
+problem-shipping_not_chosen-title = 먼저 배송 지역을 정하세요
+problem-shipping_not_chosen-detail = 배송 상품을 판매하려면 배송 규칙이 필요합니다. 콘솔의 쇼핑몰 설정에 입력하거나 “firstcome shop set --shipping COUNTRY=FEE”를 실행하세요. 배송비는 0이어도 됩니다.
 
 problem-mail_not_failed-title = 실패한 메일 아님
 problem-mail_not_failed-detail = 실패한 메일만 다시 보낼 수 있습니다. 아직 전송 대기 중이거나 메일이 아닙니다.
@@ -347,7 +351,7 @@ problem-message_sent-detail = 이 메시지의 메일은 모두 발송되었습�
 problem-handled_elsewhere-title = 다른 쇼핑몰에서 처리
 problem-handled_elsewhere-detail = 이 주문을 결제하는 쇼핑몰에서만 처리할 수 있습니다.
 problem-not_reversible-title = 입금 기록을 취소할 수 없음
-problem-not_reversible-detail = 이미 취소했거나, 환불 또는 다른 주문으로 이월했거나, 이 입금으로 결제된 주문이 발송 또는 환불되었습니다.
+problem-not_reversible-detail = 이미 취소했거나, 환불 또는 다른 주문으로 이월한 입금입니다.
 problem-nothing_received-title = 입금 내역 없음
 problem-nothing_received-detail = 잔액을 면제하기 전에 입금을 먼저 기록하세요.
 problem-too_many_transfers-title = 입금 기록이 너무 많음

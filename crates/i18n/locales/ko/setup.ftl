@@ -30,9 +30,7 @@ checklist-timers = 자동 처리
 checklist-second-factor = 관리자 2단계 인증
 
 checklist-no-provider = 구매자가 실제 결제를 할 수 없습니다. Stripe나 토스페이먼츠를 설정하거나, 쇼핑몰 정보에 계좌 이체 안내를 적어 주세요.
-checklist-sandbox = 샌드박스가 켜져 있어 누구나 돈을 내지 않고 구매할 수 있습니다. cluster.toml에서 payments.sandbox를 끄세요.
 checklist-no-client-key = 결제 대행사의 클라이언트 키가 없어 결제창을 열 수 없습니다.
-checklist-test-keys = 결제 대행사의 테스트 키를 쓰고 있어 실제 결제가 이루어지지 않습니다.
 checklist-no-relay = 메일이 서버 밖으로 발송되지 않아 실제 구매자가 회원 가입을 할 수 없습니다.
 checklist-no-sender = 보내는 사람 주소가 설정되지 않았습니다.
 checklist-no-mail-cap = 구매자에게 보내는 메시지 한 번으로 메일 서버의 발송 한도를 모두 써서 로그인 코드가 나가지 못할 수 있습니다. “firstcome connection set smtp --notices-per-day COUNT” 또는 mail.notices_per_day로 한도보다 낮은 상한을 정하세요.
@@ -52,10 +50,8 @@ checklist-no-terms = 이용약관이 없습니다.
 checklist-no-privacy = 개인정보 처리방침이 없습니다.
 checklist-no-returns = 반품 정책이 없습니다.
 checklist-no-dns = 발신 도메인에 SPF, DKIM, DMARC를 설정하고 테스트 메일이 모두 통과하는지 확인하세요. 설정하지 않으면 Gmail과 Outlook이 메일을 거부합니다. 그런 다음 “firstcome connection set smtp --dns-checked”를 실행하거나 mail.dns_checked를 설정하세요.
-checklist-ships-by-timer = 결제된 주문이 실제로 발송되지 않아도 일정 시간 뒤 발송 처리됩니다.
 checklist-delivers-early = 7일이 지나기 전에 배송 완료로 처리되어, 배송 중에 반품 기간이 시작될 수 있습니다.
 checklist-short-returns = 반품 가능 기간이 14일보다 짧습니다.
-checklist-refunds-by-timer = 반품 상품이 도착하지 않아도 일정 시간 뒤 환불됩니다.
 checklist-password-only = 비밀번호만으로 로그인할 수 있는 관리자가 있습니다.
 
 checklist-see-connections = 연결 보기

@@ -31,6 +31,8 @@ address-country-not-served = 배송할 수 없는 국가입니다: { $country }.
 address-optional = (선택)
 
 auth-change-my-password = 비밀번호 변경
+auth-keep-keys = 유지할 API 키
+auth-keep-keys-hint = 알고 있는 키를 선택하세요. 나머지 키는 폐기됩니다.
 auth-check-mail = 메일을 확인해 주세요
 auth-code-first = 본인 확인을 위해 먼저 인증 코드를 보내 드립니다: { $email }
 auth-code-from-mail = 메일의 인증 코드

@@ -183,6 +183,7 @@ word-pay = 결제
 word-release = 주문 해제
 word-cancel = 취소
 word-return_scrap = 반품 폐기
+word-unpay = 다시 미결제
 
 ## Mail and payments
 

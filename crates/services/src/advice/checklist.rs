@@ -4,27 +4,21 @@
 //! settings of the node that handles the request, since all nodes need the same settings.
 
 use firstcome_api_types::diagnosis::{ChecklistFinding, ChecklistItem};
-use firstcome_domain::kernel::identity::LimitBy;
-use firstcome_domain::kernel::row::REVISIONS;
 use firstcome_domain::keyring::Keyring;
 use firstcome_domain::keyring::row::KeyCopy;
 use firstcome_domain::payment::Provider;
-use firstcome_domain::payment::transfer::TRANSFER_MS;
-use firstcome_domain::sale::row::{Sale, SalesByClosed};
 use firstcome_domain::settings::Settings;
 use firstcome_domain::shop::Profile;
+use firstcome_domain::shop::row::EU;
 use firstcome_domain::user::{User, active_admins};
 use firstcome_domain::value::CountryCode;
-use firstcome_domain::{Millis, SaleId, View as _};
+use firstcome_domain::{Millis, View as _};
 use firstcome_raft::ClusterStatus;
 use firstcome_storage::query::ReadView;
 
 use crate::backup::Backups;
 use crate::mail::{self, MailOptions, MailTransport, Sender};
 use crate::payment::Providers;
-
-/// The maximum number of unclosed sales whose payment period is checked.
-const SALES_MAX: usize = 500;
 
 /// The inputs of the setup checklist that do not come from the database.
 #[derive(Clone, Copy)]
@@ -46,23 +40,14 @@ pub struct Surroundings<'a> {
 pub fn items(rows: &ReadView, node: Surroundings<'_>) -> Vec<ChecklistItem> {
     let shop = rows.shop();
     let items = [
-        (
-            "payments",
-            [payments(node.providers, &shop.profile), transfer_time(rows, &shop.profile)]
-                .into_iter()
-                .flatten()
-                .collect(),
-        ),
+        ("payments", payments(node.providers, &shop.profile)),
         ("mail", relay(node.mail, mail::alarms::held(rows, node.now))),
         ("backups", backups(node.cluster, node.backups)),
         ("shop", address_and_zone(&shop.profile)),
-        ("tax", tax(&shop.profile)),
-        ("shipping", shipping(&shop.profile)),
         ("seller", seller(&shop.profile)),
         ("legal_pages", legal_pages(&shop.profile)),
         ("timers", timers(&rows.settings())),
         ("second_factor", second_factor(rows)),
-        ("one_per_person", one_per_person(&rows.settings())),
     ];
     let item = |(name, missing): (&'static str, Vec<ChecklistFinding>)| ChecklistItem {
         name: name.into(),
@@ -86,65 +71,30 @@ fn key_copy(rows: &ReadView) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     Some(("master_key", Vec::from_iter(missing)))
 }
 
-/// The members of the European Union.
-const EU: &str = "AT BE BG CY CZ DE DK EE ES FI FR GR HR HU IE IT LT LU LV MT NL PL PT RO SE SI SK";
-
 /// Returns the name and findings of the checklist item for the EU's right of withdrawal, with a
-/// finding if the shop's `withdrawal` setting is off. Returns `None` if the shop is not in the EU
-/// and has no shipping rule for an EU country.
+/// finding if the shop's `withdrawal` setting is off. Returns `None` unless the shop ships to
+/// the EU from outside. Inside, withdrawal is on by default.
 fn withdrawal(profile: &Profile) -> Option<(&'static str, Vec<ChecklistFinding>)> {
     let mut members = EU.split(' ').filter_map(CountryCode::new);
-    let is_due =
-        members.any(|it| profile.country == Some(it) || profile.shipping_rule(it).is_some());
+    let is_due = !profile.is_in_eu() && members.any(|it| profile.shipping_rule(it).is_some());
     let advice = "The EU asks for a function with which buyers withdraw from the contract. Run \
                   `firstcome shop set withdrawal=true`.";
     let missing = Vec::from_iter((!profile.withdrawal).then(|| finding("withdrawal", advice)));
     if is_due { Some(("withdrawal", missing)) } else { None }
 }
 
-/// Returns a finding if the shop offers bank transfers, but its settings or a sale that is not
-/// closed give buyers under a day to pay. Checks at most `SALES_MAX` sales.
-fn transfer_time(rows: &ReadView, profile: &Profile) -> Vec<ChecklistFinding> {
-    let first = (false, REVISIONS.0, SaleId::new(0));
-    let last = (false, REVISIONS.1, SaleId::new(u128::MAX));
-    let sales = rows.scan::<SalesByClosed>(first, last, SALES_MAX).into_iter();
-    let own = sales.filter_map(|(.., id)| rows.get::<Sale>(id)?.pay_within_ms);
-    let is_short = own.chain([rows.settings().pay_within_ms]).any(|ms| ms < TRANSFER_MS);
-    let advice = "Buyers are offered a bank transfer with under a day to pay, so their orders expire \
-                  first. Run `firstcome settings set pay_within_seconds=432000`, and raise it in each \
-                  sale that has its own.";
-    Vec::from_iter(
-        (is_short && profile.payment_instructions.is_some())
-            .then(|| finding("transfer_time", advice)),
-    )
-}
-
-fn one_per_person(settings: &Settings) -> Vec<ChecklistFinding> {
-    let advice = "Limits count accounts alone, so ann@ and ann+1@ both get a share. Run \
-         `firstcome settings set limit_by=account,mailbox`.";
-    Vec::from_iter((settings.limit_by == LimitBy::default()).then(|| finding("limit_by", advice)))
-}
-
 fn finding(code: &'static str, advice: impl Into<String>) -> ChecklistFinding {
     ChecklistFinding { code: code.into(), advice: advice.into() }
 }
 
-/// Returns findings about payments: no way to pay, an enabled sandbox, a missing client key, or
-/// test keys.
+/// Returns findings about payments: no way to pay, or a missing client key.
 fn payments(providers: &Providers, profile: &Profile) -> Vec<ChecklistFinding> {
     let mut found = Vec::new();
-    let has_provider = [Provider::Toss, Provider::Stripe, Provider::External]
-        .into_iter()
-        .any(|it| providers.offers(it));
-    if !has_provider && profile.payment_instructions.is_none() {
-        let advice = "Buyers cannot pay: run `firstcome connection set stripe` or `toss` \
+    if !providers.serves_buyers(true) && profile.payment_instructions.is_none() {
+        let advice = "Buyers cannot pay real money: run `firstcome connection set stripe` or `toss` with live keys \
                       (/manual/sell/payments), or say how to pay by transfer with \
                       `firstcome shop set payment_instructions=TEXT`.";
         found.push(finding("provider", advice));
-    }
-    if providers.offers(Provider::Sandbox) {
-        let advice = "Anyone can buy without paying: set payments.sandbox = false.";
-        found.push(finding("sandbox", advice));
     }
     for provider in [Provider::Toss, Provider::Stripe] {
         let (name, Some(client_key)) = (provider.as_str(), providers.client_key(provider)) else {
@@ -153,9 +103,6 @@ fn payments(providers: &Providers, profile: &Profile) -> Vec<ChecklistFinding> {
         if client_key.is_empty() {
             let advice = format!("The payment form cannot open: set payments.{name}.client_key.");
             found.push(finding("client_key", advice));
-        } else if client_key.split('_').take(2).any(|part| part == "test") {
-            let advice = format!("Test keys take no money: set live ones for {name}.");
-            found.push(finding("test_keys", advice));
         }
     }
     found
@@ -213,20 +160,6 @@ fn address_and_zone(profile: &Profile) -> Vec<ChecklistFinding> {
         finding(name, format!("The shop has no {name}, so {effect}. Run `{command}`."))
     };
     unset.map(advise).collect()
-}
-
-/// Returns a finding if the shop has no tax rate.
-fn tax(profile: &Profile) -> Vec<ChecklistFinding> {
-    let advice = "The shop has no tax rate, so orders show no tax. Run `firstcome shop set --tax PERCENT`, \
-         with 0 if you charge none.";
-    Vec::from_iter(profile.tax_basis_points.is_none().then(|| finding("tax_basis_points", advice)))
-}
-
-/// Returns a finding if the shop has no shipping rules.
-fn shipping(profile: &Profile) -> Vec<ChecklistFinding> {
-    let advice = "The shop has no shipping rules, so it ships to every country for free. Run \
-         `firstcome shop set --shipping COUNTRY=FEE`, even if the fee is 0.";
-    Vec::from_iter(profile.shipping.is_empty().then(|| finding("shipping", advice)))
 }
 
 fn seller(profile: &Profile) -> Vec<ChecklistFinding> {

@@ -3,6 +3,7 @@
 //! proposed.
 
 use firstcome_api_types::connection::ConnectionChange;
+use firstcome_domain::OrderId;
 use firstcome_domain::command::{ConnectionRemove, ConnectionSet};
 use firstcome_domain::connection::{Connection, Service};
 use firstcome_domain::effect::row::AdminNotice;
@@ -13,6 +14,7 @@ use firstcome_domain::{Millis, PaymentId, UserId, View as _};
 use firstcome_input::secret;
 use firstcome_raft::Failure;
 use firstcome_secrets::seal::{SealError, seal_credentials};
+use parking_lot::Mutex;
 use zeroize::Zeroizing;
 
 use super::Connections;
@@ -110,7 +112,6 @@ impl Connections {
             if is_new_account && provider != Provider::External {
                 let is_wanted = |order: &Order| is_refundable(order, provider);
                 left_behind = Some(find_orders(&self.node, since, usize::MAX, is_wanted).await?.0);
-                change_warnings.extend(self.open_payments_warning(provider, since).await?);
                 if change.webhook_secret.is_none() && !keys.webhook_secret.is_empty() {
                     change_warnings.push(OLD_WEBHOOK_SECRET.to_owned());
                 }
@@ -178,22 +179,19 @@ impl Connections {
         Ok(!is_found)
     }
 
-    /// Returns a warning if payments that were begun after `since` are still open at the provider, where
-    /// the keys of a new account cannot finish them.
-    async fn open_payments_warning(
-        &self,
-        provider: Provider,
-        since: Millis,
-    ) -> Result<Option<String>, ChangeError> {
-        let is_wanted = |order: &Order| is_open(order, provider);
-        let (count, _) = find_orders(&self.node, since, usize::MAX, is_wanted).await?;
-        if count == 0 {
-            return Ok(None);
-        }
-        Ok(Some(format!(
-            "payments or refunds that are still open at the old account: {count}. The shop cannot \
-             finish them, so cancel or refund those payments in that account's dashboard"
-        )))
+    /// Returns the orders with a payment or a refund that is open at the provider's current account, newest
+    /// first.
+    pub async fn open_payments(&self, service: Service) -> Result<Vec<OrderId>, ChangeError> {
+        let row = self.node.read(|rows| rows.get::<Connection>(service.number()))?;
+        let Some(provider) = service.provider() else { return Ok(Vec::new()) };
+        let open = Mutex::new(Vec::new());
+        let note = |order: &Order| {
+            open.lock().extend(is_open(order, provider).then_some(order.id));
+            false
+        };
+        find_orders(&self.node, row.map_or_default(|it| it.account_since), usize::MAX, note)
+            .await?;
+        Ok(open.into_inner())
     }
 
     /// Mails the admins through the current relay that the SMTP connection is changing, so that the
@@ -221,6 +219,7 @@ fn require_fields(service: Service, change: &ConnectionChange) -> Result<(), Inv
         ("/client_key", is_provider && service != Service::External, change.client_key.as_deref()),
         ("/kind", service == Service::External, change.kind.as_deref()),
         ("/api_url", is_provider, change.api_url.as_deref()),
+        ("/force", is_provider, present(change.force.is_some())),
         ("/new_account", is_provider, present(change.new_account.is_some())),
         ("/webhook_secret", is_stripe, change.webhook_secret.as_ref().map(AsRef::as_ref)),
         ("/methods", is_stripe, change.methods.as_deref()),

@@ -51,6 +51,11 @@ pub(super) trait Gateway: Send + Sync {
         false
     }
 
+    /// Returns whether the account moves real money, or `None` if its keys do not say.
+    fn is_live(&self) -> Option<bool> {
+        None
+    }
+
     /// Returns whether the provider signs its callbacks, and this account has no secret to verify them.
     fn lacks_webhook_secret(&self) -> bool {
         false

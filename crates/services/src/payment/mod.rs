@@ -19,6 +19,7 @@
 //! - `worker`: how the leader makes the queued provider calls
 //! - `reconciler`: how the leader compares a provider's transactions with the orders
 //! - `unknown`: payments whose orders a restore has lost; `reentered`: those that staff have recorded again
+//! - `ways`: tells the rules whether buyers have a provider
 //! - `placed`: reads the orders that were placed in a period
 
 pub mod alarms;
@@ -42,6 +43,7 @@ mod setup_test;
 mod stripe;
 mod toss;
 mod unknown;
+pub mod ways;
 mod worker;
 
 use std::fmt;
@@ -256,6 +258,25 @@ impl Providers {
     /// sandbox, enabled. Disabling the sandbox does not stop payments that have begun.
     pub fn offers(&self, provider: Provider) -> bool {
         self.gateway(provider).is_some() && (provider != Provider::Sandbox || self.options.sandbox)
+    }
+
+    /// Returns whether a provider has live keys.
+    pub fn has_live_keys(&self) -> bool {
+        Provider::ALL
+            .into_iter()
+            .any(|it| self.gateway(it).and_then(|it| it.is_live()) == Some(true))
+    }
+
+    /// Returns whether only staff may pay with this provider: it takes test money, and the shop is in
+    /// production or takes real money through another.
+    pub fn is_for_staff(&self, provider: Provider, is_production: bool) -> bool {
+        self.gateway(provider).and_then(|it| it.is_live()) == Some(false)
+            && (is_production || self.has_live_keys())
+    }
+
+    /// Returns whether buyers can pay through any provider.
+    pub fn serves_buyers(&self, is_production: bool) -> bool {
+        Provider::ALL.into_iter().any(|it| self.offers(it) && !self.is_for_staff(it, is_production))
     }
 
     /// Returns why the provider would refuse this amount or currency, without calling it. Returns

@@ -223,6 +223,11 @@ pub(super) fn is_secret(key: &str) -> bool {
     is_kind(key, &["sk", "rk", "gsk", "whsec"])
 }
 
+/// Returns whether a Stripe or Toss key moves real money, or `None` if it does not say.
+pub(super) fn is_live(key: &str) -> Option<bool> {
+    is_kind(key, &["live", "test"]).then(|| is_kind(key, &["live"]))
+}
+
 /// Returns whether either of an API key's first two underscore-separated parts is in `kinds`. Both
 /// are checked, because Stripe writes `sk_live_...` and Toss writes `live_sk_...`.
 pub(super) fn is_kind(key: &str, kinds: &[&str]) -> bool {

@@ -39,6 +39,10 @@ const TIMEOUT: CallError = CallError { code: "timeout", kind: Failure::Unknown }
 pub(super) struct Sandbox;
 
 impl Gateway for Sandbox {
+    fn is_live(&self) -> Option<bool> {
+        Some(false)
+    }
+
     fn checkout(&self, _: &Order) -> Option<Checkout> {
         None
     }

@@ -9,6 +9,8 @@ use firstcome_domain::id::EventId;
 use firstcome_domain::restore::history::restore_after;
 use firstcome_domain::value::{Revision, Stamp};
 use firstcome_domain::webhook::Webhook;
+use firstcome_secrets::buyer_text::opened_event;
+use firstcome_secrets::keys::Keys;
 use firstcome_storage::query::ReadView;
 use serde_json::json;
 use sha2::{Digest as _, Sha256};
@@ -42,6 +44,7 @@ pub(super) struct Page {
 /// Reads the next page of subscribed events after position `after`, preceded by notices about
 /// missed events. `told_until` is the end of the last gap that the webhook was notified of.
 pub(super) fn page(
+    keys: &Keys,
     rows: &ReadView,
     webhook: &Webhook,
     after: EventPosition,
@@ -70,8 +73,10 @@ pub(super) fn page(
         let wanted = places.filter(|(place, _, fact)| *place > then && webhook.wants(fact.name()));
         let first = items.len();
         items.extend(wanted.map(|(place, offset, fact)| {
-            let message =
-                Message::new(entry.event_id(offset), &EventBody::of(entry, offset, fact, rows));
+            let message = Message::new(
+                entry.event_id(offset),
+                &EventBody::of(entry, offset, &opened_event(rows, keys, fact), rows),
+            );
             Item { message, place, then: place, missed_until: None }
         }));
         then = then.max(EventPosition::end_of(revision));

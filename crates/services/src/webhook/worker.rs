@@ -157,7 +157,8 @@ impl WebhookWorker {
         'round: loop {
             let told_until =
                 report.missed_until.max(progress.missed.map(|it| it.until)).unwrap_or_default();
-            let Ok(page) = self.node.read(|rows| page(rows, webhook, report.after, told_until))
+            let Ok(page) =
+                self.node.read(|rows| page(&self.keys, rows, webhook, report.after, told_until))
             else {
                 return;
             };

@@ -5,8 +5,17 @@ use serde_json::{Value, json};
 use super::Stripe;
 
 /// Some of the payment methods that support manual capture.
-const HOLD_MONEY: [&str; 8] =
-    ["affirm", "afterpay_clearpay", "amazon_pay", "card", "kakao_pay", "klarna", "link", "paypal"];
+const HOLD_MONEY: [&str; 9] = [
+    "affirm",
+    "afterpay_clearpay",
+    "amazon_pay",
+    "card",
+    "kakao_pay",
+    "klarna",
+    "link",
+    "paypal",
+    "scalapay",
+];
 
 /// Builds the `shipping` field of a `PaymentIntent`. Address parts that the client did not send are
 /// `null`.
@@ -67,9 +76,10 @@ impl Stripe {
         let fits = |it: &&&str| {
             (params["capture_method"] != "manual" || HOLD_MONEY.contains(it)) && !is_excluded(it)
         };
-        let methods = params.get("allowed_payment_method_types").cloned();
-        let methods =
-            methods.unwrap_or_else(|| self.methods.iter().filter(fits).copied().collect());
+        // It drops the allowed methods that do not fit, without an error.
+        let allowed = params["allowed_payment_method_types"].as_array();
+        let is_allowed = |name: &&&str| allowed.is_none_or(|all| all.iter().any(|it| it == **name));
+        let methods: Value = self.methods.iter().filter(fits).filter(is_allowed).copied().collect();
         let object = json!({
             "id": id, "object": "payment_intent", "status": intent.status,
             "amount": intent.amount, "amount_received": intent.received,

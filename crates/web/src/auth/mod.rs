@@ -7,6 +7,7 @@ mod second_factor;
 use firstcome_api_types::auth::{
     CodeRequest, EmailRequest, LoginRequest, ResetRequest, SignUpRequest,
 };
+use firstcome_api_types::auth::{ResetKeyBody, ResetToken};
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::password::Password;
@@ -16,6 +17,7 @@ use maud::{Html, html};
 
 use crate::error::PageError;
 use crate::form::{field, problem_alert};
+use crate::format::time;
 use crate::page::{HtmlPage, Page};
 use crate::problem::Problem;
 use crate::visit::Visit;
@@ -306,11 +308,32 @@ pub(super) async fn request_reset(v: &Visit) -> Result<Page, PageError> {
     }
 }
 
-pub(super) fn reset_page(v: &Visit, token: &str, problem: Option<&Problem>) -> Page {
+pub(super) async fn reset_page(v: &Visit, token: &str) -> Result<Page, PageError> {
+    Ok(reset_form(v, token, &keys_of_reset(v, token).await?, None))
+}
+
+/// Returns the API keys that the reset would revoke. An invalid token is reported when the form is sent.
+async fn keys_of_reset(v: &Visit, token: &str) -> Result<Vec<ResetKeyBody>, PageError> {
+    let body = ResetToken { reset_token: token.to_owned() };
+    match v.send_public(op::preview_password_reset(&body)).await {
+        Err(error) if error.code() == Some(Code::EmailCodeInvalid) => Ok(Vec::new()),
+        preview => Ok(preview?.api_keys),
+    }
+}
+
+fn reset_form(v: &Visit, token: &str, keys: &[ResetKeyBody], problem: Option<&Problem>) -> Page {
     let form = html! {
         form method="post" action={ "/password/" (token) } {
             (form::hidden("next", "/login"))
             (field(v, &text!(v, "auth-new-password"), "password", "password", "", "new-password"))
+            @if !keys.is_empty() { fieldset {
+                legend { (text!(v, "auth-keep-keys")) }
+                p.hint { (text!(v, "auth-keep-keys-hint")) }
+                @for key in keys { label.check {
+                    input type="checkbox" name=(key.id) value="true" checked[v.form_value(&key.id) == "true"];
+                    span { (key.name) " (" (time(v, &key.created_at)) ")" }
+                } }
+            } }
             button.big { (text!(v, "auth-change-my-password")) }
         }
     };
@@ -318,10 +341,15 @@ pub(super) fn reset_page(v: &Visit, token: &str, problem: Option<&Problem>) -> P
 }
 
 pub(super) async fn reset(v: &Visit, token: &str) -> Result<Page, PageError> {
-    let body =
-        ResetRequest { reset_token: token.to_owned(), new_password: password(v, "password") };
+    let keys = keys_of_reset(v, token).await?;
+    let kept = keys.iter().map(|key| key.id.clone()).filter(|id| v.form_value(id) == "true");
+    let body = ResetRequest {
+        reset_token: token.to_owned(),
+        new_password: password(v, "password"),
+        keep_api_keys: kept.collect(),
+    };
     match v.send_public(op::confirm_password_reset(&body)).await {
         Ok(()) => Ok(Page::Redirect("/login".to_owned())),
-        Err(error) => redisplay(v, error, |problem| reset_page(v, token, Some(problem))),
+        Err(error) => redisplay(v, error, |problem| reset_form(v, token, &keys, Some(problem))),
     }
 }

@@ -92,7 +92,7 @@ fn row(v: &Visit, item: &ChecklistItem, to: &str) -> Html {
             @if !item.missing.is_empty() {
                 ul { @for missing in &item.missing { li {
                     (finding(v, missing))
-                    @if missing.code == "transfer_time" { " " a href="/console/settings" { (text!(v, "checklist-edit-settings")) } }
+
                 } } }
             }
             @if !item.done { (remedy) }
@@ -121,8 +121,6 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Html) {
         "mail" => (text!(v, "checklist-mail"), connections("/manual/sell/mail")),
         "backups" => (text!(v, "checklist-backups"), connections("/manual/operate/backup")),
         "shop" => (text!(v, "checklist-shop"), in_profile("")),
-        "tax" => (text!(v, "checklist-tax"), in_profile("/payment")),
-        "shipping" => (text!(v, "checklist-shipping"), in_profile("/delivery")),
         "seller" => (text!(v, "checklist-seller"), in_profile("/legal")),
         "legal_pages" => (text!(v, "checklist-legal-pages"), in_profile("/legal#pages")),
         "withdrawal" => (text!(v, "checklist-withdrawal"), in_profile("/legal#pages")),
@@ -133,10 +131,6 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Html) {
         "second_factor" => (
             text!(v, "checklist-second-factor"),
             link("/console/second-factor", text!(v, "checklist-add-second-factor")),
-        ),
-        "one_per_person" => (
-            text!(v, "console-checklist-one-per-person"),
-            link("/console/system-settings", text!(v, "checklist-edit-settings")),
         ),
         "master_key" => (
             text!(v, "checklist-master-key"),
@@ -151,11 +145,8 @@ fn title_and_remedy(v: &Visit, name: &str) -> (String, Html) {
 fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
     match &*finding.code {
         "provider" => text!(v, "checklist-no-provider"),
-        "transfer_time" => text!(v, "checklist-transfer-time"),
         "withdrawal" => text!(v, "checklist-no-withdrawal"),
-        "sandbox" => text!(v, "checklist-sandbox"),
         "client_key" => text!(v, "checklist-no-client-key"),
-        "test_keys" => text!(v, "checklist-test-keys"),
         "relay" => text!(v, "checklist-no-relay"),
         "sender" => text!(v, "checklist-no-sender"),
         "dns" => text!(v, "checklist-no-dns"),
@@ -166,8 +157,6 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
         "key_copy" => text!(v, "checklist-no-key-copy"),
         "url" => text!(v, "checklist-no-url"),
         "time_zone" => text!(v, "checklist-no-time-zone"),
-        "tax_basis_points" => text!(v, "checklist-no-tax"),
-        "shipping" => text!(v, "checklist-no-shipping"),
         "legal_name" => text!(v, "checklist-no-legal-name"),
         "address" => text!(v, "checklist-no-address"),
         "email" => text!(v, "checklist-no-email"),
@@ -176,12 +165,9 @@ fn finding(v: &Visit, finding: &ChecklistFinding) -> String {
         "terms" => text!(v, "checklist-no-terms"),
         "privacy" => text!(v, "checklist-no-privacy"),
         "returns" => text!(v, "checklist-no-returns"),
-        "ship_after_seconds" => text!(v, "checklist-ships-by-timer"),
         "deliver_after_seconds" => text!(v, "checklist-delivers-early"),
         "return_window_seconds" => text!(v, "checklist-short-returns"),
-        "return_after_seconds" => text!(v, "checklist-refunds-by-timer"),
         "second_factor" => text!(v, "checklist-password-only"),
-        "limit_by" => text!(v, "console-checklist-accounts-alone"),
         _ => finding.advice.clone(),
     }
 }

@@ -4,7 +4,6 @@
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::SaleBody;
 use firstcome_api_types::variant::full_name;
-use firstcome_domain::payment::transfer::TRANSFER_MS;
 use firstcome_i18n::text;
 use serde_json::Value;
 
@@ -20,11 +19,7 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
         "draft" if new == true => text!(v, "console-edit-draft-note"),
         "sale_only" if new == false => text!(v, "console-edit-general-stock-note"),
         "per_customer_limit" => text!(v, "console-edit-limit-note"),
-        "pay_within_seconds" => {
-            let notes =
-                [Some(text!(v, "console-edit-deadline-note")), transfer_time(v, new.as_i64())];
-            notes.into_iter().flatten().collect::<Vec<_>>().join(" ")
-        }
+        "pay_within_seconds" => text!(v, "console-edit-deadline-note"),
         "opens_at" => text!(v, "console-edit-opening-note"),
         "opening.mode" if new != "first_come" => text!(v, "console-draw-fixed-note"),
         "limit_by" => text!(v, "console-edit-limit-by-note"),
@@ -43,14 +38,6 @@ pub(super) fn of(v: &Visit, field: &str, new: &Value) -> Option<String> {
         "blocked" if new == true => text!(v, "console-edit-block-note"),
         _ => return None,
     })
-}
-
-/// Returns a warning if the shop accepts bank transfers and the time to pay, `seconds`, is too
-/// short for one to arrive. Without `seconds`, checks the shop's default time.
-pub(super) fn transfer_time(v: &Visit, seconds: Option<i64>) -> Option<String> {
-    let seconds = seconds.unwrap_or(v.shop.pay_within_seconds);
-    (v.shop.details.payment_instructions.is_some() && seconds < TRANSFER_MS / 1_000)
-        .then(|| text!(v, "console-transfer-time", time = v.locale.span(seconds)))
 }
 
 /// Returns the note telling staff that `count` people on a waitlist will be mailed about a change,

@@ -4,11 +4,11 @@
 use firstcome_api_types::op;
 use firstcome_api_types::product::ProductBody;
 use firstcome_api_types::sale::{SaleBody, SaleChange};
-use firstcome_api_types::words::{SaleState, SaleWarningCode};
+use firstcome_api_types::words::SaleState;
 use firstcome_i18n::text;
 use maud::{Html, html};
 
-use super::{consequence, product, sale_only};
+use super::{product, sale_only};
 use crate::error::PageError;
 use crate::page::Page;
 use crate::visit::Visit;
@@ -19,18 +19,14 @@ use crate::{form, url};
 pub(super) fn notices(v: &Visit, sale: &SaleBody, product: Option<&ProductBody>) -> Html {
     let warnings = sale.warnings.as_deref().unwrap_or_default();
     // The page's script replaces the forms only when this `data-live` version changes.
-    let shown =
-        (sale.version, sale.units_to_take, product.map(|it| it.version), v.shop.pay_within_seconds);
+    let shown = (sale.version, sale.units_to_take, product.map(|it| it.version));
     html! {
         div data-live={ (format!("{shown:?}")) @for it in warnings { " " (it.code) } } {
             @if sale.draft && sale.state != SaleState::Closed { (draft_notice(v, sale, product)) }
             @else if let Some(product) = product { (product::draft_notice(v, product)) }
             @for it in warnings {
                 div.waiting data-warning=(it.code) {
-                    p { @match consequence::transfer_time(v, Some(v.shop.time_to_pay(Some(sale)))) {
-                        Some(note) if it.code == SaleWarningCode::TransferTime => (note),
-                        _ => (word(v, format!("sale-warning-{}", it.code))),
-                    } }
+                    p { (word(v, format!("sale-warning-{}", it.code))) }
                 }
             }
         }

@@ -96,7 +96,7 @@ pub(super) fn choices(
     };
     let has_provider = !markup::is_empty(&buttons);
     let is_suspended = methods.iter().any(|it| it.suspended);
-    let instructions = v.shop.details.payment_instructions.as_ref();
+    let instructions = transfer::instructions(v, order);
     let transfer = instructions.map(|it| transfer::offer(v, order, it, !has_provider));
     let providers = html! {
         @if order.payment.missing.is_some() && has_provider { p.hint { (text!(v, "checkout-pays-whole-total")) } }

@@ -36,13 +36,18 @@ pub(super) fn offer(v: &Visit, order: &OrderBody, instructions: &str, is_alone: 
     }
 }
 
+/// Returns the shop's bank details, unless this order cannot be paid by transfer.
+pub(super) fn instructions<'v>(v: &'v Visit, order: &OrderBody) -> Option<&'v String> {
+    let is_offered = !order.transfer_excluded || order.payment.missing.is_some();
+    v.shop.details.payment_instructions.as_ref().filter(|_| is_offered)
+}
+
 /// Renders the bank details of an unpaid order whose buyer has chosen to pay by transfer, or has paid a part.
 /// They are what the buyer needs next, so they go at the top of the page. Returns `None` for other orders.
 pub(super) fn awaited(v: &Visit, order: &OrderBody) -> Option<Html> {
     let is_chosen = order.committed_at.is_some() || order.payment.missing.is_some();
-    let instructions = v.shop.details.payment_instructions.as_ref();
     let instructions =
-        instructions.filter(|_| is_chosen && !order.reservation && !order.external)?;
+        instructions(v, order).filter(|_| is_chosen && !order.reservation && !order.external)?;
     Some(
         html! { section.transfer { h2.hidden { (text!(v, "checkout-transfer")) } (details(v, order, instructions)) } },
     )
@@ -55,7 +60,7 @@ pub(super) async fn show(v: &Visit, id: &str) -> Result<Page, PageError> {
     let order = v.send(op::get_order(id)).await?;
     let is_open = order.reservation && order.allows(&OrderAction::Commit) && !order.external;
     let lacks_name = name::comes_first(&order) && name::is_lacking(v, &order).await;
-    if !is_open || lacks_name || v.shop.details.payment_instructions.is_none() {
+    if !is_open || lacks_name || instructions(v, &order).is_none() {
         return Ok(Page::Redirect(url::order(id)));
     }
     let title = text!(v, "order-next-order-by-transfer");
@@ -86,7 +91,7 @@ fn last_step(v: &Visit, order: &OrderBody, page: &str) -> Html {
     html! {
         p {
             (text!(v, "checkout-transfer-follows"))
-            @if let Some(at) = &order.full_pay_by { " " (fill(&text!(v, "checkout-transfer-until", time = SLOT), &time(v, at))) }
+            @if let Some(at) = order.transfer_pay_by.as_ref().or(order.full_pay_by.as_ref()) { " " (fill(&text!(v, "checkout-transfer-until", time = SLOT), &time(v, at))) }
         }
         (binding::form(v, order, page))
     }
@@ -118,7 +123,7 @@ fn details(v: &Visit, order: &OrderBody, instructions: &str) -> Html {
             (row(&label, &money(v, due), &plain_amount(v, due)))
             (row(&text!(v, "checkout-reference"), order.name(), order.name()))
         }
-        p.hint { (text!(v, "checkout-transfer-hint")) }
+        @if order.paid_at.is_none() { p.hint { (text!(v, "checkout-transfer-hint")) } }
     }
 }
 

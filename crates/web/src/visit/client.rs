@@ -312,13 +312,16 @@ impl Visit {
         headers.extend(self.locale.tag().parse().map(|tag| (header::ACCEPT_LANGUAGE, tag)));
         // Forward the client's address and cookies, so that rate limits apply as if the browser had
         // called the API. The API does not accept cookies as credentials.
-        for name in [header::HeaderName::from_static("x-forwarded-for"), header::COOKIE] {
+        // The metrics are for the console's own use, and are refused to browsers.
+        let is_for_browser = call.operation.path != op::metrics::OPERATION.path;
+        let forwarded = [header::HeaderName::from_static("x-forwarded-for"), header::COOKIE];
+        for name in forwarded.into_iter().filter(|_| is_for_browser) {
             for value in self.headers.get_all(&name) {
                 headers.append(&name, value.clone());
             }
         }
         request.extensions_mut().insert(priority);
-        if let Some(peer) = self.peer {
+        if let Some(peer) = self.peer.filter(|_| is_for_browser) {
             request.extensions_mut().insert(peer);
         }
         if let Some(accept) = accept {

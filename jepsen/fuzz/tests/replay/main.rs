@@ -9,7 +9,7 @@ use std::path::{Path, PathBuf};
 use firstcome_domain::Action;
 use firstcome_domain::registry::TABLES;
 use firstcome_fuzz::{Reached, Records, TARGETS};
-use firstcome_input::location;
+use firstcome_pictures::without_metadata;
 use firstcome_storage::codec::decode_command;
 use image::{DynamicImage, ImageDecoder as _, ImageReader};
 
@@ -115,13 +115,12 @@ fn stripping_gps_metadata_from_a_picture_keeps_its_pixels_and_orientation() {
         [b"\0\0\0\x2f\0\0\0\x01", b"\x2f\0\0\0\x01\0\0\0", b"47,11", b"+47.", b"zTXt", b"iTXt"];
     let has_trace =
         |file: &[u8]| traces.iter().any(|it| file.windows(it.len()).any(|part| part == *it));
-    for path in corpus("picture_location").iter().filter(|path| path.extension().is_some()) {
+    for path in corpus("picture_metadata").iter().filter(|path| path.extension().is_some()) {
         let file = fs::read(path).unwrap();
-        let clean = location::removed(&file);
-        assert_eq!(clean.is_none(), path.file_stem().unwrap() == "none", "{path:?}");
-        let Some(clean) = clean else { continue };
-        assert!(has_trace(&file) && !has_trace(&clean), "{path:?}");
+        let clean = without_metadata(&file.clone().into()).unwrap();
+        assert_eq!(has_trace(&file), path.file_stem().unwrap() != "none", "{path:?}");
+        assert!(!has_trace(&clean), "{path:?}");
         assert!(decoded(&file) == decoded(&clean), "{path:?}");
-        assert_eq!(location::removed(&clean), None, "{path:?}");
+        assert_eq!(without_metadata(&clean), Some(clean), "{path:?}");
     }
 }

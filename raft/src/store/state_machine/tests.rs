@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use firstcome_domain::command::FeatureLevelRaise;
+use firstcome_domain::command::{FeatureLevelRaise, RaiseExtra};
 use firstcome_domain::kernel::version::Level;
 use firstcome_domain::{Action, Actor, Command, Role, UserId};
 use openraft::entry::RaftEntry;
@@ -52,7 +52,8 @@ fn raise() -> Bytes {
 
 fn raise_to(to: u16) -> Bytes {
     let release = "7.8.9".to_owned();
-    let raise = Action::FeatureLevelRaise(FeatureLevelRaise { to, release });
+    let raise =
+        Action::FeatureLevelRaise(FeatureLevelRaise { to, release, extra: RaiseExtra::default() });
     let actor = Actor::User { id: UserId::new(1), role: Role::Admin };
     codec::encode_command(&Command::new(actor, raise), Level::KNOWN)
 }

@@ -93,6 +93,7 @@ impl History {
                     provider,
                     two_phase: provider == Provider::Stripe,
                     reference,
+                    extra: PaymentSelectExtra::default(),
                 })
             }
             2 => Action::PaymentBegin(PaymentBegin {

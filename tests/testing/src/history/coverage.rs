@@ -181,6 +181,8 @@ pub const fn is_issued(action: &Action) -> bool {
         | Action::NameReport(_)
         | Action::InvitationRevoke(_)
         | Action::ZoneOffsetsSet(_)
+        | Action::ProvidersReport(_)
+        | Action::ProviderPause(_)
         | Action::DigestSend(_)
         | Action::ResponseStore(_)
         | Action::ReminderBook(_)

@@ -219,6 +219,8 @@ impl History {
         let profile = Profile {
             url: Some("https://shop.example".into()),
             shipping: if has_fees { vec![rule("DE", 490), rule("AT", 990)] } else { Vec::new() },
+            tax_basis_points: Some(1_900),
+            shipping_tax: if has_fees { vec![None, Some(2_000)] } else { Vec::new() },
             withdrawal: self.chance(70),
             payment_instructions: self
                 .chance(75)

@@ -177,7 +177,7 @@ impl History {
             1 => Action::OrderUnpack(OrderUnpack { id }),
             2 => Action::OrderShip(OrderShip {
                 id,
-                tracking_no: Some(self.fresh().to_string()),
+                tracking_no: Some(self.fresh().to_string().into()),
                 carrier: None,
             }),
             3 => Action::OrderDeliver(OrderDeliver { id }),

@@ -3,9 +3,9 @@
 use firstcome_domain::Feature;
 use firstcome_domain::command::{
     Action, Adjustment, Allotment, FeatureLevelRaise, ProductChanges, ProductCreate,
-    ProductSetStatus, ProductUpdate, SaleAllot, SaleClose, SaleCreate, SaleCreateExtra, SalePause,
-    SaleResume, SaleUpdate, SaleUpdateExtra, SettingsUpdate, StockAdjust, Tick, VariantCreate,
-    VariantCreateExtra,
+    ProductSetStatus, ProductUpdate, RaiseExtra, SaleAllot, SaleClose, SaleCreate, SaleCreateExtra,
+    SalePause, SaleResume, SaleUpdate, SaleUpdateExtra, SettingsUpdate, StockAdjust, Tick,
+    VariantCreate, VariantCreateExtra,
 };
 use firstcome_domain::id::{ProductId, SaleId};
 use firstcome_domain::kernel::date::Date;
@@ -80,9 +80,11 @@ impl<S: Store> Script<S> {
                 Action::SaleAllot(SaleAllot { id, allotment, quantity, note: None })
             }
             "settings" => self.settings_update(args)?,
-            "finalize" => {
-                Action::FeatureLevelRaise(FeatureLevelRaise { to: 2, release: "0.2.0".into() })
-            }
+            "finalize" => Action::FeatureLevelRaise(FeatureLevelRaise {
+                to: 2,
+                release: "0.2.0".into(),
+                extra: RaiseExtra::default(),
+            }),
             "tick" => Action::Tick(Tick),
             _ => return Ok(None),
         }))

@@ -5,9 +5,9 @@ use std::fmt::Write as _;
 use firstcome_domain::View as _;
 use firstcome_domain::command::SupplyExtra;
 use firstcome_domain::command::{
-    Action, LinkReport, OrderWithdraw, PaymentSelect, SettingsExtraUpdate, SettingsUpdate,
-    ShopUpdate, TransferAdd, TransferRecord, TransferReverse, TransferWaive, WithdrawalDecide,
-    WithdrawalRecord, ZoneOffsetsSet,
+    Action, LinkReport, OrderWithdraw, PaymentSelect, PaymentSelectExtra, SettingsExtraUpdate,
+    SettingsUpdate, ShopUpdate, TransferAdd, TransferRecord, TransferReverse, TransferWaive,
+    WithdrawalDecide, WithdrawalRecord, ZoneOffsetsSet,
 };
 use firstcome_domain::payment::link::{ExternalOrderState, LinkCall, LinkState};
 use firstcome_domain::payment::{Provider, refunds};
@@ -120,6 +120,7 @@ impl<S: Store> Script<S> {
                 provider: Provider::External,
                 two_phase: false,
                 reference: None,
+                extra: PaymentSelectExtra::default(),
             }),
             "there" => Action::LinkReport(self.link_report(args)?),
             _ => return Ok(None),
@@ -159,7 +160,8 @@ impl<S: Store> Script<S> {
             write!(out, "{name} {} received={}", order.status.as_str(), payment.captured())?;
             let amounts = [
                 ("missing", order.amount_missing()),
-                ("waived", payment.waived()),
+                ("waived", payment.waived_by_staff()),
+                ("underpaid", payment.underpaid()),
                 ("revenue", refunds::refundable(&order)),
                 ("tax", order.paid_tax()),
                 ("owed", payment.owed()),

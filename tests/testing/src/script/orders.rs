@@ -4,8 +4,9 @@ use firstcome_domain::command::SupplyExtra;
 use firstcome_domain::command::{
     Action, ExtensionTarget, OrderAddressSet, OrderCancel, OrderCancelWithRestock, OrderConfirm,
     OrderCreate, OrderDeliver, OrderExchange, OrderExtend, OrderRefund, OrderReinstate,
-    OrderReturn, OrderReturnLines, OrderShip, PaymentBegin, PaymentSelect, PaymentSettle,
-    RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw, Settlement,
+    OrderReturn, OrderReturnLines, OrderShip, PaymentBegin, PaymentSelect, PaymentSelectExtra,
+    PaymentSettle, RequestedLine, ReturnReceive, ReturnReceiveExtra, ReturnReject, ReturnWithdraw,
+    Settlement,
 };
 use firstcome_domain::extension::ExtensionLength;
 use firstcome_domain::kernel::identity::Pass;
@@ -62,7 +63,7 @@ impl<S: Store> Script<S> {
             }),
             "ship" => Action::OrderShip(OrderShip {
                 id: self.order(name(args)?),
-                tracking_no: text(args, "tracking"),
+                tracking_no: text(args, "tracking").map(Into::into),
                 carrier: text(args, "carrier"),
             }),
             "deliver" => Action::OrderDeliver(OrderDeliver { id: self.order(name(args)?) }),
@@ -90,6 +91,7 @@ impl<S: Store> Script<S> {
                 provider: Provider::Sandbox,
                 two_phase: false,
                 reference: Some(name(args)?.into()),
+                extra: PaymentSelectExtra::default(),
             }),
             "pay" => Action::PaymentBegin(PaymentBegin {
                 order: self.order(name(args)?),

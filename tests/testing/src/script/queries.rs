@@ -206,7 +206,7 @@ fn details(order: &Order) -> Reply {
     }
     let extra = &order.extra;
     for (label, value) in [
-        ("tracking", order.tracking_no.clone()),
+        ("tracking", order.tracking_no.as_ref().map(typed)),
         ("carrier", extra.carrier.clone()),
         ("status", extra.is_assumed.then(|| "assumed".into())),
         ("return rejected", extra.return_rejection.as_ref().map(typed)),

@@ -35,7 +35,7 @@ pub(super) fn leave_out_unshippable(
 ) -> Result<(), Problem> {
     let today = today(call)?;
     for entry in entries {
-        match entry.included().and_then(|order| why_not_shippable(order, today)) {
+        match entry.included().and_then(|order| why_not_shippable(call, order, today)) {
             Some("pre_order") if with_pre_orders => {}
             Some(reason) => entry.leave_out(reason),
             None => {}
@@ -44,9 +44,11 @@ pub(super) fn leave_out_unshippable(
     Ok(())
 }
 
-fn why_not_shippable(order: &Order, today: Date) -> Option<&'static str> {
+fn why_not_shippable(call: &Call, order: &Order, today: Date) -> Option<&'static str> {
     if order.status != Status::Paid {
         Some(Code::WrongStatus.as_str())
+    } else if call.app.options.is_live() && order.is_test() {
+        Some("test_order")
     } else if order.is_external() {
         Some(Code::HandledElsewhere.as_str())
     } else if !order.has_parcel_here() {
@@ -104,9 +106,7 @@ pub(super) async fn export(
     let mut lines = Vec::new();
     for entry in entries.iter_mut() {
         let Some(order) = entry.included() else { continue };
-        if call.app.options.production && order.is_test() {
-            entry.leave_out("test_order");
-        } else if let Some(cells) = parcel(order, &customer(call, order)?) {
+        if let Some(cells) = parcel(order, &customer(call, order)?) {
             lines.push((entry.id, cells));
         } else {
             entry.leave_out("no_address");

@@ -20,7 +20,7 @@ use std::time::{Duration, SystemTime};
 use axum::body::{Body, HttpBody};
 use bytes::Bytes;
 use futures_util::StreamExt as _;
-use http::header::{CONNECTION, CONTENT_TYPE, DATE, HOST};
+use http::header::{CONNECTION, CONTENT_TYPE, COOKIE, DATE, HOST};
 use http::{HeaderMap, HeaderValue, Method, Request, Response};
 use http_body_util::{BodyExt as _, Limited};
 use hyper::body::{Frame, Incoming, SizeHint};
@@ -50,7 +50,7 @@ const LOOK_PERIOD: Duration = Duration::from_secs(2);
 const REST_PERIOD: Duration = Duration::from_secs(15);
 /// How long an evicted connection stays open so that its client can receive GOAWAY.
 const EVICTED_TIME: Duration = Duration::from_secs(1);
-const HEAD_BYTES_MAX: u32 = 32 * 1024;
+const HEAD_BYTES_MAX: u32 = 64 * 1024;
 /// The maximum number of request headers, the same as hyper's limit for HTTP/1.1.
 const HEADERS_MAX: usize = 100;
 /// The HTTP/2 flow-control window of one stream: how many bytes of a request body a client may send
@@ -208,6 +208,14 @@ fn keep_out_of_header_table(headers: &mut HeaderMap) {
 /// the `Host` header. A different existing `Host` is kept too, so that the request is later refused
 /// for having two.
 fn as_http1<B>(request: &mut Request<B>) {
+    // Browsers send each cookie as a header of its own (RFC 9113, 8.2.3).
+    let cookies: Vec<_> =
+        request.headers().get_all(COOKIE).iter().map(HeaderValue::as_bytes).collect();
+    if cookies.len() > 1
+        && let Ok(joined) = HeaderValue::from_bytes(&cookies.join(b"; ".as_slice()))
+    {
+        request.headers_mut().insert(COOKIE, joined);
+    }
     let host = request.uri().authority().and_then(|it| HeaderValue::from_str(it.as_str()).ok());
     if let Some(host) = host.filter(|host| request.headers().get(HOST) != Some(host)) {
         request.headers_mut().append(HOST, host);

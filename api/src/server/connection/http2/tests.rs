@@ -81,7 +81,7 @@ async fn a_request_is_routed_unless_it_has_a_conflicting_host_header_or_too_many
     let (_server, mut client) = connect().await;
     let response = client.send_request(ask("/echo?a=1")).await.unwrap();
     assert_eq!(response.collect().await.unwrap().to_bytes(), r#""shop.example" /echo?a=1"#);
-    for (name, count, status) in [("host", 1, 400), ("a", HEADERS_MAX, 431)] {
+    for (name, count, status) in [("host", 1, 400), ("a", HEADERS_MAX, 431), ("cookie", 150, 200)] {
         let (_server, mut client) = connect().await;
         let mut request = ask("/echo");
         for _ in 0..count {

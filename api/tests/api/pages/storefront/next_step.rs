@@ -133,16 +133,9 @@ async fn the_order_page_shows_pickup_instructions_only_for_an_order_that_needs_n
 }
 
 #[tokio::test(flavor = "multi_thread", worker_threads = 2)]
-async fn the_console_suggests_five_days_to_pay_once_bank_transfer_instructions_are_set() {
+async fn calling_a_sale_off_says_that_nobody_can_buy_its_units() {
     let site = nordkick().await;
     let mut admin = console::staff(&site, Role::Admin);
-    admin.open("/console/shop/payment").await;
-    admin.submit("/console/shop/payment", &[("payment_instructions", "IBAN")]).await;
-    admin.open_until("/console/shop/payment", "Give buyers 5 days to pay").await;
-    admin.submit("/console/settings", &[]).await;
-    admin.submit("/console/settings", &[]).await;
-    assert_eq!(console::read(&site, "/v1/admin/settings").await["pay_within_seconds"], 432_000);
-
     let product = runner(&site, 5, json!({})).await;
     let page = path(&site.sale_of(&product, json!({})).await, "/console/sales", "/cancellations");
     admin.open(&page).await;

@@ -14,6 +14,7 @@ use crate::draft::Draft;
 use crate::draw::row::Draw;
 use crate::kernel::feature::Feature;
 use crate::kernel::id::SaleId;
+use crate::kernel::identity::LimitBy;
 use crate::mailing::people;
 use crate::mailing::row::Detail;
 use crate::mailing::shown::Shown;
@@ -166,12 +167,13 @@ fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -
     };
     let holds = base.get::<Pool>(pool).is_some_and(|it| it.balances.held > 0);
     let products = base.get::<Product>(old.product).zip(after.get::<Product>(old.product));
+    let kept_limit = after.level().has(Feature::ShopDefaults).then(|| base.settings().limit_by);
     let others = [
         (ActKind::Pause, is_waited_for && new.paused && !old.paused && draw.root.is_some()),
         // Calling off the sale is not recorded as a staff intervention, because the draw's report
         // already shows which winners lose their orders as a result.
         (ActKind::Closing, is_waited_for && closes && holds && new.extra.called_off_at.is_none()),
-        (ActKind::Terms, is_waited_for && mask_harmless_sale_fields(old, &new) != *old),
+        (ActKind::Terms, is_waited_for && mask_harmless_sale_fields(old, &new, kept_limit) != *old),
         (
             ActKind::Item,
             products.is_some_and(|(old, new)| mask_harmless_product_fields(&old, &new) != *old),
@@ -185,8 +187,9 @@ fn offer_acts(draft: &Draft<'_>, old: &Sale, draw: &Draw, is_waited_for: bool) -
 
 /// Prepares two versions of a sale for comparison. Returns `new`, but with the values of `old` in the
 /// fields that cannot harm a draw's entrants or are checked elsewhere. Any remaining difference counts
-/// as a staff intervention in the draw.
-fn mask_harmless_sale_fields(old: &Sale, new: &Sale) -> Sale {
+/// as a staff intervention in the draw. `kept_limit` is the shop's `limit_by`, if the sale may take it as
+/// its own.
+fn mask_harmless_sale_fields(old: &Sale, new: &Sale, kept_limit: Option<LimitBy>) -> Sale {
     let Sale {
         opens_at,
         closes_at,
@@ -215,6 +218,9 @@ fn mask_harmless_sale_fields(old: &Sale, new: &Sale) -> Sale {
     let was = &old.extra.admission;
     let admission = &mut extra.admission;
     admission.needs_code = was.needs_code;
+    if was.limit_by.is_none() && admission.limit_by == kept_limit {
+        admission.limit_by = None;
+    }
     if admission.per_second.is_none_or(|new| was.per_second.is_some_and(|old| old < new)) {
         admission.per_second = was.per_second;
     }
@@ -327,6 +333,11 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         row,
         ..
     } = old;
+    let keeps_limit = after.level().has(Feature::ShopDefaults)
+        && after
+            .get::<Sale>(sale.id)
+            .is_some_and(|it| it.extra.admission.limit_by == Some(old.limit_by));
+    let has_own_limit = sale.extra.admission.limit_by.is_some() || keeps_limit;
     let rest = Settings {
         // Ignore changes to these settings that favour buyers. For the comparison, each takes its old
         // value unless the new one is worse for buyers.
@@ -335,7 +346,7 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         outage_grace_min_ms: new.outage_grace_min_ms.max(old.outage_grace_min_ms),
         outage_grace_max_ms: new.outage_grace_max_ms.min(old.outage_grace_max_ms),
         return_window_ms: new.return_window_ms.min(old.return_window_ms),
-        limit_by: if sale.extra.admission.limit_by.is_some() { old.limit_by } else { new.limit_by },
+        limit_by: if has_own_limit { old.limit_by } else { new.limit_by },
         pay_within_ms,
         refund_limit,
         max_pending_orders,
@@ -366,13 +377,20 @@ fn has_worse_settings(base: &dyn RowSource, after: &dyn RowSource, sale: &Sale) 
         code_login,
         is_checkout_external,
         adds_external_tax,
-        external_transfer_ms,
+        transfer_within_ms: _,
+        is_transfer_time_off: _,
     } = *is;
+    let level = base.level();
+    let has_worse_transfer_time = if level.has(Feature::TransferTime) {
+        is.transfer_ms(level) < was.transfer_ms(level)
+    } else {
+        is_checkout_external && was.transfer_ms(level) != is.transfer_ms(level)
+    };
     rest != old
         || (was.code_login && !code_login)
         || was.is_checkout_external != is_checkout_external
         || (is_checkout_external && adds_external_tax && !was.adds_external_tax)
-        || (is_checkout_external && was.external_transfer_ms != external_transfer_ms)
+        || has_worse_transfer_time
 }
 
 /// Records one intervention (`ActKind::Order`) in `found` if staff have interfered with the sale's draw

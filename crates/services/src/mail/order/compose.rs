@@ -46,6 +46,15 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             }
             "mail-order-exchanged-subject"
         }
+        Topic::Changed(OrderNotice::UnitsRemoved) if order.payment.extra.set_off > 0 => {
+            w.say_amount("mail-order-set-off", order.payment.extra.set_off);
+            if order.payment.underpaid() > 0 {
+                w.transfer();
+            } else {
+                w.say("mail-order-nothing-missing");
+            }
+            "mail-order-units-removed-subject"
+        }
         Topic::Changed(OrderNotice::UnitsRemoved) => {
             new_items(w, order, "mail-order-units-removed")?;
             "mail-order-units-removed-subject"
@@ -79,12 +88,27 @@ pub(super) fn write(w: &mut Writer<'_>, facts: &OrderFacts, topic: Topic) -> Opt
             ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
             return Some("mail-order-total-changed-subject");
         }
+        Topic::Changed(OrderNotice::BalanceChanged) if order.payment.underpaid() > 0 => {
+            w.say_amount("mail-order-received-so-far", order.payment.captured());
+            w.transfer();
+            "mail-order-balance-subject"
+        }
+        Topic::Changed(OrderNotice::BalanceChanged) if order.shipped_at().is_some() => {
+            w.say("mail-order-paid");
+            "mail-order-paid-subject"
+        }
         Topic::Changed(OrderNotice::BalanceChanged) => return part_received(w, facts),
         Topic::Changed(OrderNotice::TransferReversed) if order.status == Status::PaymentPending => {
             w.say("mail-order-transfer-reversed");
             say_balance(w, order);
             ask_for_payment(w, order, "mail-order-reinstated-pay-by")?;
             return Some("mail-order-correction-subject");
+        }
+        Topic::Changed(OrderNotice::TransferReversed) if order.payment.underpaid() > 0 => {
+            w.say("mail-order-transfer-reversed");
+            w.say_amount("mail-order-still-missing", order.payment.underpaid());
+            w.transfer();
+            "mail-order-correction-subject"
         }
         Topic::Changed(OrderNotice::TransferReversed) => {
             w.say("mail-order-transfer-reversed");

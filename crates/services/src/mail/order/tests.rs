@@ -151,7 +151,7 @@ fn eventful(status: Status) -> OrderFacts {
     facts.refund(100, RefundReason::Granted, RefundStatus::Pending);
     facts.order.payment.extra.refunds[0].note = Some(typed().into());
     facts.order.lines[0].name = typed();
-    facts.order.tracking_no = Some(typed());
+    facts.order.tracking_no = Some(typed().into());
     facts.order.extra.carrier = Some(typed());
     facts.order.extra.return_rejection = Some(typed().into());
     facts.address.as_mut().unwrap().recipient = typed();

@@ -112,7 +112,11 @@ impl<'a> Writer<'a> {
         if let Some(instructions) = self.shop.payment_instructions.as_ref()
             && !self.order.is_external()
         {
-            self.say_amount("mail-order-transfer", self.order.total - self.order.payment.deposit());
+            let due = match self.order.payment.underpaid() {
+                0 => self.order.total - self.order.payment.deposit(),
+                missing => missing,
+            };
+            self.say_amount("mail-order-transfer", due);
             self.body.push(Block::Lines(instructions.clone()));
         }
     }
@@ -222,7 +226,7 @@ impl<'a> Writer<'a> {
         if let Some(carrier) = &order.extra.carrier {
             self.say_with("mail-order-carrier", "carrier", carrier);
         }
-        if let Some(number) = &order.tracking_no {
+        if let Some(number) = order.tracking_no.as_ref().and_then(|it| it.readable()) {
             self.say_with("mail-order-tracking-number", "number", number);
             let label = self.message("order-track", None);
             self.body.extend(

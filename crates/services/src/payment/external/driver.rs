@@ -103,7 +103,7 @@ pub struct SampleSale {
     pub(in crate::payment) buyer: Buyer,
     /// Whether the seller's external shop may add tax to the order's total.
     pub(in crate::payment) adds_tax: bool,
-    /// Whether `external_transfer_seconds` is set, so that an unpaid order keeps its stock longer if the
+    /// Whether `transfer_within_seconds` is set, so that an unpaid order keeps its stock longer if the
     /// buyer chooses a bank transfer in the external shop.
     pub(in crate::payment) holds_for_transfers: bool,
     /// Whether the checkout test creates a real order in the seller's external shop.

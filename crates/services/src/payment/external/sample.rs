@@ -71,7 +71,7 @@ impl SampleSale {
             units,
             buyer: Buyer { address, ..Buyer::default() },
             adds_tax: settings.adds_external_tax,
-            holds_for_transfers: settings.external_transfer_ms.is_some(),
+            holds_for_transfers: settings.transfer_ms(rows.level()).is_some(),
         })
     }
 }

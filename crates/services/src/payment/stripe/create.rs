@@ -29,22 +29,17 @@ impl Stripe {
         let permit = request.permit;
         let total = Money { amount: order.total, currency: order.currency };
         buyer.address.take_if(|_| self.methods == StripeMethods::Card);
-        let excluded = match self.methods {
-            StripeMethods::Automatic => pre_orders::unsuited_methods(order, request.now),
-            StripeMethods::Card => Vec::new(),
-        };
+        let allowed = pre_orders::suited_methods(order, request.now);
         let error = loop {
-            let mut parameters = parameters(request, &buyer);
-            parameters.extend(
-                excluded.iter().map(|name| ("excluded_payment_method_types[]", (*name).to_owned())),
-            );
-            let error = match self.post_intent(permit, total, parameters).await? {
-                Ok(Intent { id: reference, client_secret, .. }) => {
-                    let client_secret = Zeroizing::new(client_secret.unwrap_or_default());
-                    return Ok(Created::Object { reference, client_secret });
-                }
-                Err((_, error)) => error,
-            };
+            let parameters = parameters(request, &buyer);
+            let error =
+                match self.post_intent(permit, total, allowed.as_deref(), parameters).await? {
+                    Ok(Intent { id: reference, client_secret, .. }) => {
+                        let client_secret = Zeroizing::new(client_secret.unwrap_or_default());
+                        return Ok(Created::Object { reference, client_secret });
+                    }
+                    Err((_, error)) => error,
+                };
             let param = error.param.as_deref().unwrap_or_default();
             let is_email =
                 param == "receipt_email" || error.code.as_deref() == Some("email_invalid");
@@ -70,23 +65,25 @@ impl Stripe {
     }
 
     /// Asks Stripe for a `PaymentIntent` with manual capture, so Stripe offers only payment methods that
-    /// can authorise now and capture later. The request needs no idempotency key: if a reply gets lost,
+    /// can authorise now and capture later. `allowed` limits them further. The request needs no idempotency key: if a reply gets lost,
     /// a second intent does no harm, because nobody ever sees the first.
     pub(super) async fn post_intent(
         &self,
         permit: &Permit<'_>,
         total: Money,
+        allowed: Option<&[&str]>,
         more: Parameters,
     ) -> Result<ApiResult<Intent>, CallError> {
-        let (name, value) = match self.methods {
-            StripeMethods::Card => ("allowed_payment_method_types[]", "card"),
-            StripeMethods::Automatic => ("automatic_payment_methods[enabled]", "true"),
-        };
+        let methods =
+            match if self.methods == StripeMethods::Card { Some(&["card"][..]) } else { allowed } {
+                Some(all) => all.iter().map(|it| ("allowed_payment_method_types[]", *it)).collect(),
+                None => vec![("automatic_payment_methods[enabled]", "true")],
+            };
         let form = Serializer::new(String::new())
             .append_pair("amount", &total.amount.to_string())
             .append_pair("currency", &total.currency.as_str().to_ascii_lowercase())
             .append_pair("capture_method", "manual")
-            .append_pair(name, value)
+            .extend_pairs(methods)
             .extend_pairs(more)
             .finish();
         self.send(permit, Outgoing::post("create", INTENTS, Content::Form(form))).await

@@ -87,6 +87,8 @@ const DISPUTES: &str = "/v1/disputes";
 
 /// The Stripe client for the shop's account.
 pub(super) struct Stripe {
+    /// Whether the secret key moves real money, if it says so.
+    is_live: Option<bool>,
     http: HttpClient,
     client_key: String,
     methods: StripeMethods,
@@ -104,6 +106,10 @@ type WebhookSecret = (Millis, Zeroizing<String>);
 type ApiResult<T> = Result<T, (StatusCode, ApiError)>;
 
 impl Gateway for Stripe {
+    fn is_live(&self) -> Option<bool> {
+        self.is_live
+    }
+
     /// Returns why Stripe would refuse this amount, if it is too small or too large. Stripe's minimum
     /// depends on the account's settlement currency, so this checks only the minimums of common
     /// currencies (<https://docs.stripe.com/currencies>), and leaves the others to Stripe.
@@ -474,6 +480,7 @@ impl Stripe {
             return Err(PaymentSetupError::Secret { key: WEBHOOK_SETTING, expected });
         }
         Ok(Self {
+            is_live: super::options::is_live(secret),
             http: HttpClient::new(url, headers)?,
             client_key: client_key.to_owned(),
             methods,

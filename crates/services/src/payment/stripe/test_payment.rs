@@ -88,7 +88,7 @@ impl Stripe {
             currencies.flat_map(|currency| AMOUNTS.map(|amount| Money { amount, currency }))
         {
             let description = vec![("description", "firstcome connection test".to_owned())];
-            match self.post_intent(permit, total, description).await {
+            match self.post_intent(permit, total, None, description).await {
                 Ok(Ok(intent)) => return Ok(intent),
                 Ok(Err((_, error))) if unpayable(&error).is_some() => {}
                 Ok(Err(_)) => break,

@@ -53,6 +53,8 @@ const KOREA_MS: i64 = 9 * 60 * 60 * 1000;
 
 /// The Toss Payments client for the shop's account.
 pub(super) struct Toss {
+    /// Whether the secret key moves real money, if it says so.
+    is_live: Option<bool>,
     http: HttpClient,
     client_key: String,
 }
@@ -61,6 +63,10 @@ pub(super) struct Toss {
 type ApiResult<T = Payment> = Result<T, String>;
 
 impl Gateway for Toss {
+    fn is_live(&self) -> Option<bool> {
+        self.is_live
+    }
+
     fn refusal(&self, total: Money) -> Option<Unpayable> {
         if total.amount >= AMOUNT_MIN {
             return None;
@@ -326,7 +332,11 @@ impl Toss {
         let authorization = HeaderValue::try_from(credentials)
             .map_err(|_| PaymentSetupError::Secret { key, expected: "a secret key" })?;
         let headers = HeaderMap::from_iter([(header::AUTHORIZATION, authorization)]);
-        Ok(Self { http: HttpClient::new(url, headers)?, client_key: client_key.to_owned() })
+        Ok(Self {
+            is_live: super::options::is_live(secret),
+            http: HttpClient::new(url, headers)?,
+            client_key: client_key.to_owned(),
+        })
     }
 
     /// Returns the progress of a Toss payment. A payment that awaits a bank transfer into a virtual

@@ -45,7 +45,7 @@ impl ProviderCall<'_> {
             Default::default()
         };
         let settings = self.node.read(|rows| rows.get::<SettingsExtra>(())).ok().flatten();
-        let transfer_ms = settings.and_then(|it| it.external_transfer_ms);
+        let transfer_ms = settings.and_then(|it| it.transfer_ms(self.node.level()));
         let stays_open = |it: &LinkAttempt| grace::stays_open(&self.order, number, *it);
         let request = LinkRequest {
             permit: &self.permit,

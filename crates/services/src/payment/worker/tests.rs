@@ -1,5 +1,6 @@
 use firstcome_domain::command::{
-    OrderCreate, PaymentBegin, PaymentLook, PaymentSelect, ProductCreate, RequestedLine,
+    OrderCreate, PaymentBegin, PaymentLook, PaymentSelect, PaymentSelectExtra, ProductCreate,
+    RequestedLine,
 };
 use firstcome_domain::kernel::identity::Pass;
 use firstcome_domain::payment::PaymentStatus;
@@ -51,7 +52,13 @@ async fn confirmed(token: &str) -> (TempDir, PaymentWorker) {
     };
     let provider = Provider::Sandbox;
     let reference = Some(token.to_owned());
-    let select = PaymentSelect { order: ORDER, provider, two_phase: false, reference };
+    let select = PaymentSelect {
+        order: ORDER,
+        provider,
+        two_phase: false,
+        reference,
+        extra: PaymentSelectExtra::default(),
+    };
     let begin = PaymentBegin { order: ORDER, amount: PRICE, reference: None };
     for (actor, action) in [
         (staff, Action::ProductCreate(product)),

@@ -57,6 +57,7 @@ pub(super) const GROUPS: [(&str, &str); 8] = [
 pub(super) const SETTINGS: &[Field] = &[
     Field("pay_within_seconds", Number),
     Field("commit_within_seconds", Number),
+    Field("transfer_within_seconds", NumberOr("off")),
     Field("refund_limit", NumberOr("unlimited")),
     Field("checkout", Pick(&["here", "external"])),
     Field("ship_after_seconds", NumberOr("off")),
@@ -71,7 +72,6 @@ pub(super) const SYSTEM_SETTINGS: &[Field] = &[
     Field("pay_attempts", Number),
     Field("confirm_grace_seconds", Number),
     Field("external_total", Pick(&["exact", "plus_tax"])),
-    Field("external_transfer_seconds", NumberOr("off")),
     Field("max_pending_orders", Number),
     Field("waitlist_cap", Number),
     admission::SETTING,

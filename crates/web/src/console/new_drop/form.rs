@@ -13,7 +13,7 @@ use super::{grid, repeat, stocked};
 use crate::console::edit::list::PICKUP;
 use crate::console::field::Kind::{Number, Paragraphs, Price, Text, Time};
 use crate::console::field::{DISCLOSURE, Field, IMAGES};
-use crate::console::{admission, colours, consequence, pictures, sale_only, stock};
+use crate::console::{admission, colours, pictures, sale_only, stock};
 use crate::form::{count_input, error, hidden, new_key};
 use crate::format::is_ahead;
 use crate::visit::Visit;
@@ -289,7 +289,7 @@ impl Form<'_> {
                 }
                 @if self.product.is_none() { (sale_only::checkbox(v, self.is_set("sale_only"))) }
             }
-            @if let Some(note) = consequence::transfer_time(v, None).filter(|_| (self.value)(PAY_WITHIN.0).is_empty()) { p.waiting { (note) } }
+
         }
     }
 

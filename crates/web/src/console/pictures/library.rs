@@ -37,11 +37,10 @@ async fn list(v: &Visit) -> Result<Page, PageError> {
         (style())
         p.hint { (text!(v, "pictures-library-hint")) }
         @if list.data.is_empty() { p.empty { (text!(v, "console-nothing-here")) } }
-        ul.library { @for ListedImageBody { image, in_use, has_location } in &list.data {
+        ul.library { @for ListedImageBody { image, in_use } in &list.data {
             li {
                 a href=(image.url) { img.thumbnail src=(small(&image.url)) alt=(image.id) loading="lazy"; }
                 span.hint { (image.width) " × " (image.height) " · " (image.bytes.div_ceil(1024)) " KiB" }
-                @if *has_location { strong { (text!(v, "pictures-has-location")) } }
                 @if *in_use {
                     span { (text!(v, "pictures-in-use")) }
                 } @else if v.may(op::remove_image::OPERATION) {

@@ -9,7 +9,6 @@ mod shipping;
 use firstcome_api_types::code::Code;
 use firstcome_api_types::op;
 use firstcome_api_types::shop::ShopBody;
-use firstcome_domain::sale::advice::TRANSFER_PAY_WITHIN_SECONDS;
 use firstcome_i18n::text;
 use maud::{Html, html};
 use serde_json::{Map, Value, json};
@@ -19,7 +18,7 @@ use super::field::Kind::{Given, Links, Pick};
 use super::field::shown::{self, SHOWN, was_shown};
 use super::field::{Field, TAX_RATE};
 use super::parts::{Tab, tabs, titled};
-use super::{audience, choices, consequence, pictures, redisplay, require_staff};
+use super::{audience, choices, pictures, redisplay, require_staff};
 use crate::error::PageError;
 use crate::form::Errors;
 use crate::format::number;
@@ -110,28 +109,9 @@ async fn show(v: &Visit, part: &str) -> Result<Page, PageError> {
     let line = audience::of_shop(v, |_| true).await?;
     let body = html! {
         @if v.query_param("saved").is_some() { p.won role="status" { (text!(v, "console-shop-saved")) } }
-        @if part == "payment" { (longer_time_to_pay(v).await?) }
         (shop_form(v, part, &shop, &version, line, Some(&[])))
     };
     Ok(titled(&word(v, "shop"), &body))
-}
-
-/// Renders a warning if the shop's payment deadline is too short for a bank transfer to arrive, with a
-/// button that previews changing the setting to a longer one.
-async fn longer_time_to_pay(v: &Visit) -> Result<Html, PageError> {
-    let Some(note) = consequence::transfer_time(v, None) else { return Ok(html! {}) };
-    if !v.may(op::update_settings::OPERATION) {
-        return Ok(html! { p.waiting { (note) } });
-    }
-    let (_, version) = v.get_with_etag(op::get_settings()).await?;
-    Ok(html! {
-        form.waiting.steps method="post" action="/console/settings" {
-            (form::hidden("version", &version))
-            (form::hidden("pay_within_seconds", &TRANSFER_PAY_WITHIN_SECONDS.to_string()))
-            span { (note) }
-            button { (text!(v, "console-give-time-to-pay", time = v.locale.span(TRANSFER_PAY_WITHIN_SECONDS))) }
-        }
-    })
 }
 
 async fn submit(v: &Visit, part: &str) -> Result<Page, PageError> {

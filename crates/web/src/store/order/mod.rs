@@ -123,17 +123,13 @@ async fn page(v: &Visit, order: &OrderBody, refusal: Option<&Problem>) -> Result
     let lacks_name = name::is_lacking(v, order).await;
     let is_name_first = is_held && lacks_name && name::comes_first(order);
     let is_payable = is_held && !order.address_required && !is_name_first;
-    let bank_details = transfer::awaited(v, order).filter(|_| is_payable);
+    let is_underpaid = order.paid_at.is_some() && order.payment.missing.is_some();
+    let bank_details = transfer::awaited(v, order).filter(|_| is_payable || is_underpaid);
     let payment = if is_payable {
         let MoneyBody { amount, currency } = &order.total;
         let methods =
             op::list_payment_methods().query("amount", amount).query("currency", currency);
-        Some(checkout::choices(
-            v,
-            order,
-            &v.send_public(methods).await?.data,
-            bank_details.is_some(),
-        ))
+        Some(checkout::choices(v, order, &v.send(methods).await?.data, bank_details.is_some()))
     } else {
         None
     };

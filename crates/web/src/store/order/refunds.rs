@@ -13,7 +13,7 @@ use crate::visit::Visit;
 /// a failed refund if it was retried, or if the other refunds add up to the whole payment.
 pub(super) fn section(v: &Visit, payment: &PaymentBody) -> Html {
     html! {
-        @if !payment.refunds.is_empty() {
+        @if payment.refunds.iter().any(|it| it.amount.amount > 0) {
             h2 { (text!(v, "order-refunds")) }
             @for (position, refund) in payment.refunds.iter().enumerate() {
                 @if refund.status != RefundProgress::Failed || !is_made_up_for(payment, position, refund) {

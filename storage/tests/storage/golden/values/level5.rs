@@ -46,7 +46,7 @@ fn add_compared_order(all: &mut Values) {
     }));
     add(all, "orders.compared", &order);
     add_reservation(all);
-    let settings = SettingsExtra { external_transfer_ms: Some(294), ..Default::default() };
+    let settings = SettingsExtra { transfer_within_ms: Some(294), ..Default::default() };
     add(all, "settings_extra.transfer", &settings);
 }
 

@@ -4,6 +4,9 @@ use firstcome_domain::ProductId;
 use firstcome_domain::event::OrderEvent;
 use firstcome_domain::kernel::date::Date;
 use firstcome_domain::mailing::row::Content;
+use firstcome_domain::payment::Provider;
+use firstcome_domain::payment::facts::Review;
+use firstcome_domain::payment::ways::PaymentWays;
 use firstcome_domain::sale::SaleExtra;
 
 use super::*;
@@ -35,7 +38,13 @@ pub(crate) fn all(level: Level) -> Values {
         is_handed_over: true,
         ..LineExtra::default()
     };
+    (order.extra.excludes_transfer, order.extra.is_unpaid_again) = (true, true);
+    (order.payment.extra.has_test_keys, order.payment.extra.claimed_surplus) = (true, 609);
+    (order.payment.extra.set_off, order.extra.tax_moved_at) = (612, Some(Millis::new(613)));
+    order.payment.extra.review = Some(Review::AccountMoved);
     add(all, "level8.order", &order);
+    let paused = vec![(Provider::Stripe, Millis::new(611))];
+    add_row(all, &PaymentWays { has_provider: true, paused });
     let changed = |what| Event::OrderChanged { order: ORDER, status: Status::Paid, what };
     add_facts(all, order_events().into_iter().map(changed).collect());
     for (number, content) in contents().into_iter().enumerate() {

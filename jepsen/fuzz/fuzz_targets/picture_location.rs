@@ -1,6 +1,0 @@
-#![no_main]
-//! The libFuzzer entry point for `firstcome_fuzz::picture_location`.
-
-libfuzzer_sys::fuzz_target!(|data: &[u8]| {
-    firstcome_fuzz::picture_location(data);
-});
