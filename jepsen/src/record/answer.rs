@@ -4,7 +4,7 @@ use serde_json::{Value, json};
 
 use super::invocation::{TIME, balances};
 use super::refund::{self, REFUND};
-use super::{account, call_off, draw, outcome, payment, variants, waitlist, withdrawal};
+use super::{account, call_off, draw, outcome, payment, transfer, variants, waitlist, withdrawal};
 
 /// The part of an answer that the model predicts; `None` if it is missing.
 pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
@@ -33,6 +33,7 @@ pub(super) fn answer(f: &str, body: &Value) -> Option<Value> {
             _ => json!({"now": text("now")?}),
         },
         REFUND => refund::answer(body)?,
+        transfer::TRANSFER => transfer::answer(body)?,
         _ if account::covers(f) => account::answer(f, body)?,
         withdrawal::WITHDRAW => json!({"effect": text("effect")?}),
         call_off::CALL_OFF => json!({"at": text("called_off_at")?}),

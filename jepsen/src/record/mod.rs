@@ -42,6 +42,7 @@ pub mod edn;
 pub mod json_file;
 pub mod outcome;
 pub mod timestamp;
+pub mod transfer;
 pub mod variants;
 pub mod visit;
 pub mod waitlist;

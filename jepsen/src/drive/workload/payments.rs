@@ -1,5 +1,6 @@
 //! `payments`: order several units, choose the provider, and pay. Staff refund some orders in part,
 //! and some buyers cancel: before they pay, after it, or after a refund. The provider fails too.
+//! Some orders are first paid by a transfer that staff take back, so that they await payment again.
 
 use std::time::Duration;
 
@@ -10,6 +11,7 @@ use super::{IDLE, Keys, Route, Sale, Step, draw};
 use crate::record::invocation::{self, Customer, Invocation, Reply};
 use crate::record::payment::{self, Checkout, Provider, UNIT_PRICE};
 use crate::record::refund::{self, Terms};
+use crate::record::transfer::{self, Entry};
 use crate::seed::Seed;
 
 /// The test tokens that tell the sandbox provider what to do. Most make the payment succeed.
@@ -29,6 +31,8 @@ pub(super) struct Purchase {
 
 #[derive(Clone, Debug)]
 enum Stage {
+    /// Staff record a transfer by mistake, or take it back.
+    Mistaken(Entry),
     Ordered,
     Chosen(Checkout),
     /// Staff refund the order. With `repeats` they send the request again after its response, as if
@@ -50,10 +54,10 @@ pub(super) enum Pending {
 }
 
 fn begin(state: &mut SaleState<Payments>, client: usize) -> Option<(Invocation, Pending)> {
-    let current = state.sales.current()?.clone();
     let key = state.keys.next();
     let buyer = state.buyers.get_mut(client)?;
     let Some(purchase) = buyer.memory.take() else {
+        let current = state.sales.current()?.clone();
         let customer = buyer.customers.take(&mut buyer.seed)?;
         let units = buyer.seed.between(1, current.limit);
         let invocation = invocation::order(&customer, &key, &current.id, units);
@@ -61,6 +65,9 @@ fn begin(state: &mut SaleState<Payments>, client: usize) -> Option<(Invocation, 
     };
     let OwnedOrder { sale, order, customer } = &purchase.owned;
     let invocation = match &purchase.stage {
+        Stage::Mistaken(entry) => {
+            transfer::enter(&state.config.staff, &key, (order, purchase.units * UNIT_PRICE), *entry)
+        }
         Stage::Ordered => {
             let token = match state.config.provider {
                 Provider::Toss => None,
@@ -108,6 +115,14 @@ impl Payments {
         keys: &mut Keys,
     ) -> Option<Purchase> {
         let stage = match (&purchase.stage, reply) {
+            (Stage::Mistaken(entry), Reply::Done { .. }) => match entry {
+                Entry::Record if seed.below(2) == 0 => {
+                    Stage::Mistaken(Entry::Correct(seed.between(1, UNIT_PRICE - 1)))
+                }
+                Entry::Record => Stage::Mistaken(Entry::Reverse(1)),
+                Entry::Correct(_) => Stage::Mistaken(Entry::Reverse(2)),
+                Entry::Reverse(_) => Stage::Ordered,
+            },
             (Stage::Ordered, Reply::Done { .. }) => {
                 let text = |name: &str| reply.text(name).map(str::to_owned);
                 let payment = text("payment")?;
@@ -159,13 +174,25 @@ impl SaleWorkload for Payments {
             Pending::Step(Purchase { stage: Stage::Chosen(_), .. }) if is_impatient => {
                 RetryPolicy::Once
             }
-            // The model must know what became of a refund before it can judge the next one.
-            Pending::Step(Purchase { stage: Stage::Refunding { .. }, .. }) => {
+            // The checkers must know what became of such a step before they can judge the next one.
+            Pending::Step(Purchase {
+                stage: Stage::Refunding { .. } | Stage::Mistaken(_), ..
+            }) => {
                 return state.in_flight.begin(client, begun, RetryPolicy::UntilKnown, Route::Other);
             }
             _ => RetryPolicy::Limited,
         };
         state.in_flight.begin(client, begun, policy, Route::Home)
+    }
+
+    /// Takes back the last transfers, so that the provider's list explains all money.
+    fn close(&mut self, state: &mut SaleState<Self>, client: usize) -> Step {
+        match state.buyers.get(client).and_then(|it| it.memory.as_ref()) {
+            Some(Purchase { stage: Stage::Mistaken(_), .. }) => {
+                self.next(state, client, Duration::ZERO)
+            }
+            _ => Step::Done,
+        }
     }
 
     fn on_reply(
@@ -184,7 +211,13 @@ impl SaleWorkload for Payments {
                 match reply.text("order").map(str::to_owned) {
                     Some(order) => {
                         let owned = OwnedOrder { sale: sale.id, order, customer };
-                        buyer.memory = Some(Purchase { owned, units, stage: Stage::Ordered });
+                        let is_mistaken = buyer.seed.below(5) == 0;
+                        let first = if is_mistaken {
+                            Stage::Mistaken(Entry::Record)
+                        } else {
+                            Stage::Ordered
+                        };
+                        buyer.memory = Some(Purchase { owned, units, stage: first });
                     }
                     // After a lost response, the customer is not used again.
                     None if *reply == Reply::Unknown => {}

@@ -237,6 +237,7 @@ impl Evidence {
             let known = f == TIME
                 || f == CALL_OFF
                 || f == WITHDRAW
+                || f == crate::record::transfer::TRANSFER
                 || account::covers(f)
                 || crate::record::draw::covers(f)
                 || crate::record::outcome::covers(f)

@@ -3,12 +3,17 @@
 
 use std::collections::BTreeMap;
 
-use serde_json::Value;
+use serde::Deserialize as _;
+use serde_json::{Value, json};
 
-use super::{Evidence, Finding};
+use super::{Evidence, Finding, levels};
 use crate::record::dump::OrderRow;
 use crate::record::history::End;
 use crate::record::payment::{self, Charge};
+use crate::record::transfer::{Entry, TRANSFER};
+
+/// From this feature level on, an order that loses its transfer awaits payment again.
+pub(super) const SHORTFALLS: u64 = 8;
 
 /// Judges the run.
 pub fn check(evidence: &Evidence) -> Finding {
@@ -18,6 +23,7 @@ pub fn check(evidence: &Evidence) -> Finding {
         finding.count();
     }
     check_reported_paid(evidence, &mut finding);
+    check_transfers(evidence, &mut finding);
     if let Some(charges) = &evidence.charges {
         check_transactions(evidence, charges, &mut finding);
         check_declines(evidence, charges, &mut finding);
@@ -51,6 +57,30 @@ fn check_reported_paid(evidence: &Evidence, finding: &mut Finding) {
         if was_told && !matches!(status, "paid" | "refund_pending" | "refunded") {
             let note = format!("somebody was told that {payment} is paid, but it is {status}");
             finding.wrong_at(attempt.called, note);
+        }
+    }
+}
+
+/// Checks that an order is paid exactly as long as its transfer covers it.
+fn check_transfers(evidence: &Evidence, finding: &mut Finding) {
+    let attempts = evidence.history.attempts.iter();
+    for attempt in
+        attempts.filter(|it| it.f == TRANSFER && levels::has(evidence, SHORTFALLS, it.called))
+    {
+        let End::Ok { value, .. } = &attempt.end else { continue };
+        let asked = &attempt.asked;
+        let total = asked["total"].as_u64().unwrap_or_default();
+        let expected = match Entry::deserialize(&asked["entry"]) {
+            Ok(Entry::Record) => json!({"status": "paid", "missing": null}),
+            Ok(Entry::Correct(amount)) => {
+                json!({"status": "payment_pending", "missing": total - amount})
+            }
+            _ => json!({"status": "payment_pending", "missing": null}),
+        };
+        finding.count();
+        if *value != expected {
+            finding
+                .wrong_at(attempt.called, format!("{asked} was answered {value}, not {expected}"));
         }
     }
 }

@@ -73,6 +73,27 @@ fn the_providers_charges_must_match_the_paid_orders() {
 }
 
 #[test]
+fn an_order_that_stays_paid_without_its_transfer_fails_the_check() {
+    fn corrected(run: &mut Run, answer: Value) {
+        paid(run);
+        run.metadata.feature_level = 8;
+        let asked = json!({"order": "ord_a", "total": 1000, "entry": {"correct": 300}});
+        run.keyed(28, "transfer", "correction", asked, answer, 29);
+    }
+    check(
+        "payments",
+        &[
+            (|run| corrected(run, json!({"status": "payment_pending", "missing": 700})), True, &[]),
+            (
+                |run| corrected(run, json!({"status": "paid", "missing": null})),
+                False,
+                &["ord_a", "700"],
+            ),
+        ],
+    );
+}
+
+#[test]
 fn a_double_charge_fails_the_check_even_if_it_is_refunded() {
     check(
         "payments",
