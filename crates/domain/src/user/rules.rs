@@ -258,7 +258,7 @@ fn reset_password(draft: &mut Draft<'_>, command: &PasswordReset) -> Result<Done
     }
     draft.put(user);
     if draft.has(Feature::EndedLogins) {
-        // Whoever had the old password may have made a key.
+        // Revoke the API keys too, because someone who stole the old password could have created one.
         for key in keys_of(draft.base(), command.user, draft.now()) {
             if !command.extra.kept_keys.contains(&key.id) {
                 draft.delete::<ApiKey>(key.id);
